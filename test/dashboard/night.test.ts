@@ -78,7 +78,7 @@ async function oneSince({ page }: Scene): Promise<void> {
   const since = (): Promise<string | null> => page.tab.locator("tr:has-text('broken') td.when time").getAttribute("datetime");
   const onOverview = await since();
   await page.press("Failures");
-  await page.sees(/failed with no retries left/);
+  await page.sees(/needs? you\..*What happened/);
   assert.equal(await since(), onOverview);
 }
 

@@ -6,9 +6,9 @@ import { formatLabels, parseLabels } from "../../src/dashboard/editor/draft.ts";
 import { failedRuns, failureSummary } from "../../src/dashboard/overview/failing-jobs.ts";
 import { parseLocalTime } from "../../src/dashboard/format/timestamps.ts";
 import { failureStreak, lastRun } from "../../src/dashboard/jobs/last-run.ts";
-import { columnOf, sortJobs } from "../../src/dashboard/jobs/sort.ts";
+import { searchIn } from "../../src/dashboard/ui/facets.ts";
 import { packLabels, runSteps, scaleOf, spanFor, medianDurationMs } from "../../src/dashboard/ui/time-scale.ts";
-import type { Execution, ListedJob, RecentRun } from "../../src/dashboard/app/types.ts";
+import type { Execution, RecentRun } from "../../src/dashboard/app/types.ts";
 
 const NOON = Date.UTC(2026, 1, 12, 12);
 const MINUTE = 60_000;
@@ -38,18 +38,11 @@ test("a job's state is its last result, unless it is running or paused", () => {
   assert.deepEqual(lastRun({ ...job, recent: [] }), { state: "scheduled", word: "Not yet run" });
 });
 
-test("jobs sort by state, name, last start or next run", () => {
-  const at = (minutes: number): string => new Date(NOON + minutes * MINUTE).toISOString();
-  const job = (id: string, last: RecentRun["status"], start: string | null, next: string | null): ListedJob => {
-    const times = { start_time: start, end_time: start, next_run: next };
-    return { job_id: id, status: "scheduled", running: 0, recent: recent(last), ...times } as ListedJob;
-  };
-  const jobs = [job("c", "completed", at(-1), at(9)), job("a", "failed", null, null), job("b", "unknown", at(-5), at(1))];
-  const ids = (by: string): string =>
-    sortJobs(jobs, columnOf(by))
-      .map(({ job_id: id }) => id)
-      .join("");
-  assert.deepEqual(["state", "job", "started", "next", "", "toString"].map(ids), ["abc", "abc", "cba", "bca", "cab", "cab"]);
+test("a label in a search is matched exactly, unless it is quoted or part of a URL or flag", () => {
+  const read = (q: string): unknown => searchIn(new URLSearchParams({ q }));
+  assert.deepEqual(read(" sync customer=rome-1  eu"), { search: "sync eu", label: "customer=rome-1" });
+  for (const search of ['"env A=b c"', "https://a.test/?b=c", "--env=prod", "customer=", ""])
+    assert.deepEqual(read(search), { search, label: "" });
 });
 
 test("a failure streak ignores runs that never started", () => {

@@ -6,7 +6,7 @@ import type { Client } from "../../src/client/index.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn, topsOf } from "./visual-checks.ts";
+import { findingsOn } from "./visual-checks.ts";
 import { signIn } from "./user-flows.ts";
 
 const JOBS = 100_000;
@@ -17,6 +17,7 @@ const PAGES = [
   ["people", "/people"],
   ["wall", "/wall"],
 ];
+const LONG_ERROR = "could not write block 4711 of the temporary file: no space left on device";
 const RARE = { job_type: "noop", schedule: { cron: "0 0 29 2 *" } };
 
 type Scene = { readonly page: BrowserPage; readonly client: Client; readonly changes: string[] };
@@ -31,8 +32,8 @@ async function fill(client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "odd-nodes", job_type: "noop", schedule: RARE.schedule, every_node: true });
   await client.jobs.submit({ job_id: "odd-soon", job_type: "noop", schedule_time: new Date(Date.now() + 1_800_000).toISOString() });
   for (let i = 0; i < 6; i++) {
-    const fails = { job_type: "shell", payload: { command: "exit 3" }, retry: { max_attempts: 1 } };
-    await client.jobs.submit({ ...RARE, ...fails, job_id: `broken-${i}` });
+    const fails = { job_type: "shell", payload: { command: `echo ${LONG_ERROR} >&2; exit 3` }, retry: { max_attempts: 1 } };
+    await client.jobs.submit({ ...RARE, ...fails, job_id: `broken-${i}`, labels: { customer: i < 2 ? "rome-1" : "rome-10" } });
     await client.jobs.trigger(`broken-${i}`);
   }
 }
@@ -68,12 +69,12 @@ async function slash({ page }: Scene): Promise<void> {
     await page.tab.keyboard.type(address === "/" ? "monthly inv" : "/monthly inv");
     assert.equal(await page.tab.locator(":focus").inputValue(), "monthly inv", address);
   }
-  await page.sees(/1 job found.*report ?finance/);
+  await page.sees(/1 job found.*report.*finance/);
 }
 
-/** A script that records every heading shown once the URL's query no longer contains "nowhere". */
+/** A script that records whether the page says that nothing matches, once the URL's query no longer contains "nowhere". */
 const WATCH = `window.said = new Set();
-new MutationObserver(() => location.search.includes("nowhere") || said.add(document.querySelector("h1").textContent.trim()))
+new MutationObserver(() => location.search.includes("nowhere") || said.add(/No jobs match|\\b0 jobs/.test(document.body.textContent)))
   .observe(document.body, { subtree: true, childList: true, characterData: true })`;
 
 async function searching({ page }: Scene): Promise<void> {
@@ -81,18 +82,14 @@ async function searching({ page }: Scene): Promise<void> {
   await page.sees(/0 jobs found/);
   // Simulate a node that returns many empty pages before it finds a match.
   let empty = 60;
-  await page.tab.route(/\/jobs\?search=other-99999/, (route) => {
+  await page.tab.route(/v1\/jobs\?search=other-99999/, (route) => {
     if (empty-- > 0) return route.fulfill({ json: [], headers: { link: '</api/v1/jobs?cursor=empty>; rel="next"' } });
     return route.continue({ url: route.request().url().replace("&cursor=empty", "") });
   });
   await page.tab.evaluate(WATCH);
-  await page.tab.getByRole("searchbox").fill("other-99999");
+  await page.tab.getByRole("combobox").fill("other-99999");
   await page.sees(/(?<!least )1 job found.*sync-other-99999/);
-  const headings = await page.tab.evaluate<string[]>("[...said]");
-  assert.deepEqual(
-    headings.filter((text) => !text.startsWith("At least 1 ")),
-    ["Loading…", "1 job found."],
-  );
+  assert.deepEqual(await page.tab.evaluate("[...said]"), [false]);
   await page.tab.unrouteAll();
 }
 
@@ -111,11 +108,13 @@ async function selectAll(page: BrowserPage, query: string, action: string): Prom
 
 async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
   await selectAll(page, "q=ACME", "Pause");
-  await page.sees(/1,430 jobs match\. At least 1 of them is managed by pawl apply \(shop\).*pawl job pause --search ACME/);
+  await page.sees(/1,430 jobs match\. from-git-acme, sync-acme-0, .* and 1,422 more.*undo this for 1 job .*pawl job pause --search ACME/);
   await page.press("Pause");
-  await page.sees(/Paused 1,430 jobs/);
-  assert.deepEqual(changes, ["/operations", "/operations"], "one to count, and one to pause");
+  await page.sees(/1,430 jobs found\. 1,430 paused.*Paused 1,430 jobs/);
+  assert.deepEqual(changes, ["/operations"]);
   assert.equal(await countOf(client.jobs.list({ status: "paused" })), ACME_JOBS + 1);
+  await page.tab.evaluate("{ const now = Date.now; Date.now = () => now() + 61_000; }");
+  await page.tab.getByRole("region", { name: "Bulk operations" }).waitFor({ state: "detached" });
 
   await until("all six have failed", WITHIN_MS, async () => (await countOf(client.jobs.list({ last_status: "failed" }))) === 6);
   await selectAll(page, "last=failed", "Run now");
@@ -130,14 +129,93 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
   }
 }
 
-async function redriveSix({ page }: Scene): Promise<void> {
+async function pausedJobs({ page, client }: Scene): Promise<void> {
+  const runsOf = (id: string): Promise<number> => countOf(client.executions.list({ job_id: id }));
   await page.open("/failures");
   await page.tab.getByLabel("Select all shown").check();
+  await client.jobs.pause("broken-0");
   await page.tab.getByRole("region", { name: "Selected failures" }).getByRole("button", { name: "Run again" }).click();
-  await page.sees(/Run 6 jobs again\?/);
-  assert.equal(await page.count("dialog input"), 0);
+  await page.sees(/Run 5 jobs again\?.* now\. broken-1, broken-2.*1 of the 6 selected jobs is paused\. Include it\?/);
   await page.press("Run again");
-  await page.sees(/done for 6 jobs/);
+  await page.sees(/broken-0 Paused.*done for 5 jobs/);
+  await page.press("Run again");
+  await page.sees(/Run broken-0 again\? This job is paused/);
+  await page.open("/jobs/broken-0");
+  await page.press("Run now");
+  await page.sees(/Run broken-0 now\? This job is paused/);
+  await selectAll(page, "q=broken", "Run now");
+  await page.sees(/5 jobs match\. broken-1/);
+  await page.press("Run now");
+  await page.sees(/Started 5 jobs/);
+  assert.equal(await runsOf("broken-0"), 1);
+  await selectAll(page, "q=broken", "Run now");
+  await page.tab.getByLabel("Include it?").check();
+  await page.sees(/6 jobs match\. broken-0/);
+  await page.press("Run now");
+  await until("the paused job has run", WITHIN_MS, async () => (await runsOf("broken-0")) === 2);
+}
+
+async function filterBar({ page }: Scene): Promise<void> {
+  const field = page.tab.getByRole("combobox");
+  const shows = (...ids: readonly string[]): Promise<unknown> =>
+    until(
+      `the list has ${ids.join()}`,
+      WITHIN_MS,
+      async () => (await page.tab.locator("a.job").allInnerTexts()).sort().join() === ids.join(),
+    );
+  for (const address of ["/jobs", "/executions", "/failures"]) {
+    await page.open(address);
+    await field.fill("customer=rome-1");
+    await shows("broken-0", "broken-1");
+    await field.fill("4 brok");
+    await shows("broken-4");
+    await page.press("Add filter");
+    await page.tab.getByRole("option", { name: "Label" }).click();
+    await field.fill("10 rome");
+    await page.tab.getByRole("option", { name: "customer=rome-10" }).waitFor();
+    await field.press("Enter");
+    await page.tab.waitForURL(/q=4\+brok&label=customer%3Drome-10$/);
+    await field.fill("");
+    await shows("broken-2", "broken-3", "broken-4", "broken-5");
+    await page.sees(/4 (jobs found|runs found|matching jobs need you)/);
+    await field.press("Backspace");
+    await page.tab.waitForURL(`**${address}`);
+  }
+  await page.press("Add filter");
+  await page.sees(/6 jobs need you/);
+  assert.deepEqual(await findingsOn(page), []);
+}
+
+async function rows({ page }: Scene): Promise<void> {
+  const cut = `[...document.querySelectorAll("td.cut, td.cut > :is(div, button)")]
+    .filter((each) => each.scrollWidth > each.clientWidth || each.scrollHeight > each.clientHeight + 1).length`;
+  for (const address of ["/jobs", "/executions", "/failures"]) {
+    await page.open(`${address}?q=broken-2`);
+    await page.sees(new RegExp(LONG_ERROR));
+    assert.equal(await page.tab.locator("tbody td:not(.pick)").first().innerText(), "broken-2");
+    assert.equal(await page.tab.evaluate(cut), 0, `${address} shows the whole error`);
+  }
+  const opacity = (): Promise<string> => page.tab.evaluate(`getComputedStyle(document.querySelector(".row-actions button")).opacity`);
+  await page.tab.locator("a.job").hover();
+  assert.equal(await opacity(), "1");
+  await page.tab.mouse.move(0, 0);
+  assert.equal(await opacity(), "0");
+  await page.tab.keyboard.press("j");
+  assert.equal(await opacity(), "1");
+}
+
+async function back({ page }: Scene): Promise<void> {
+  await page.open("/jobs?by=job&reverse=1");
+  await page.sees(/100,01\d jobs\. 6 failed last time.*Next run sync-other-99999 /);
+  await page.press("Show more");
+  const link = page.tab.locator("a.job").nth(150);
+  await link.scrollIntoViewIfNeeded();
+  const [id, top] = [await link.innerText(), await page.tab.evaluate("scrollY")];
+  await link.click();
+  await page.sees(/hasn't run yet/);
+  await page.tab.goBack();
+  await until("the position is restored", WITHIN_MS, async () => (await page.tab.evaluate("scrollY")) === top);
+  assert.equal(await link.innerText(), id);
 }
 
 async function list({ page, client }: Scene): Promise<void> {
@@ -148,10 +226,9 @@ async function list({ page, client }: Scene): Promise<void> {
   );
   assert.ok(onScreen >= 25, `${onScreen} jobs are on the screen`);
   await client.jobs.skip("report");
-  await page.write("Namespace", "finance");
-  await page.sees(/1 job found.*report ?skips a run ?finance/);
-  await page.tab.getByLabel(/^Owner/).waitFor();
-  assert.equal(new Set(await topsOf(page, ".filter")).size, 1, "the filters are in one row");
+  await page.tab.getByRole("combobox").fill("fina");
+  await page.tab.getByRole("option", { name: "Namespace finance" }).click();
+  await page.sees(/1 job found.*report ?skips a run.*finance/);
   await page.open("/jobs?q=odd-");
   await page.sees(/jobs found.*odd-nodes ?every node/);
   for (const [direction, first] of [
@@ -159,7 +236,7 @@ async function list({ page, client }: Scene): Promise<void> {
     ["descending", "odd-soon"],
   ] as const) {
     await page.tab.getByRole("button", { name: "Job", exact: true }).click();
-    await page.tab.locator(`th[aria-sort=${direction}]`).waitFor();
+    await page.tab.locator(`[aria-busy=false] th[aria-sort=${direction}]`).waitFor();
     assert.equal(await page.tab.locator("a.job").first().innerText(), first);
   }
   assert.deepEqual(await findingsOn(page), []);
@@ -247,7 +324,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   page.tab.on("pageerror", (error) => errors.push(`${page.tab.url()}: ${error.stack}`));
   page.tab.on("request", (request) => {
     const path = new URL(request.url()).pathname.replace("/api/v1", "");
-    if (request.method() !== "GET" && !path.startsWith("/schedules")) changes.push(path);
+    if (request.method() !== "GET" && !/^\/(schedules|operations\/preview)/.test(path)) changes.push(path);
   });
   await signIn(page);
   const steps = [
@@ -255,8 +332,11 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
     ["/ and Find a job lose no keystroke on any page", slash],
     ["the list says that nothing is found only when the node has looked at all jobs", searching],
     ["the list is dense, and shows namespaces, marks and its order", list],
-    ["all that match are one operation, with the true count in the question", allThatMatch],
-    ["running six jobs again needs no typing", redriveSix],
+    ["the three lists search by words, and complete and match labels", filterBar],
+    ["a row starts with the name, has room for the error, and shows actions on hover and focus", rows],
+    ["the node counts and sorts all jobs, and Back keeps the rows and the position", back],
+    ["all that match are one operation, which names and counts them first, and whose notice expires", allThatMatch],
+    ["a paused job runs only if you include it", pausedJobs],
     ["Ctrl-K finds anything and acts on it, on a phone too", palette],
     ["Ctrl-K keeps to your rights", asViewer],
   ] as const;

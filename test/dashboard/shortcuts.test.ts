@@ -49,8 +49,8 @@ test("the list shows badges, and a confirmation mentions managed jobs", () => {
     ["every node", "managed", "skips a run"],
   );
   assert.deepEqual([badgesOf({}), managedWarning([{}])], [[], ""]);
-  const warning = managedWarning([{ managed_by: "shop" }, {}], true);
-  assert.equal(warning, "At least 1 of them is managed by pawl apply (shop), which may undo this.");
+  const warning = managedWarning([{ managed_by: "shop" }, {}]);
+  assert.equal(warning, "1 of them is managed by pawl apply (shop), which may undo this.");
 });
 
 test("the first load is at most 135 kB compressed", () => {

@@ -31,10 +31,7 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
     ["/executions", /hostile.*exit code 3/],
     [`/executions/${failed}`, /hostile failed.*<\/pre><img src=x onerror=alert\(1\)>/],
     [`/executions/${refused}`, /failed.*<img src=x onerror=alert\(1\)>/],
-    [
-      "/failures?job=hostile",
-      /2 jobs ?failed with no retries left.*exit code 3.*<img src=x.*Blocked jobs ?after-hostile.*Payload.*<img src=x/,
-    ],
+    ["/failures?job=hostile", /2 jobs need you.*exit code 3.*<img src=x.*Blocked jobs ?after-hostile.*Payload.*<img src=x/],
     ["/alerts", /Nobody is notified when a job fails.*Add an alert/],
     ["/types", /job types\..*shell.*node-a/],
     ["/queues", /No runs are waiting\..*default/],
@@ -109,7 +106,7 @@ export async function triageFailures(page: Page, failed: string): Promise<void> 
   await page.press("Set aside");
   await page.write("Reason", MARKUP);
   await page.press("Set aside");
-  await page.sees(/1 job ?failed with no retries left.*The failure of hostile was set aside/);
+  await page.sees(/1 job needs you.*The failure of hostile was set aside/);
   await page.open("/failures");
   await page.press("Run again");
   await page.sees(/is running again\. Jobs waiting for it will follow/);
@@ -181,7 +178,7 @@ export async function limitAndPause(page: Page, client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "held", job_type: "noop", schedule_time: new Date().toISOString(), queue: "a-queue" });
   await page.sees(/1 run is waiting for a pause to end.*by admin at \d\d:\d\d: <img/);
   await page.press("a-queue");
-  await page.sees(/Waiting ?held ?Its queue a-queue is paused by admin: <img/);
+  await page.sees(/held ?Waiting ?Its queue a-queue is paused by admin: <img/);
   await page.press("held");
   await page.sees(/held is waiting to start\. Its queue a-queue is paused by admin: <img/);
   await page.press("Queues");

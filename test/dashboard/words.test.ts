@@ -173,7 +173,7 @@ test("job list filters map to an operation's request, command and description, w
     assert.deepEqual([bulkCommand("cancel", select), describeSelection(select)], [command, words]);
   }
   assert.equal(selectionOf({ ...none, label: "team" }, 0), undefined);
-  assert.deepEqual(bulkRequest("pause", {}, true), { action: "pause", select: {}, all: true, dry_run: true });
+  assert.deepEqual(bulkRequest("pause", {}), { action: "pause", select: {}, all: true });
   assert.deepEqual(bulkRequest("pause", { queue: "a" }), { action: "pause", select: { queue: "a" } });
 });
 
@@ -209,7 +209,8 @@ test("an operation shows its progress, then its result and rejections, until it 
   );
   const shownAt = (at: string, hidden: readonly string[] = []): readonly unknown[] =>
     visibleOperations([going, done, refused, { ...going, dry_run: true }], Date.parse(at), new Set(hidden));
-  assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, done, refused]);
-  assert.deepEqual(shownAt("2026-11-21T12:00:00Z"), [going, refused]);
-  assert.deepEqual(shownAt("2026-11-21T09:05:00Z", ["7@2026-11-21T09:00:00.000Z"]), [going]);
+  assert.deepEqual(shownAt("2026-11-21T09:01:30Z"), [going, done, refused]);
+  assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, refused]);
+  assert.deepEqual(shownAt("2026-11-21T12:00:00Z"), [going]);
+  assert.deepEqual(shownAt("2026-11-21T09:01:30Z", ["7@2026-11-21T09:00:00.000Z"]), [going]);
 });

@@ -1,5 +1,6 @@
 // The dashboard's actions. Buttons, dialogs, shortcuts and CLI equivalents are all generated from these definitions.
-// (D2) An irreversible action makes the user type the target's name. An action that needs input asks for it. All others run immediately.
+// (D2) An irreversible action makes the user type the target's name. An action that needs input asks for it.
+//      One that affects several jobs, or runs a paused job, asks for confirmation. All others run immediately.
 
 import { typeable } from "../../base/values.ts";
 import { change } from "../app/api.ts";

@@ -18,13 +18,11 @@ const bulk: readonly (readonly [BulkVerb, Action])[] = [
 ];
 /** Warnings for actions that are riskier on many jobs than on one. */
 const BULK_WARNINGS: Readonly<Record<string, string>> = {
-  trigger: "All of these jobs start now, whether or not they are due.",
+  trigger: "These jobs start now, whether or not they are due.",
   delete: "These jobs won't run again, and their queued and sleeping runs are cancelled. Runs in progress can finish.",
 };
 /** Up to this many jobs can be changed quickly with individual requests. */
 const INDIVIDUAL_MAX = 100;
-/** This warning can't name specific jobs, because a bulk operation's dry run doesn't report which jobs `pawl apply` manages. */
-const MAYBE_MANAGED = "If pawl apply manages any that aren't shown, it may undo this for them.";
 
 export type SelectionState = { readonly picked: ReadonlySet<string>; readonly pick: Dispatch<StateUpdater<ReadonlySet<string>>> };
 type BulkProps = SelectionState & {
@@ -68,13 +66,12 @@ export function BulkBar({ picked, jobs, isMore, filters, pick, again, begun }: B
         </p>
         {isAllMatching ? <AllMatchingActions select={select} ask={ask} /> : <SelectedActions picked={picked} jobs={chosen} after={after} />}
         <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Set())}>
-          Clear <kbd>Esc</kbd>
+          Clear
         </button>
       </div>
       {request === undefined ? null : (
         <BulkDialog
           {...request}
-          managed={managedWarning(jobs, isMore) || (isMore ? MAYBE_MANAGED : "")}
           close={close}
           after={() => {
             after();

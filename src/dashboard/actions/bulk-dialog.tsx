@@ -1,71 +1,76 @@
-// The confirmation dialog for a bulk operation. A dry run counts the jobs first, and for risky actions the user must type that count.
+// The confirmation dialog for a bulk operation. The node counts and names the jobs first, and for risky actions the user types the count.
 
-import { useEffect, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Action } from "./actions.ts";
 import { fetchApi, change, errorMessage } from "../app/api.ts";
 import { notice } from "./run-action.ts";
 import { needsTyping } from "./confirmation-level.ts";
 import { actionWords, bulkCommand, bulkRequest, describeSelection, type BulkVerb, type Selection } from "./bulk-operations.ts";
-import type { Operation } from "../app/types.ts";
+import type { OperationPreview } from "../../client/index.ts";
+import { useParts } from "../app/use-list.ts";
+import { PausedQuestion, Targets } from "./bulk-targets.tsx";
 import { count } from "../format/humanize.ts";
 import { FormDialog } from "../ui/form-dialog.tsx";
 
-const POLL_MS = 250;
+const PARTS_MAX = 10_000;
 const LITERAL_SEARCH = "Deleting matches the search as one text, accents and quotes included, so the list may show jobs that stay.";
 
 export type BulkDialogProps = {
   readonly what: BulkVerb;
   readonly action: Action;
   readonly select: Selection;
-  /** A warning about jobs that `pawl apply` manages. */
-  readonly managed: string;
   readonly close: () => void;
   /** Called once the operation has started. */
   readonly after: () => void;
 };
 
-type DryRunState = { readonly found: Operation | undefined; readonly error: string | undefined };
+type Preview = Omit<OperationPreview, "cursor"> & { readonly select: Selection; readonly error: string | undefined };
 
-function useDryRun(what: BulkVerb, select: Selection): DryRunState {
-  const [state, setState] = useState<DryRunState>({ found: undefined, error: undefined });
-  useEffect(() => {
-    let isOpen = true;
-    const poll = async (): Promise<void> => {
-      let found = await change<Operation>("Counting", "POST", "/operations", bulkRequest(what, select, true));
-      const path = `/operations/${found.operation_id}`;
-      while (isOpen && found.status === "running") {
-        setState({ found, error: undefined });
-        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-        found = (await fetchApi<Operation>(path)).body;
-      }
-      if (isOpen) setState({ found, error: undefined });
-      else if (found.status === "running") await change("Cancelling the count", "POST", `${path}/cancel`);
-    };
-    poll().catch((error: unknown) => isOpen && setState({ found: undefined, error: errorMessage(error) }));
-    return () => {
-      isOpen = false;
-    };
-  }, []);
-  return state;
+function usePreview(action: BulkVerb, select: Selection, isWanted = true): Preview {
+  // A key of its own, because a count from an earlier dialog must never be confirmed.
+  const [key] = useState(() => `preview ${Math.random()}`);
+  const { body = [], error } = useParts<OperationPreview>(
+    isWanted ? key : undefined,
+    async ({ cursor, signal }) =>
+      (await fetchApi<OperationPreview>("/operations/preview", { method: "POST", body: { action, select, cursor }, signal })).body,
+    PARTS_MAX,
+  );
+  const counts = body.at(-1) ?? { total: 0, refused: 0, paused: 0, managed: 0, complete: false };
+  return { ...counts, sample: body.flatMap(({ sample }) => sample), select, error };
 }
 
-export function BulkDialog({ what, action, select, managed, close, after }: BulkDialogProps) {
+/** Plans the operations to start. A selection can't exclude a state, so leaving out paused jobs takes one operation per other state. */
+function usePlan(what: BulkVerb, select: Selection, withPaused: boolean): { readonly all: Preview; readonly parts: readonly Preview[] } {
+  const all = usePreview(what, select);
+  const isSplit = what === "trigger" && !withPaused && select.status === undefined && all.paused > 0 && all.paused < all.total;
+  const scheduled = usePreview(what, { ...select, status: "scheduled" }, isSplit);
+  const waiting = usePreview(what, { ...select, status: "waiting" }, isSplit);
+  return { all, parts: isSplit ? [scheduled, waiting].filter(({ total, complete }) => total > 0 || !complete) : [all] };
+}
+
+export function BulkDialog({ what, action, select, close, after }: BulkDialogProps) {
   const { label, warning } = action;
-  const { found, error } = useDryRun(what, select);
+  const [withPaused, include] = useState(false);
+  const { all, parts } = usePlan(what, select, withPaused);
+  const started = useRef(new Set<Selection["status"]>());
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<string>();
   const [does, doing] = actionWords(what);
-  const number = found?.status === "done" ? found.done : undefined;
-  const isTyped = needsTyping(action.name, number ?? 0);
+  const number = parts.reduce((sum, { total }) => sum + total, 0);
+  const isCounted = all.complete && parts.every(({ complete }) => complete);
+  const isTyped = needsTyping(action.name, number);
   const isConfirmed = !isTyped || typed.replace(/[,.\s]/g, "") === String(number);
-  const isReady = number !== undefined && number > 0 && isConfirmed && !isBusy;
+  const isReady = isCounted && number > 0 && isConfirmed && !isBusy;
   const begin = async (): Promise<void> => {
     setBusy(true);
     setRefusal(undefined);
     try {
       const words = `${doing} ${describeSelection(select)}`;
-      await change(words, "POST", "/operations", bulkRequest(what, select));
+      for (const { select: part } of parts) {
+        if (!started.current.has(part.status)) await change(words, "POST", "/operations", bulkRequest(what, part));
+        started.current.add(part.status);
+      }
       notice.value = { text: `${words}. This continues even if you leave the page.` };
       close();
       after();
@@ -77,8 +82,8 @@ export function BulkDialog({ what, action, select, managed, close, after }: Bulk
   return (
     <FormDialog
       title={`${does} ${describeSelection(select)}?`}
-      error={refusal ?? error}
-      command={bulkCommand(what, select)}
+      error={refusal ?? all.error ?? parts.find(({ error }) => error)?.error}
+      command={parts.map((part) => bulkCommand(what, part.select)).join(" && ") || undefined}
       label={isBusy ? "Starting…" : label}
       isReady={isReady}
       submit={begin}
@@ -86,10 +91,14 @@ export function BulkDialog({ what, action, select, managed, close, after }: Bulk
     >
       {warning === undefined ? null : <p>{warning} This can't be undone.</p>}
       <p role="status">
-        <b>{countedText(what, found)}</b>
+        <b>{isCounted ? countedText(what, number, all.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
       </p>
+      <Targets ids={parts.flatMap(({ sample }) => sample)} total={number} />
+      {what === "trigger" && all.complete ? <PausedQuestion {...all} isIncluded={withPaused} include={include} /> : null}
       {what === "cancel" && select.search !== undefined ? <p>{LITERAL_SEARCH}</p> : null}
-      {managed === "" || what === "trigger" ? null : <p>{managed}</p>}
+      {all.managed === 0 || what === "trigger" ? null : (
+        <p>The next pawl apply may undo this for {count(all.managed, "job")} that it manages.</p>
+      )}
       {!isTyped ? null : (
         <label class="field">
           <span>Type the number of jobs to confirm</span>
@@ -110,13 +119,10 @@ const NONE: Readonly<Record<BulkVerb, string>> = {
   pause: "There is nothing to pause: these jobs are already paused or finished.",
   resume: "There is nothing to resume: none of these jobs is paused.",
   cancel: "There is nothing to delete.",
-  trigger: "There is nothing to run: these jobs are finished.",
+  trigger: "There is nothing to run: none of these jobs is scheduled.",
 };
 
-function countedText(what: BulkVerb, found: Operation | undefined): string {
-  if (found === undefined) return "Counting…";
-  const { status, done, refused } = found;
-  if (status === "running") return `Counting… ${done.toLocaleString("en")} so far`;
+function countedText(what: BulkVerb, done: number, refused: number): string {
   const others = refused === 0 ? "" : ` ${count(refused, "other")} would be rejected: you lack permission, or they are copies of a job.`;
   return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${done === 1 ? "matches" : "match"}.${others}`;
 }

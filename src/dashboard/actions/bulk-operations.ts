@@ -27,7 +27,8 @@ const DUE_MS: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_
 export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<string, string>> {
   const { search, namespace, status, last, type, label, queue, owner, due } = filters;
   const dueMs = Object.hasOwn(DUE_MS, due) ? DUE_MS[due] : undefined;
-  const start = dueMs === undefined ? "" : [nowMs, nowMs + dueMs].map((ms) => new Date(ms).toISOString()).join("/");
+  const past = due === "overdue" ? `/${new Date(nowMs).toISOString()}` : "";
+  const start = dueMs === undefined ? past : [nowMs, nowMs + dueMs].map((ms) => new Date(ms).toISOString()).join("/");
   const named = { search, namespace, status, last_status: last, job_type: type, label, queue, owner, start_time: start };
   return Object.fromEntries(Object.entries(named).filter(([, value]) => value !== ""));
 }
@@ -40,8 +41,8 @@ export function selectionOf(filters: Filters, nowMs: number): Selection | undefi
   return name === undefined ? undefined : { labels: { [name]: value }, ...others };
 }
 
-export function bulkRequest(action: BulkVerb, select: Selection, isDry = false): object {
-  return { action, select, ...(Object.keys(select).length === 0 ? { all: true } : {}), ...(isDry ? { dry_run: true } : {}) };
+export function bulkRequest(action: BulkVerb, select: Selection): object {
+  return { action, select, ...(Object.keys(select).length === 0 ? { all: true } : {}) };
 }
 
 export function bulkCommand(action: BulkVerb, select: Selection): string {
@@ -107,10 +108,10 @@ export function describeOperation(operation: Operation): Readonly<Record<"state"
   };
 }
 
-const SHOWN_MS = 600_000;
-const PROBLEM_SHOWN_MS = 86_400_000;
+const SHOWN_MS = 60_000;
+const PROBLEM_SHOWN_MS = 3_600_000;
 
-/** Returns running and recently finished operations. An operation that had rejections or ended early stays visible for a day. */
+/** Returns running and recently finished operations. An operation that had rejections or ended early stays visible for an hour. */
 export function visibleOperations(operations: readonly Operation[], nowMs: number, hidden: ReadonlySet<string>): readonly Operation[] {
   return operations.filter((operation) => {
     const { dry_run: isDry, status, ended_at: end, refused, reason } = operation;

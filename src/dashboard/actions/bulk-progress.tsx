@@ -18,7 +18,7 @@ const RUNNING_POLL_MS = 1_000;
 const POLL_MS = 5_000;
 const HIDDEN = "pawl.hidden-operations";
 const HIDDEN_MAX = 256;
-const SHOWN_MAX = 4;
+const SHOWN_MAX = 2;
 
 export type OperationsState = {
   readonly operations: readonly Operation[];
@@ -29,13 +29,22 @@ export type OperationsState = {
 };
 
 /** Tracks bulk operations. While the pointer is over the job list, rows stay in place unless the user does something. */
-export function useOperations(): OperationsState {
+export function useOperations(onEnd: () => void): OperationsState {
   const [isFast, setFast] = useState(false);
   const [hidden, setHidden] = useState(() => (readStored(HIDDEN) ?? "").split(" "));
   const mayRead = rights.value.mayAnywhere("jobs:read");
   const { body, again } = useQuery<Operation[]>(mayRead ? "/operations" : undefined, isFast ? RUNNING_POLL_MS : POLL_MS);
   const isRunning = body?.some(({ status, dry_run: isDry }) => status === "running" && !isDry) ?? false;
   useEffect(() => setFast(isRunning), [isRunning]);
+  const ended = body
+    ?.filter(({ status, dry_run: isDry }) => status !== "running" && !isDry)
+    .map(operationKey)
+    .join();
+  const endedBefore = useRef(ended);
+  useEffect(() => {
+    if (endedBefore.current !== undefined && endedBefore.current !== ended) onEnd();
+    endedBefore.current = ended;
+  }, [ended]);
   const { isStill, moved } = useFreeze();
   const isOwn = useRef(false);
   const now = body && visibleOperations(body, nowMs.value, new Set(hidden));

@@ -1,14 +1,11 @@
 // The UI for actions: buttons, confirmation dialogs, result notices and the equivalent CLI commands.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { commandText, type Action, type OneTimeSecret } from "./actions.ts";
-import { notice, disabledReason, progress, pendingAction, run, start, type PendingAction } from "./run-action.ts";
-import { needsTyping } from "./confirmation-level.ts";
+import { notice, disabledReason, progress, pendingAction, start } from "./run-action.ts";
 import type { Spaces } from "../access/permissions.ts";
-import { count } from "../format/humanize.ts";
 import { PromptDialog } from "./prompt-dialog.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { FormDialog } from "../ui/form-dialog.tsx";
 
 type ActionButtonProps = {
   readonly action: Action;
@@ -54,37 +51,7 @@ export function ActionDialogs() {
   const pending = pendingAction.value;
   if (pending === undefined) return null;
   const key = `${pending.action.name} ${pending.ids.join()}`;
-  return pending.action.asks === undefined ? <ConfirmDialog key={key} {...pending} /> : <PromptDialog key={key} asked={pending} />;
-}
-
-function ConfirmDialog(pending: PendingAction) {
-  const { action, ids } = pending;
-  const [typed, setTyped] = useState("");
-  const expected = ids.length === 1 ? (ids[0] ?? "") : String(ids.length);
-  const target = ids.length === 1 ? expected : count(ids.length, "job");
-  // Put the target before a trailing "now" or "again", as in "Run 6 jobs again?"
-  const title = `${action.label.replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
-  const isTyped = needsTyping(action.name, ids.length);
-  return (
-    <FormDialog
-      title={title}
-      command={ids.length === 1 ? commandText(action, expected) : undefined}
-      label={action.label}
-      isReady={!isTyped || typed.trim() === expected}
-      submit={() => run(pending)}
-      close={() => (pendingAction.value = undefined)}
-    >
-      <p>{isTyped ? `${action.warning} This can't be undone.` : action.warning}</p>
-      {isTyped ? (
-        <label class="field">
-          <span>
-            Type <b>{expected}</b> to confirm
-          </span>
-          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
-        </label>
-      ) : null}
-    </FormDialog>
-  );
+  return <PromptDialog key={key} asked={pending} />;
 }
 
 /** Success notices close automatically after this long. */

@@ -1,36 +1,59 @@
-// The dialog that prompts for an action's inputs and shows the equivalent command.
+// The dialog that confirms an action, prompts for its inputs and shows the equivalent command.
 
 import { useState } from "preact/hooks";
 import { commandText } from "./actions.ts";
-import { pendingAction, submit, type PendingAction } from "./run-action.ts";
+import { pendingAction, run, submit, type PendingAction } from "./run-action.ts";
+import { PausedQuestion, Targets } from "./bulk-targets.tsx";
+import { needsTyping } from "./confirmation-level.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { count } from "../format/humanize.ts";
 import { Text } from "../editor/text-field.tsx";
 import { FormDialog } from "../ui/form-dialog.tsx";
 
 export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
-  const { action, ids } = asked;
-  const { asks = [], about, label } = action;
+  const { action } = asked;
+  const { asks = [], about, label, warning } = action;
+  const paused = new Set(asked.paused === "unknown" ? [] : asked.paused);
+  const [withPaused, include] = useState(paused.size === asked.ids.length);
+  const ids = asked.ids.filter((each) => withPaused || !paused.has(each));
   const [id = ""] = ids;
+  const [target, expected] = ids.length === 1 ? [id, id] : [count(ids.length, "job"), String(ids.length)];
+  const [typed, setTyped] = useState("");
+  const isTyped = warning !== undefined && action.asks === undefined && needsTyping(action.name, ids.length);
+  // Put the target before a trailing "now" or "again", as in "Run 6 jobs again?"
+  const question = `${label.replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
   const [values, setValues] = useState<DialogValues>(Object.fromEntries(asks.map(({ name, value = "" }) => [name, value])));
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
   const send = async (): Promise<void> => {
+    if (action.asks === undefined || ids.length < asked.ids.length) return run({ ...asked, ids }, values);
     setBusy(true);
     setError(await submit(asked, values));
     setBusy(false);
   };
   return (
     <FormDialog
-      title={`${action.title ?? label} ${ids.length === 1 ? id : count(ids.length, "job")}`}
+      title={action.asks === undefined ? question : `${action.title ?? label} ${target}`}
       error={error}
       command={ids.length === 1 ? commandText(action, id, values) : undefined}
       label={isBusy ? "Working…" : label.replace(/ with…$/, "")}
-      isReady={!isBusy}
+      isReady={!isBusy && (!isTyped || typed.trim() === expected)}
       submit={send}
       close={() => (pendingAction.value = undefined)}
     >
       {about === undefined ? null : <p>{about}</p>}
+      {warning === undefined ? null : <p>{isTyped ? `${warning} This can't be undone.` : warning}</p>}
+      {asked.ids.length > 1 ? <Targets ids={ids} /> : null}
+      {asked.paused === "unknown" ? <p>Pawl couldn't check for paused jobs. If you continue, a paused job runs too.</p> : null}
+      <PausedQuestion paused={paused.size} total={asked.ids.length} isIncluded={withPaused} include={include} />
+      {isTyped ? (
+        <label class="field">
+          <span>
+            Type <b>{expected}</b> to confirm
+          </span>
+          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
+        </label>
+      ) : null}
       {asks.map(({ name, label: words, hint = "", note, says, isHidden }) => (
         <Text
           key={name}

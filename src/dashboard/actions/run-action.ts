@@ -2,7 +2,9 @@
 
 import { signal } from "@preact/signals";
 import type { Action, ActionResult } from "./actions.ts";
-import { errorMessage } from "../app/api.ts";
+import { askPages, errorMessage } from "../app/api.ts";
+import type { ListedJob } from "../app/types.ts";
+import { to } from "../app/url.ts";
 import { lostSinceMs, leaderStatus } from "../app/live-stats.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { ALL_NAMESPACES, missingPermission, type Spaces } from "../access/permissions.ts";
@@ -13,8 +15,17 @@ const CONCURRENCY = 4;
 /** A repeat within this time is treated as a double click and ignored. */
 const DOUBLE_CLICK_MS = 600;
 const SHOWN_ERRORS = 5;
+/** The actions that run a job even if it is paused. */
+const STARTS_RUN = ["trigger", "run-with", "redrive"];
+const IDS_PER_REQUEST = 50;
 
-export type PendingAction = { readonly action: Action; readonly ids: readonly string[]; readonly after: () => void };
+export type PendingAction = {
+  readonly action: Action;
+  readonly ids: readonly string[];
+  readonly after: () => void;
+  /** The paused jobs that the action would run, or "unknown" if the node couldn't tell. */
+  readonly paused?: readonly string[] | "unknown";
+};
 export type Notice = ActionResult & { readonly isBad?: boolean };
 
 export const pendingAction = signal<PendingAction | undefined>(undefined);
@@ -35,12 +46,30 @@ let last = { name: "", atMs: 0 };
 /** Runs the action, or opens its dialog first. `after` is called once the action has run. */
 export function start(action: Action, ids: readonly string[], after: () => void = () => undefined): void {
   if (disabledReason(action) !== undefined || progress.value !== undefined || ids.length === 0) return;
-  // Dialogs need no double-click guard, because opening one twice does no harm.
-  if (action.warning !== undefined || action.asks !== undefined) return void (pendingAction.value = { action, ids, after });
+  const hasDialog = action.warning !== undefined || action.asks !== undefined || ids.length > 1;
   const name = `${action.name} ${ids.join(" ")}`;
   if (name === last.name && Date.now() - last.atMs < DOUBLE_CLICK_MS) return;
-  last = { name, atMs: Date.now() };
-  void run({ action, ids, after });
+  const atMs = Date.now();
+  const proceed = (paused: NonNullable<PendingAction["paused"]>): void => {
+    progress.value = undefined;
+    // Dialogs need no double-click guard, because opening one twice does no harm.
+    if (hasDialog || paused === "unknown" || paused.length > 0) return void (pendingAction.value = { action, ids, after, paused });
+    last = { name, atMs };
+    void run({ action, ids, after });
+  };
+  if (!STARTS_RUN.includes(action.name)) return proceed([]);
+  progress.value = { done: 0, of: 1 };
+  pausedAmong(ids).then(proceed, () => proceed("unknown"));
+}
+
+/** Asks the node, because someone may have paused a job since the page loaded. */
+async function pausedAmong(ids: readonly string[]): Promise<readonly string[]> {
+  const paused: string[] = [];
+  for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
+    const path = to(["jobs"], { status: "paused", job_ids: ids.slice(from, from + IDS_PER_REQUEST).join() });
+    paused.push(...(await askPages<ListedJob>(path, {})).body.map(({ job_id: id }) => id));
+  }
+  return paused;
 }
 
 /** Runs the action with the dialog's values. Returns an error message for the dialog to show, or undefined on success. */

@@ -55,7 +55,7 @@ export function allowCached(maxAgeS: number): Pick<FetchOptions, "headers"> {
 }
 
 /** Routes that wait for a majority unless a stale read is requested. */
-const TAKES_STALE = /^\/(jobs|job-types|executions|nodes|queues|cluster|operations)\b(?!.*\/logs)/;
+const TAKES_STALE = /^\/(jobs|job-types|executions|counts|suggestions|nodes|queues|cluster|operations)\b(?!.*\/logs)/;
 
 export async function fetchApi<T>(path: string, options: FetchOptions = {}): Promise<FetchResult<T>> {
   if ((options.method ?? "GET") !== "GET" || !TAKES_STALE.test(path)) return fetchOnce(path, options);

@@ -11,6 +11,28 @@ export const currentRoute = signal<PageRoute>(parseRoute(""));
 /** The URL of the page on screen. It differs from the browser's URL while the user is asked whether to leave an unsaved form. */
 let renderedUrl = "";
 
+/** Identifies the current history entry. */
+export const visit = signal(Math.random());
+const scrollPositions = new Map<number, number>();
+const POSITIONS_MAX = 100;
+const RESTORE_FRAMES = 60;
+
+/** Shows a history entry, scrolled to where the user left it. */
+function enter(entry: number): void {
+  scrollPositions.set(visit.value, scrollY);
+  if (scrollPositions.size > POSITIONS_MAX) scrollPositions.delete(scrollPositions.keys().next().value ?? 0);
+  visit.value = entry;
+  syncRoute();
+  const top = scrollPositions.get(entry) ?? 0;
+  // The page may need a few frames to reach its height.
+  const restore = (frame: number): void => {
+    if (visit.value !== entry) return;
+    scrollTo(0, top);
+    if (top > 0 && frame < RESTORE_FRAMES && (frame === 0 || scrollY < top - 1)) requestAnimationFrame(() => restore(frame + 1));
+  };
+  restore(0);
+}
+
 const currentUrl = (): string => `${location.pathname}${location.search}`;
 
 function syncRoute(): void {
@@ -24,10 +46,12 @@ function syncRoute(): void {
 /** Intercepts internal links, so they navigate without a page load. */
 export function startRouter(): void {
   watchDrafts();
+  history.scrollRestoration = "manual";
   // The Back button can't be blocked, so restore the form's URL if the user chooses to stay.
   addEventListener("popstate", () => {
     if (currentUrl() === renderedUrl) syncRoute();
-    else confirmLeaving(syncRoute, { stay: () => history.pushState(null, "", renderedUrl) });
+    else
+      confirmLeaving(() => enter(Number(history.state) || Math.random()), { stay: () => history.pushState(visit.value, "", renderedUrl) });
   });
   addEventListener("click", (event) => {
     const { target, button, ctrlKey, metaKey, shiftKey, altKey, defaultPrevented } = event;
@@ -50,14 +74,15 @@ export function navigate(address: string): void {
 
 /** Navigates without the unsaved-input check, for a form that has just been saved. */
 export function navigateAfterSave(address: string): void {
-  history.pushState(null, "", address);
-  syncRoute();
-  scrollTo(0, 0);
+  const entry = Math.random();
+  history.replaceState(visit.value, "", location.href);
+  history.pushState(entry, "", address);
+  enter(entry);
 }
 
 /** Updates the page's filters. Uses replaceState, so typing doesn't add a history entry per keystroke. */
 export function updateQuery(changes: Query): void {
   const { parts, query } = currentRoute.value;
-  history.replaceState(null, "", to(parts, { ...Object.fromEntries(query), ...changes }));
+  history.replaceState(visit.value, "", to(parts, { ...Object.fromEntries(query), ...changes }));
   syncRoute();
 }

@@ -13,9 +13,14 @@ export type StableList<T> = {
   readonly show: () => void;
 };
 
-/** `key` identifies the query. The list resets when `key` changes. */
-export function useStableList<T>(items: readonly T[] | undefined, key: string, idOf: (item: T) => string): StableList<T> {
-  const [held, setHeld] = useState<{ readonly key: string; readonly rows: readonly T[] }>();
+/** `key` identifies the query. The list resets when `key` changes. `before` has the rows of an earlier visit, to start with. */
+export function useStableList<T>(
+  items: readonly T[] | undefined,
+  key: string,
+  idOf: (item: T) => string,
+  before?: readonly T[],
+): StableList<T> {
+  const [held, setHeld] = useState(items && before && { key, rows: before });
   const isNew = items !== undefined && (held === undefined || held.key !== key || held.rows.length === 0);
   useEffect(() => {
     if (isNew) setHeld({ key, rows: items });

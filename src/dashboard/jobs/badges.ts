@@ -15,11 +15,11 @@ export function badgesOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by
   ];
 }
 
-/** Returns "" if no job is managed. `isPart` means that `jobs` is only a subset of the selection. */
-export function managedWarning(jobs: readonly Pick<ListedJob, "managed_by">[], isPart = false): string {
+/** Returns "" if no job is managed. */
+export function managedWarning(jobs: readonly Pick<ListedJob, "managed_by">[]): string {
   const managers = jobs.flatMap(({ managed_by: name }) => name ?? []);
   if (managers.length === 0) return "";
   const names = [...new Set(managers)];
-  const who = `${isPart ? "At least " : ""}${managers.length.toLocaleString("en")} of them ${managers.length === 1 ? "is" : "are"}`;
+  const who = `${managers.length.toLocaleString("en")} of them ${managers.length === 1 ? "is" : "are"}`;
   return `${who} managed by pawl apply (${names.slice(0, 3).join(", ")}${names.length > 3 ? ", …" : ""}), which may undo this.`;
 }

@@ -6,13 +6,13 @@ import { typeable } from "../../base/values.ts";
 import { deadLetterActions, redriveChoices } from "../actions/actions.ts";
 import { errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
-import { letterQuery, fetchDeadLetters, totalFailures, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
+import { fetchDeadLetters, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
 import { notice } from "../actions/run-action.ts";
-import { useStableList, useOwnChange } from "../app/stable-list.ts";
+import { useList } from "../app/use-list.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Errors } from "../runs/error-groups.tsx";
-import { Empty, Head, Section, QueryStatus, JobLink } from "../ui/page-layout.tsx";
+import { Empty, Section, QueryStatus, JobLink } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { DeadLetterDetails } from "../runs/dead-letter-details.tsx";
 import { UpdatesButton } from "../runs/run-table.tsx";
@@ -22,91 +22,64 @@ import { currentRoute, updateQuery, to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { SelectAllHeader } from "../ui/data-table.tsx";
-import { SearchFilter } from "../ui/filter.tsx";
+import { SHARED, sharedFilters, type Facet } from "../ui/facets.ts";
+import { FilterBar } from "../ui/filter-bar.tsx";
+import { failuresHeadline, hasFilters } from "../ui/list-headlines.ts";
+import { ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
 
-const PAGE = 100;
-const SHOWN_ERRORS = 8;
+const FACETS: readonly Facet[] = [{ name: "error", label: "Error contains" }, ...SHARED];
+const SHOWN_ERRORS = 5;
 const idOf = ({ job_id: id }: DeadLetter): string => id;
 
 export function Failures() {
   const { query } = currentRoute.value;
-  const [prefix = "", error = "", namespace = ""] = ["q", "error", "namespace"].map((name) => query.get(name) ?? "");
-  const filters = { prefix, error, namespace };
-  const key = letterQuery(filters);
-  const errors = useQuery<DeadErrors>(`/dead-letters/errors${key}`);
-  const result = useQuery<DeadLetter[]>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`);
-  const held = useStableList(result.body, key, idOf);
-  const { rows, fresh, gone, show } = held;
-  const changed = useOwnChange(held, result.body);
+  const filters = { ...sharedFilters(query), error: query.get("error") ?? "" };
+  const key = to(["dead-letters", "errors"], filters);
+  const errors = useQuery<DeadErrors>(key);
+  const list = useList(key, (paging) => to(["dead-letters"], { ...filters, ...paging }), idOf);
+  // A link can open a failure that isn't on the first page.
+  const open = query.get("job");
+  const isBeyond = open && list.next !== undefined && !list.rows?.some((row) => idOf(row) === open);
+  const linked = useQuery<DeadLetter[]>(isBeyond ? to(["dead-letters"], { ...filters, prefix: open, limit: 1 }) : undefined).body ?? [];
+  const rows = [...linked.filter((row) => idOf(row) === open), ...(list.rows ?? [])];
   const [picked, pick] = useState<SeenFailures>(new Map());
-  useEffect(() => pick(new Map()), [key]);
-  const again = (): void => {
+  useEffect(() => pick(new Map()), [key, list.isStale]);
+  // Only bulk actions reset the list. After an action on one job the rows stay put, so the user can work through them.
+  const again = (isReset = false): void => {
     pick(new Map());
     errors.again();
-    result.again();
+    list.again(isReset);
   };
-  // Only bulk actions refresh the list. After an action on one job the rows stay put, so the user can work through them.
-  const refreshAll = (): void => {
-    changed();
-    again();
-  };
-  const all = errors.body === undefined ? undefined : totalFailures(errors.body);
+  const groups = errors.body;
+  const all = groups?.matching ?? 0;
+  const isGrouped = groups !== undefined && groups.errors.length > 1 && groups.errors.some((group) => group.count > 1);
   return (
-    <>
-      <Head title="Failures">{all === undefined || errors.body === undefined ? "Loading…" : headline(all, errors.body, key !== "")}</Head>
-      <Filters filters={filters} />
-      <QueryStatus asked={result} what="Failures" />
-      {errors.body === undefined || errors.body.errors.length < 2 ? null : <ByError errors={errors.body} />}
-      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
-      {rows?.length === 0 ? <None isFiltered={key !== ""} /> : null}
-      {rows === undefined || rows.length === 0 ? null : (
-        <Section title={error === "" ? "By job" : "Jobs with this error"}>
-          <Table letters={rows} gone={gone} picked={picked} pick={pick} again={again} />
-        </Section>
+    <div class="list" aria-busy={list.isStale && list.isLoading}>
+      <ListHead title="Failures" says={groups?.matching === undefined ? undefined : failuresHeadline(all, groups.paused ?? 0, filters)} />
+      <FilterBar facets={FACETS} isStale={list.isStale} />
+      <QueryStatus asked={list} what="Failures" />
+      {isGrouped ? <ByError errors={groups} /> : null}
+      <UpdatesButton fresh={list.fresh} gone={list.gone.size} show={list.show} />
+      {list.isEmpty ? <None isFiltered={hasFilters(filters)} /> : null}
+      {isGrouped ? <h2 class="after">By job</h2> : null}
+      {rows.length === 0 ? null : <Table letters={rows} gone={list.gone} picked={picked} pick={pick} again={again} />}
+      <ShowMore list={list} />
+      {picked.size === 0 || list.isStale ? null : (
+        <Bulk picked={picked} all={all} filters={filters} pick={pick} again={() => again(true)} />
       )}
-      {result.next === undefined ? null : (
-        <p class="more soft">
-          Showing the first {PAGE}
-          {all === undefined ? "" : ` of ${all.toLocaleString("en")}`} by name. Filter by error, or select a job and then all that match.
-        </p>
-      )}
-      {picked.size === 0 ? null : <Bulk picked={picked} all={all ?? 0} filters={filters} pick={pick} again={refreshAll} />}
       <Commands filters={filters} />
-    </>
+    </div>
   );
 }
 
 type Picking = { readonly picked: SeenFailures; readonly pick: Dispatch<StateUpdater<SeenFailures>>; readonly again: () => void };
-
-function headline(all: number, { errors }: DeadErrors, isFiltered: boolean) {
-  if (all === 0) return isFiltered ? "No failures match." : "No failures need your attention.";
-  const [first] = errors;
-  const detail = errors.length === 1 || first === undefined ? "" : ` ${errors.length} different errors. The most common: ${first.error}`;
-  return (
-    <>
-      <b class="failed">{count(all, isFiltered ? "matching job" : "job")}</b> failed with no retries left.{" "}
-      <span class="told">{detail}</span>
-    </>
-  );
-}
-
-function Filters({ filters: { prefix, error, namespace } }: { readonly filters: LetterFilters }) {
-  return (
-    <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
-      <SearchFilter id="find" label="Job ID starts with" name="q" value={prefix} resets="job" />
-      <SearchFilter label="Error contains" name="error" value={error} resets="job" />
-      <SearchFilter label="Namespace" name="namespace" value={namespace} resets="job" />
-      {prefix + error + namespace === "" ? null : <a href={to(["failures"])}>Show all</a>}
-    </form>
-  );
-}
 
 function ByError({ errors: { errors } }: { readonly errors: DeadErrors }) {
   const [isExpanded, showAll] = useState(false);
   const hidden = isExpanded ? 0 : Math.max(0, errors.length - SHOWN_ERRORS);
   return (
     <Section title="By error" note="Errors that differ only in numbers are grouped">
-      <Errors errors={errors.slice(0, errors.length - hidden)} />
+      <Errors errors={errors.slice(0, errors.length - hidden)} within={Object.fromEntries(currentRoute.value.query)} />
       {hidden === 0 ? null : (
         <p class="more">
           <button type="button" class="link soft" onClick={() => showAll(true)}>
@@ -119,7 +92,7 @@ function ByError({ errors: { errors } }: { readonly errors: DeadErrors }) {
 }
 
 function None({ isFiltered }: { readonly isFiltered: boolean }) {
-  if (isFiltered) return null;
+  if (isFiltered) return <NoMatch what="failures" />;
   return (
     <Empty>
       A job appears here when its latest run fails with no retries left. It stays until it succeeds, or you rerun it or set it aside.{" "}
@@ -138,7 +111,6 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
       <thead>
         <tr>
           <SelectAllHeader isAll={isAll} toggle={() => pick(new Map(isAll ? [] : letters.map((each) => [each.job_id, each])))} />
-          <th>State</th>
           <th aria-sort="ascending">Job</th>
           <th>What happened</th>
           <th class="num">In a row</th>
@@ -156,7 +128,7 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
               <Row letter={letter} isGone={gone.has(letter.job_id)} isOpen={isOpen} picked={picked} pick={pick} again={again} />
               {isOpen ? (
                 <tr class="opened">
-                  <td colSpan={7}>
+                  <td colSpan={6}>
                     <DeadLetterDetails key={letter.execution_id} letter={letter} />
                   </td>
                 </tr>
@@ -187,11 +159,8 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
       <td class="fit pick">
         <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={toggle} />
       </td>
-      <td class="fit">
-        <State state={status} />
-      </td>
       <td class="name">
-        <JobLink id={id} />
+        <JobLink id={id} /> {status === "failed" ? null : <State state={status} />} {letter.paused ? <State state="paused" /> : null}
       </td>
       <td class="cut" title={error}>
         <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => updateQuery({ job: isOpen ? undefined : id })}>
@@ -205,12 +174,14 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
         <Time at={since} />
       </td>
       <td class="fit num">
-        {actions.map((action) => (
-          <Fragment key={action.label}>
-            {" "}
-            <ActionButton action={action} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />
-          </Fragment>
-        ))}
+        <span class="row-actions">
+          {actions.map((action) => (
+            <Fragment key={action.label}>
+              {" "}
+              <ActionButton action={action} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />
+            </Fragment>
+          ))}
+        </span>
       </td>
     </tr>
   );
@@ -255,19 +226,19 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
       ))}
       <ActionButton action={putAside} ids={ids} spaces={spaces} after={again} look="small" />
       <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Map())}>
-        Clear <kbd>Esc</kbd>
+        Clear
       </button>
     </div>
   );
 }
 
-function Commands({ filters: { prefix, error, namespace } }: { readonly filters: LetterFilters }) {
-  const options = Object.entries({ prefix, error, namespace }).flatMap(([name, value]) => (value === "" ? [] : [`--${name}`, value]));
+function Commands({ filters: { job_type: type = "", ...others } }: { readonly filters: LetterFilters }) {
+  const options = Object.entries({ ...others, type }).flatMap(([name, value]) => (value === "" ? [] : [`--${name}`, value]));
   return (
     <details class="commands">
       <summary>CLI commands</summary>
       <Command text={typeable(["pawl", "dead-letter", "ls", ...options])} />
-      <Command text={typeable(["pawl", "dead-letter", "redrive", "--all", ...options])} />
+      <Command text={typeable(["pawl", "dead-letter", "redrive", "--all", "--skip-paused", ...options])} />
     </details>
   );
 }

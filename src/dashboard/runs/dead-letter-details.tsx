@@ -1,15 +1,12 @@
-// The details of a dead letter: its attempts, output and payload, how long the job has been failing, and the jobs it blocks.
+// The details of a dead letter: its attempts, output and payload, when the job last succeeded, and the jobs it blocks.
 
-import type { ComponentChildren } from "preact";
 import { useQuery } from "../app/use-query.ts";
 import { blockedBy } from "../graph/job-states.ts";
-import { to } from "../app/router.ts";
 import type { DeadLetter, Execution, Graph, Job } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { JobSample } from "../overview/job-sample.tsx";
 import { Attempts } from "./attempts.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
-import { LastLine } from "./last-line.tsx";
 import { LinkToRun, Outputs } from "./output.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Steps } from "./steps.tsx";
@@ -17,7 +14,7 @@ import { Steps } from "./steps.tsx";
 const NAMED = 5;
 
 export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
-  const { job_id: id, execution_id: execution, error } = letter;
+  const { job_id: id, execution_id: execution } = letter;
   const job = `/jobs/${encodeURIComponent(id)}`;
   const run = useQuery<Execution>(execution === null ? undefined : `/executions/${encodeURIComponent(execution)}`, 0);
   const definition = useQuery<Job>(job, 0);
@@ -26,7 +23,6 @@ export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
   const { body: ended } = run;
   const payload = definition.body?.payload;
   const rows: readonly FactRow[] = [
-    ["Failing since", since(letter)],
     ["Last success", good.body === undefined ? (good.error ?? "…") : <Time at={good.body[0]?.end_time} none="none on record" />],
     ["Due", <Time at={letter.scheduled_at} seconds />],
     ["Next run", definition.body === undefined ? "…" : <Time at={definition.body.next_run} none="none" />],
@@ -35,12 +31,6 @@ export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
   return (
     <div class="two letter">
       <div>
-        <p class="why">
-          <code>
-            {error === "" ? "No reason given" : error}
-            <LastLine id={execution} error={error} attempt={letter.attempts} />
-          </code>
-        </p>
         {letter.status === "unknown" ? (
           <p>
             <b>Check whether the work was done.</b> The node was lost during this run. If the work wasn't done, run it again. If it was, set
@@ -66,20 +56,8 @@ export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
         <pre tabIndex={0} aria-label={`Payload of ${id}`} class="payload">
           {definition.body === undefined ? (definition.error ?? "…") : payload === null ? "none" : JSON.stringify(payload, null, 2)}
         </pre>
-        <a class="soft" href={to(["jobs", id])}>
-          View job
-        </a>
       </div>
     </div>
-  );
-}
-
-function since({ failures, failing_since: at }: DeadLetter): ComponentChildren {
-  return (
-    <>
-      <Time at={at} />
-      {failures > 1 ? `, ${failures.toLocaleString("en")} times in a row` : ""}
-    </>
   );
 }
 

@@ -4,9 +4,10 @@
 //      has failed again.
 
 import { askPages, change, errorMessage } from "../app/api.ts";
-import type { DeadErrors, DeadLetter } from "../app/types.ts";
+import { to } from "../app/url.ts";
+import type { DeadLetter } from "../app/types.ts";
 
-export type LetterFilters = { readonly prefix: string; readonly error: string; readonly namespace: string };
+export type LetterFilters = Readonly<Record<string, string>>;
 
 const SELECT_MAX = 10_000;
 const PAGE = 1_000;
@@ -17,17 +18,8 @@ export function errorSearchText(error: string): string {
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "") || error;
 }
 
-export function letterQuery(filters: LetterFilters, others: Readonly<Record<string, string>> = {}): string {
-  const named = Object.entries({ ...filters, ...others }).filter(([, value]) => value !== "");
-  return named.length === 0 ? "" : `?${new URLSearchParams(named).toString()}`;
-}
-
-export function totalFailures({ errors }: Pick<DeadErrors, "errors">): number {
-  return errors.reduce((sum, { count }) => sum + count, 0);
-}
-
 export async function fetchDeadLetters(filters: LetterFilters): Promise<readonly DeadLetter[]> {
-  const { body } = await askPages<DeadLetter>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`, { most: SELECT_MAX });
+  const { body } = await askPages<DeadLetter>(to(["dead-letters"], { ...filters, limit: PAGE }), { most: SELECT_MAX });
   return body.slice(0, SELECT_MAX);
 }
 

@@ -5,6 +5,7 @@ import { useQuery } from "../app/use-query.ts";
 import { errorSearchText } from "./dead-letters.ts";
 import { to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
+import type { Query } from "../app/url.ts";
 import { JobSample } from "../overview/job-sample.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { LastLine, wantsLine } from "./last-line.tsx";
@@ -29,7 +30,8 @@ function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boole
   return <LastLine id={letter.execution_id} error={letter.error} attempt={letter.attempts} lead={isAlone ? null : lead} />;
 }
 
-export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
+/** `within` has the filters that the errors were counted with. The links keep them. */
+export function Errors({ errors, within }: { readonly errors: Readonly<DeadErrors["errors"]>; readonly within?: Query }) {
   const withLines = errors
     .map(({ error }) => error)
     .filter(wantsLine)
@@ -42,9 +44,7 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
             <b class="failed">{count.toLocaleString("en")}</b>
           </td>
           <td class="cut" title={error}>
-            <a class="bare" href={to(["failures"], { error: errorSearchText(error) })}>
-              {error === "" ? "No reason given" : error}
-            </a>
+            <a href={to(["failures"], { ...within, error: errorSearchText(error) })}>{error === "" ? "No reason given" : error}</a>
             {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
           </td>
           <td class="fit when">

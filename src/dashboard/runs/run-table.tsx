@@ -12,7 +12,8 @@ import { LastLine } from "./last-line.tsx";
 import { SlowBadge } from "./slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { Link, JobLink } from "../ui/page-layout.tsx";
+import { to } from "../app/router.ts";
+import { JobLink } from "../ui/page-layout.tsx";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
@@ -48,15 +49,13 @@ export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = f
       <table class="stack runs">
         <thead>
           <tr>
-            <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
             {ofJob ? null : <th>Job</th>}
+            <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
             <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
             {shared.hasEnd ? <th aria-sort="descending">Ended</th> : null}
-            <th class="num minor">Late</th>
             <th class="num">Took</th>
-            <th class="num minor">Attempts</th>
             <th class="minor">Node</th>
-            <th>Reason</th>
+            <th>Details</th>
           </tr>
         </thead>
         <tbody>
@@ -69,6 +68,8 @@ export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = f
   );
 }
 
+/** A shorter delay isn't worth mentioning. */
+const LATE_MS = 1_000;
 const KINDS = { trigger: "started manually", backfill: "backfill", redrive: "redriven after a failure" } as const;
 
 function explainRun(run: Execution, rows: readonly Execution[]): string {
@@ -92,31 +93,33 @@ function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
   const { execution_id: id, job_id: job, range_count: many = 1 } = run;
   const why = explainRun(run, rows);
   const took = tookMs(run, nowMs.value);
-  const lateMs = run.attempt > 1 || isForPast(run) ? null : run.lateness_ms;
+  const lateMs = isForPast(run) ? 0 : (run.lateness_ms ?? 0);
+  const note = run.attempt > 1 ? `attempt ${run.attempt}` : lateMs >= LATE_MS ? `${duration(lateMs)} late` : "";
   const due = <Time at={run.scheduled_at} seconds />;
   return (
     <tr class={isGone ? "gone" : ""}>
-      <td class="fit">
-        <State state={run.detail ?? run.status} />
-      </td>
       {ofJob ? null : (
         <td class="name">
           <JobLink id={job} />
         </td>
       )}
       <td class="fit">
-        {id === null ? due : <Link path={["executions", id]}>{due}</Link>}
+        <State state={run.detail ?? run.status} />
+      </td>
+      <td class="fit">
+        {id === null ? due : <a href={to(["executions", id])}>{due}</a>}
         {many > 1 ? `, ${many.toLocaleString("en")} times` : ""}
       </td>
       {hasEnd ? <td class="fit soft later">{isOpen(run) ? "not yet" : <Time at={run.end_time ?? run.scheduled_at} seconds />}</td> : null}
-      <td class="fit num soft later minor">{lateMs === null ? "" : duration(lateMs)}</td>
       <td class="fit num when">{took === undefined ? "" : duration(took)}</td>
-      <td class="fit num later minor">{run.attempt || ""}</td>
       <td class="fit later minor">{run.node_id}</td>
-      <td class="cut soft" title={why}>
-        {isGone ? null : <SlowBadge run={run} times={times} />}
-        {why}
-        {isOpen(run) ? null : <LastLine id={id} error={why} attempt={run.attempt} />}
+      <td class="cut soft result" title={why}>
+        <div>
+          {isGone ? null : <SlowBadge run={run} times={times} />}
+          {why}
+          {isOpen(run) ? null : <LastLine id={id} error={why} attempt={run.attempt} />}
+          {note === "" ? null : <span class="mark">{note}</span>}
+        </div>
       </td>
     </tr>
   );

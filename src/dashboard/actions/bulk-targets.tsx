@@ -1,0 +1,23 @@
+// The parts of a confirmation that name the affected jobs, and ask about the paused ones.
+
+const NAMED_MAX = 8;
+
+export function Targets({ ids, total = ids.length }: { readonly ids: readonly string[]; readonly total?: number }) {
+  const named = ids.slice(0, NAMED_MAX);
+  const more = total > named.length ? ` and ${(total - named.length).toLocaleString("en")} more` : "";
+  return named.length === 0 ? null : <p class="targets">{named.join(", ") + more}</p>;
+}
+
+type PausedProps = Readonly<{ paused: number; total: number; isIncluded: boolean; include: (isIncluded: boolean) => void }>;
+
+export function PausedQuestion({ paused, total, isIncluded, include }: PausedProps) {
+  if (paused === 0) return null;
+  if (paused === total)
+    return <p>{total === 1 ? "This job is paused. It" : "All of these jobs are paused. Each"} will run once, and stay paused.</p>;
+  return (
+    <label class="field">
+      <input type="checkbox" checked={isIncluded} onChange={() => include(!isIncluded)} /> {paused.toLocaleString("en")} of the{" "}
+      {total.toLocaleString("en")} selected jobs {paused === 1 ? "is paused. Include it?" : "are paused. Include them?"}
+    </label>
+  );
+}

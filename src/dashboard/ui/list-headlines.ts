@@ -1,0 +1,41 @@
+// The headlines of the job, run and failure lists. They use only the node's counts, never the rows that happen to be loaded.
+
+import type { ExecutionCounts, JobCounts } from "../../client/index.ts";
+import type { Query } from "../app/url.ts";
+import { count } from "../format/humanize.ts";
+
+/** `filter` is the URL parameter and value that narrow the list to what the note counts. */
+type Note = { readonly text: string; readonly filter: readonly [string, string] | undefined };
+export type ListHeadline = { readonly text: string; readonly notes: readonly Note[] };
+
+export const hasFilters = (filters: Query): boolean => Object.values(filters).some(Boolean);
+
+function note(n: number, words: string, filter?: Note["filter"]): readonly Note[] {
+  return n === 0 ? [] : [{ text: `${n.toLocaleString("en")} ${words}`, filter }];
+}
+
+/** An unfinished count is only a lower bound, so it gets no notes, and never claims that there is nothing. */
+function counted({ total, complete }: ExecutionCounts, noun: string, filters: Query, notes: readonly Note[]): ListHeadline | undefined {
+  const text = `${count(total, noun)}${hasFilters(filters) ? " found" : ""}.`;
+  if (!complete) return total === 0 ? undefined : { text: `At least ${text}`, notes: [] };
+  return { text, notes: notes.filter(({ filter }) => !filter || !filters[filter[0]]) };
+}
+
+export function jobsHeadline(counts: JobCounts, filters: Query): ListHeadline | undefined {
+  return counted(counts, "job", filters, [
+    ...note(counts.failed, "failed last time", ["last", "failed"]),
+    ...note(counts.unknown, "with an unknown result", ["last", "unknown"]),
+    ...note(counts.paused, "paused", ["status", "paused"]),
+    ...note(counts.finished, "finished"),
+  ]);
+}
+
+export function runsHeadline(counts: ExecutionCounts, { status, ...others }: Query): ListHeadline | undefined {
+  return counted(counts, status ? `${status} run` : "run", others, status ? [] : note(counts.failed, "failed", ["status", "failed"]));
+}
+
+export function failuresHeadline(total: number, paused: number, filters: Query): ListHeadline {
+  if (total === 0) return { text: hasFilters(filters) ? "0 failures found." : "No failures need your attention.", notes: [] };
+  const text = `${count(total, hasFilters(filters) ? "matching job" : "job")} ${total === 1 ? "needs" : "need"} you.`;
+  return { text, notes: note(paused, paused === 1 ? "is paused" : "are paused") };
+}

@@ -1,0 +1,56 @@
+// What the job, run and failure lists show above and below their rows.
+
+import { Fragment, type ComponentChildren } from "preact";
+import { currentRoute, to } from "../app/router.ts";
+import type { List } from "../app/use-list.ts";
+import { searchIn } from "./facets.ts";
+import type { ListHeadline } from "./list-headlines.ts";
+import { Empty, Head } from "./page-layout.tsx";
+
+function urlWith(name: string, value: string): string {
+  const { parts, query } = currentRoute.value;
+  return to(parts, { ...Object.fromEntries(query), cursor: undefined, [name]: value });
+}
+
+export function ListHead({ says, ...head }: Readonly<{ title: string; says: ListHeadline | undefined; actions?: ComponentChildren }>) {
+  const notes = says?.notes.map(({ text, filter }, i, { length }) => (
+    <Fragment key={i}>
+      {filter ? (
+        <a class={filter[1]} href={urlWith(...filter)}>
+          {text}
+        </a>
+      ) : (
+        text
+      )}
+      {i === length - 1 ? "." : ", "}
+    </Fragment>
+  ));
+  return (
+    <Head small {...head}>
+      {says?.text ?? head.title} <span>{notes}</span>
+    </Head>
+  );
+}
+
+export function NoMatch({ what }: { readonly what: string }) {
+  const { parts, query } = currentRoute.value;
+  const { search, label } = searchIn(query);
+  const asText = urlWith("q", `${search} "${label}"`.trim());
+  return (
+    <Empty>
+      No {what} match.{" "}
+      {label === "" || query.has("label") ? <a href={to(parts)}>Show all</a> : <a href={asText}>Search for {label} as text</a>}
+    </Empty>
+  );
+}
+
+export function ShowMore({ list: { rows, next, isLoading, more } }: { readonly list: List<unknown> }) {
+  if (rows === undefined || (next === undefined && !isLoading)) return null;
+  return (
+    <p class="more">
+      <button type="button" aria-disabled={isLoading} onClick={() => isLoading || more()}>
+        {isLoading ? "Searching…" : rows.length === 0 ? "Keep searching" : "Show more"}
+      </button>
+    </p>
+  );
+}
