@@ -274,7 +274,7 @@ export const graph = Type.Object({
 const deadLetter = Type.Object({
   job_id: text, execution_id: orNull(text), job_type: text, namespace: text, status: Type.Enum(["failed", "unknown"]), error: text,
   attempts: count, scheduled_at: instant, ended_at: instant,
-  failures: Type.Integer({ minimum: 0, description: "Consecutive failed executions" }), failing_since: instant,
+  failures: Type.Integer({ minimum: 0, description: "Consecutive failed executions since one was last handled" }), failing_since: instant,
   steps: Type.Optional(Type.Integer({ minimum: 1, description: "Stored steps. A redrive must then say whether to resume" })),
   payload_changed: Type.Optional(Type.Boolean({ description: "The payload or inputs have changed since the run, so it can't resume" })),
   paused: Type.Optional(Type.Boolean({ description: "The job is paused. A redrive runs it anyway" })),

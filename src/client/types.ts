@@ -244,7 +244,7 @@ export type Live = {
   readonly slots: number;
   readonly queued: number;
   readonly retrying: number;
-  /** Older servers don't send this. */
+  /** Absent until they are counted. */
   readonly sleeping?: number;
   readonly due_waiting: number;
   readonly started_per_second: number | null;
@@ -256,6 +256,12 @@ export type Live = {
   /** Present while jobs are due that no node can run; up to ten are named. */
   readonly no_node?: { readonly count: number; readonly jobs: readonly { readonly job_id: string; readonly text: string }[] };
   readonly jobs: number;
+  /**
+   * No job counts twice. Failing jobs, alerts and finished jobs count only if paused, and those in `no_node` don't count. `blocked` jobs
+   * depend on one that is failing or held back. A calendar excludes all runs of `never_due` jobs. `on_time` ignores a pause of the cluster.
+   * Absent until the jobs are counted.
+   */
+  readonly jobs_by_condition?: Readonly<Record<"on_time" | "paused" | "queue_paused" | "overdue" | "without_node" | "blocked" | "never_due", number>>;
   /** Recurring jobs whose newest run failed, or ended nobody knows how. */
   readonly failing: number;
   /** Failures that nobody has decided about; absent in answers of a server that is older. */
@@ -263,7 +269,7 @@ export type Live = {
   readonly members: { readonly healthy: number; readonly all: number };
   readonly leader_id: string | null;
   /** Older servers don't send this. */
-  readonly health?: Pick<ClusterHealth, "class" | "problems">;
+  readonly health?: Pick<ClusterHealth, "class" | "problems"> & { readonly problem_count: number };
   /** Nothing starts anywhere; absent in answers of a server that is older. */
   readonly paused?: Halt | null;
 };

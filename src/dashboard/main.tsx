@@ -5,7 +5,7 @@ import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { signedOut } from "./app/api.ts";
 import { cliCallbackUrl } from "./access/oidc.ts";
 import { installSanitizer } from "./app/sanitize-hook.ts";
-import { failureCount } from "./overview/failing-jobs.ts";
+import { badgesOf } from "./overview/headline.ts";
 import { count } from "./format/humanize.ts";
 import { listenToKeys } from "./app/keyboard.ts";
 import { live, lostSinceMs, startClock } from "./app/live-stats.ts";
@@ -102,8 +102,7 @@ function findJob(): void {
 
 function NavBar() {
   const [open = ""] = currentRoute.value.parts;
-  const failing = failureCount(live.value);
-  const problems = live.value?.health?.problems.length ?? 0;
+  const { failures: failing, cluster: problems } = badgesOf(live.value);
   const nav = useRef<HTMLElement>(null);
   // On narrow screens the navigation scrolls, so keep the current page's link in view.
   useEffect(() => {
@@ -125,7 +124,7 @@ function NavBar() {
           .map(({ path, title }) => (
             <a key={title} href={to(path)} aria-current={open === (path[0] ?? "") ? "page" : undefined}>
               {title}
-              {path[0] === "failures" && failing > 0 ? <b aria-label={`${failing} need you`}>{failing}</b> : null}
+              {path[0] === "failures" && failing > 0 ? <b aria-label={`${failing} need you`}>{failing.toLocaleString("en")}</b> : null}
               {path[0] === "cluster" && problems > 0 ? <b aria-label={count(problems, "problem")}>{problems}</b> : null}
             </a>
           ))}

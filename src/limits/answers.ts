@@ -6,10 +6,8 @@ export const answerLimits = {
   /** After a restart, activity counts are rebuilt from history. These limit the CPU time and the number of rows (36 bytes each). */
   pastActivitySpendMs: 3_000,
   pastActivityRowsMax: 131_072,
-  /**
-   * Finding the jobs that no node can run is slow, so the result is cached. Its lifetime is the computation time multiplied by this factor.
-   */
-  strandedRest: 200,
+  /** Counting jobs by condition scans the job table. The result is cached for this many times as long as the scan took. */
+  censusRest: 100,
   /** How many forecasts are cached. Each set of namespaces has its own forecast, which takes 80 KiB. */
   forecastsKeptMax: 256,
   /** How many extra reads are allowed when a filter by job or node would otherwise leave a page empty. */

@@ -127,7 +127,7 @@ test("a dead letter is shown with the details for triage", async (t) => {
   const { stdout } = await ranWith(["dead-letter", "show", "load"], { env: fake.env });
   for (const part of [
     /error +no such host/,
-    /failures +4 in a row, since 2026-11-20/,
+    /failures +4 unhandled, since 2026-11-20/,
     /last_success +2026-11-19 09:00:00Z \(x-2\)/,
     /attempts +#3 failed on n/,
     /payload +\{"url":"http:\/\/x\/"\}/,

@@ -104,6 +104,7 @@ test("a chain counts with its first job, except on-failure jobs and those behind
     const upstreams = ids.map((id) => ({ jobId: id, on }));
     machine.create(jobId, spec({ kind: "after", upstreams }, { overlap: "queue" }, { paused }), 0);
   };
+  machine.create("same-schedule", spec(cron("0 15 * * *")), NOON + 3 * HOUR);
   machine.create("extract", spec(cron("0 15 * * *")), NOON + 3 * HOUR);
   machine.create("often", spec(cron("30 * * * *")), NOON + HOUR / 2);
   const loads = Array.from({ length: 30 }, (_, i) => `load-${i}`);
@@ -114,6 +115,6 @@ test("a chain counts with its first job, except on-failure jobs and those behind
   after("paused", ["extract"], "success", true);
   after("behind-paused", ["paused"]);
   const { perMinute, largest } = forecastOf(machine);
-  assert.deepEqual([perMinute[30], perMinute[180]], [1, 33]);
+  assert.deepEqual([perMinute[30], perMinute[180]], [1, 34]);
   assert.deepEqual([largest[0]?.job, largest[0]?.followers], [machine.job("extract"), 32]);
 });

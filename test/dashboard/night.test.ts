@@ -87,9 +87,12 @@ async function waiting({ page, client }: Scene): Promise<void> {
   const overdue = { job_type: "noop", queue: "slow", schedule_time: inHours(0) };
   await Promise.all(Array.from({ length: 4 }, () => client.jobs.submit(overdue)));
   await page.open("/");
-  await page.sees(/1 job needs you\. The other 100,0\d\d run on time\. A limit or a pause is holding back 3 runs\./);
+  await page.sees(/1 job needs you\. 100,0\d\d run on time\. 3 are waiting to start\./);
+  await client.jobs.pause("extract");
+  await page.sees(/1 is paused\..* 31 are blocked upstream\./);
+  assert.equal(await page.count('h1 a[href$="jobs?status=paused"]'), 1);
   await client.jobs.submit({ job_id: "train", job_type: "noop", schedule: { every: "PT1S" }, placement: { tags: ["gpu"] } });
-  await page.sees(/2 jobs need you.*1 job is due, but no node can run it\. train: No node has the tag gpu/);
+  await page.sees(/Failures ?1 .*1 job needs you\. No node can run 1 due job\..*train: No node has the tag gpu/);
   // A live update can move the chart between mouse down and mouse up, so retry the click.
   await until("a bar is open", WITHIN_MS, async () => {
     await page.tab.locator("rect.hit").last().click();
@@ -98,7 +101,7 @@ async function waiting({ page, client }: Scene): Promise<void> {
   await page.sees(/Runs in this bar.*Completed/);
   await looksRight(page, "overview");
   await client.jobs.cancel("train");
-  await page.sees(/^(?!.*no node can run).*1 job needs you/);
+  await page.sees(/^(?!.*No node can run).*1 job needs you/);
 }
 
 async function forecast({ page }: Scene): Promise<void> {
@@ -175,7 +178,7 @@ async function restart(t: TestContext, { page, home }: Scene, dead: RealNode): P
   });
   assert.deepEqual(counted, failures.map(Math.floor).reverse());
   await page.open("/?span=8h");
-  await page.tab.locator("rect.bad").first().waitFor();
+  await page.tab.locator("g:has(rect.bad) title", { hasText: "broken started failing" }).waitFor({ state: "attached" });
   assert.equal(await page.count("rect.blank"), 0);
   await page.open(`/?span=8h&at=${new Date((counted[0] ?? 0) * 60_000).toISOString()}`);
   await page.sees(/Runs in this bar.*Failed broken.*exit code 3.*Needs you/);

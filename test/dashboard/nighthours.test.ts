@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hasRecovered, describeTally, nightAt, describeRecovery, tallyOf } from "../../src/dashboard/overview/night-totals.ts";
-import { heldBack, isLate } from "../../src/dashboard/overview/health.ts";
+import { isLate } from "../../src/dashboard/overview/health.ts";
 
 test("a night runs from 18:00 to 08:00 on the viewer's clock, even across a DST change", () => {
   for (const [zone, now, from, to] of [
@@ -47,7 +47,7 @@ test("a job has recovered when its last result is a success", () => {
 
 test("a run held by a limit or a pause isn't late, but one awaiting a slot is", () => {
   const held = { due_waiting: 9, late_p99_ms: 60_000, unheld_late_p99_ms: 4, waiting_by_reason: { queue: 5, paused: 3, placement: 1 } };
-  assert.deepEqual([isLate(held), heldBack(held)], [false, 8]);
+  assert.equal(isLate(held), false);
   assert.equal(isLate({ ...held, waiting_by_reason: { slot: 1 } }), true);
   assert.equal(isLate({ ...held, unheld_late_p99_ms: 2_000 }), true);
   assert.equal(isLate({ due_waiting: 1, late_p99_ms: null }), true, "an older node gives no reasons");

@@ -7,8 +7,8 @@ import { failedRuns, failureSummary } from "../../src/dashboard/overview/failing
 import { parseLocalTime } from "../../src/dashboard/format/timestamps.ts";
 import { failureStreak, lastRun } from "../../src/dashboard/jobs/last-run.ts";
 import { searchIn } from "../../src/dashboard/ui/facets.ts";
-import { packLabels, runSteps, scaleOf, spanFor, medianDurationMs } from "../../src/dashboard/ui/time-scale.ts";
-import type { Execution, RecentRun } from "../../src/dashboard/app/types.ts";
+import { runSteps, scaleOf, spanFor, medianDurationMs } from "../../src/dashboard/ui/time-scale.ts";
+import type { DeadLetter, Execution, RecentRun } from "../../src/dashboard/app/types.ts";
 
 const NOON = Date.UTC(2026, 1, 12, 12);
 const MINUTE = 60_000;
@@ -55,6 +55,9 @@ test("a failure streak ignores runs that never started", () => {
   assert.equal(failureSummary(job), "2 times in a row: exit code 1");
   assert.equal(failureSummary({ ...job, recent: recent("failed", "completed") }), "3 attempts: exit code 1");
   assert.match(failureSummary({ ...job, error: null, retries: 0, recent: recent("unknown") }), /the outcome is unknown/);
+  const withLetter = (failures: number) => ({ ...job, letter: { failures } as DeadLetter });
+  assert.match(failureSummary(withLetter(1)), /^2 times in a row/, "handling a failure doesn't end the streak");
+  assert.match(failureSummary({ ...withLetter(40), recent: recent("failed") }), /^At least 40 times in a row/);
   const { newest, first } = failedRuns(job);
   assert.deepEqual([newest?.execution_id, first?.execution_id], ["x-1", "x-3"]);
 });
@@ -82,17 +85,6 @@ test("bar height reflects a run's duration, and failures go below the axis", () 
   assert.deepEqual(at(5), { up: 0, bad: 0, odd: 0, coming: 30 });
   assert.deepEqual([medianDurationMs(runs), medianDurationMs([run(1, "failed", 5)])], [900, undefined]);
   assert.deepEqual([4 * MINUTE, 240 * MINUTE, 5_760 * MINUTE, undefined].map(spanFor), ["1h", "24h", "6w", "6w"]);
-});
-
-test("overlapping labels move to another line, if one is free", () => {
-  const texts = [
-    { from: 0, wide: 0.2 },
-    { from: 0.1, wide: 0.2 },
-    { from: 0.3, wide: 0.1 },
-    { from: 0.15, wide: 0.05 },
-  ];
-  const [a, b, c] = texts;
-  assert.deepEqual(packLabels(texts, 2), [[a, c], [b]]);
 });
 
 test("a typed time is read in the displayed time zone", () => {

@@ -14,7 +14,7 @@ export async function signIn(page: Page): Promise<void> {
   await page.sees(/this isn't the admin token/);
   await page.write("Admin token", TOKEN);
   await page.press("Log in");
-  await page.sees(/[Nn]eeds you|Nothing is scheduled yet/);
+  await page.sees(/[Nn]eeds you|Nothing is scheduled/);
 }
 
 type Failures = { readonly failed: string; readonly refused: string };
@@ -204,7 +204,7 @@ export async function limitAndPause(page: Page, client: Client): Promise<void> {
 const MANY = 120;
 
 /**
- * Creates more than a page of jobs that are all due at the same time, and checks that the forecast suggests adding jitter. Then pauses and
+ * Creates more than a page of jobs that are all due at the same time, and checks that the forecast shows the peak. Then pauses and
  * deletes the jobs in bulk, and checks that the results are still shown after a reload.
  */
 export async function bulkActions(page: BrowserPage, client: Client): Promise<void> {
@@ -212,8 +212,7 @@ export async function bulkActions(page: BrowserPage, client: Client): Promise<vo
   const job = { job_type: "noop", schedule: { cron }, labels: { batch: "many" } };
   await Promise.all(Array.from({ length: MANY }, (_, i) => client.jobs.submit({ ...job, job_id: `many-${i}` })));
   await page.open("/forecast");
-  await page.press("List them");
-  await page.sees(/119 jobs with the same schedule.*Copy 120 commands.*pawl job update many-\d+ --jitter PT/);
+  await page.sees(/Busiest minutes.*many-\d+.* more starts/);
   const all = async (action: string): Promise<void> => {
     await page.open("/jobs?label=batch%3Dmany");
     await page.tab.getByLabel("Select all shown").check();

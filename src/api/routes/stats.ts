@@ -7,7 +7,7 @@ import { PawlError, messageOf } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { Rights } from "../../jobs/access.ts";
 import type { HealthReport } from "../../jobs/health/facts.ts";
-import { summarize } from "../../jobs/health/summary.ts";
+import { summarize, visibleFindings } from "../../jobs/health/summary.ts";
 import type { ActivityView, ClusterView } from "../../jobs/views.ts";
 import type { HeldBackView } from "../../jobs/views/heldbackview.ts";
 import { limits } from "../../limits.ts";
@@ -97,15 +97,44 @@ function presentActivity({ sinceMs, steps }: ActivityView, fromMs: number, toMs:
   };
 }
 
-function presentHeldBack({ reasons, lateMs, stranded: { count, jobs } }: HeldBackView): object {
+function presentHeldBack({ reasons, lateMs, conditions, stranded: { count, jobs } }: HeldBackView): object {
   const named = jobs.map(({ jobId, text }) => ({ job_id: jobId, text: text.slice(0, REASON_CHARS) }));
-  return { waiting_by_reason: reasons ?? null, unheld_late_p99_ms: lateMs ?? null, ...(count > 0 && { no_node: { count, jobs: named } }) };
+  return {
+    waiting_by_reason: reasons ?? null,
+    unheld_late_p99_ms: lateMs ?? null,
+    jobs_by_condition: conditions,
+    ...(count > 0 && { no_node: { count, jobs: named } }),
+  };
 }
 
 /** Readers share a stream, so it has only what `cluster:read` reveals. */
 function presentHealth({ findings }: HealthReport, namespaces: readonly string[] = ["*"]): object {
-  const summary = summarize(findings, new Rights(namespaces.map((name) => `cluster:read@${name}`)));
-  return { class: summary.class, problems: summary.problems };
+  const rights = new Rights(namespaces.map((name) => `cluster:read@${name}`));
+  const summary = summarize(findings, rights);
+  const all = visibleFindings(findings, rights).filter((finding) => finding.class !== "note");
+  return { class: summary.class, problems: summary.problems, problem_count: all.length };
+}
+
+type LiveView = Pick<ClusterView, "figures" | "leaderId" | "halt" | "health"> & { readonly members: readonly { healthy: boolean }[] };
+
+export function presentLive({ figures, members, leaderId, halt, health }: LiveView, namespaces: readonly string[] | undefined): object {
+  return {
+    running: figures.running,
+    slots: figures.slots,
+    queued: figures.queued,
+    retrying: figures.retrying,
+    sleeping: figures.sleeping,
+    due_waiting: figures.dueWaiting,
+    late_p99_ms: figures.lateMs ?? null,
+    ...(figures.heldBack && presentHeldBack(figures.heldBack)),
+    jobs: figures.jobs,
+    failing: figures.failing,
+    ...(figures.deadLetters !== undefined && { dead_letters: figures.deadLetters }),
+    members: { healthy: members.filter(({ healthy }) => healthy).length, all: members.length },
+    leader_id: leaderId ?? null,
+    ...(health && { health: presentHealth(health, namespaces) }),
+    paused: presentHalt(halt && { ...halt, reason: halt.reason.slice(0, REASON_CHARS) }),
+  };
 }
 
 class Streams {
@@ -183,29 +212,16 @@ class StatsPoller {
     for (const reader of this.readers) if (reader.readableLength < limits.streamBufferMaxBytes / 2) reader.push(text);
   }
 
-  private frame({ figures, members, leaderId, halt, health }: ClusterView): object {
+  private frame(cluster: ClusterView): object {
+    const { figures } = cluster;
     const atMs = this.system.wallMs();
     const { last } = this;
     const passedS = last === undefined ? 0 : (atMs - last.atMs) / 1000;
     this.last = { started: figures.started, atMs };
     return {
       at: formatInstant(atMs),
-      running: figures.running,
-      slots: figures.slots,
-      queued: figures.queued,
-      retrying: figures.retrying,
-      sleeping: figures.sleeping,
-      due_waiting: figures.dueWaiting,
       started_per_second: passedS > 0 ? Math.max(0, Math.round((10 * (figures.started - (last?.started ?? 0))) / passedS) / 10) : null,
-      late_p99_ms: figures.lateMs ?? null,
-      ...(figures.heldBack && presentHeldBack(figures.heldBack)),
-      jobs: figures.jobs,
-      failing: figures.failing,
-      ...(figures.deadLetters !== undefined && { dead_letters: figures.deadLetters }),
-      members: { healthy: members.filter(({ healthy }) => healthy).length, all: members.length },
-      leader_id: leaderId ?? null,
-      ...(health && { health: presentHealth(health, this.namespaces) }),
-      paused: presentHalt(halt && { ...halt, reason: halt.reason.slice(0, REASON_CHARS) }),
+      ...presentLive(cluster, this.namespaces),
     };
   }
 

@@ -104,7 +104,7 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
     run: letter.execution_id,
     scheduled_at: letter.scheduled_at,
     ended_at: letter.ended_at,
-    failures: letter.failures < 2 ? undefined : `${letter.failures} in a row, since ${time(letter.failing_since)}`,
+    failures: letter.failures < 2 ? undefined : `${letter.failures} unhandled, since ${time(letter.failing_since)}`,
     last_success: last === null ? "none in the history" : `${time(last.scheduled_at)} (${last.execution_id})`,
     attempts: execution?.attempts ?? [],
     job_type: letter.job_type,

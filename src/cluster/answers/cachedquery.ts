@@ -22,6 +22,18 @@ export class CachedQuery<T> {
     return (this.finding ??= this.anew().finally(() => (this.finding = undefined)));
   }
 
+  /** Waits up to `waitMs` for the newest result. After that, returns the previous one if it expired less than `graceMs` ago. */
+  within(
+    timers: Pick<System, "after">,
+    { waitMs, graceMs }: { readonly waitMs: number; readonly graceMs: number },
+  ): Promise<T | undefined> {
+    const { promise: previous, resolve } = Promise.withResolvers<T | undefined>();
+    const timer = timers.after(waitMs, () => {
+      resolve(this.found !== undefined && this.system.monotonicMs() < this.found.untilMs + graceMs ? this.found.value : undefined);
+    });
+    return Promise.race([this.newest(), previous]).finally(() => timer.cancel());
+  }
+
   private async anew(): Promise<T> {
     const { value, spentMs } = await this.find();
     this.found = { value, untilMs: this.system.monotonicMs() + this.rest * spentMs };

@@ -5,7 +5,7 @@
 import { signal } from "@preact/signals";
 import { asOfMs, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
-import { isMajority } from "../overview/health.ts";
+import { ELECTING, isMajority } from "../overview/health.ts";
 
 /** The connection counts as lost after this long without a frame. The node sends one every second. */
 const SILENT_MS = 3_500;
@@ -19,8 +19,7 @@ const ELECTION_MS = 6_000;
 const POLL_MS = 2_000;
 const POLLS_PER_RETRY = 30;
 
-/** A placeholder leader id during an election. It is never a valid node id. */
-export const ELECTING = " ";
+export { ELECTING };
 
 export const live = signal<Live | undefined>(undefined);
 export const areStatsForbidden = signal(false);

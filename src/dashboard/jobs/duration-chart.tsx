@@ -3,17 +3,15 @@
 import { useQuery } from "../app/use-query.ts";
 import { isBad } from "./last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { to } from "../app/router.ts";
 import { runSteps, scaleOf, spanFor, medianDurationMs, type SpanName } from "../ui/time-scale.ts";
 import type { Execution, Occurrences } from "../app/types.ts";
 import { count, duration, outcomeText } from "../format/humanize.ts";
-import { Bars, ChartLabels, TimeChart, spanName, type ChartLabel } from "../ui/time-axis.tsx";
+import { Bars, TimeChart, spanName } from "../ui/time-axis.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "24h", "7d", "6w"];
 const RUNS = 500;
 const UPCOMING_MAX = 100;
 const NEAR = 4;
-const LABEL_MAX_CHARS = 40;
 
 export function DurationChart({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`;
@@ -61,20 +59,13 @@ function Chart({ path, fitting }: { readonly path: string; readonly fitting: Spa
   );
   return (
     <TimeChart label="Past and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
-      <Bars steps={runSteps(scale, runs, coming, nowMs.value)} scale={scale} told={summary} />
-      <ChartLabels scale={scale} said={failureLabels(bad)} />
+      <Bars
+        steps={runSteps(scale, runs, coming, nowMs.value)}
+        scale={scale}
+        told={summary}
+        top={(height) => duration(height ** 2)}
+        notes={bad.map((run) => ({ atMs: Date.parse(run.scheduled_at), text: outcomeText(run) }))}
+      />
     </TimeChart>
   );
-}
-
-/** Labels each distinct failure reason once, at its most recent run. */
-function failureLabels(bad: readonly Execution[]): readonly ChartLabel[] {
-  const newest = new Map<string, Execution>();
-  for (const run of bad) {
-    const text = outcomeText(run).slice(0, LABEL_MAX_CHARS);
-    if (!newest.has(text)) newest.set(text, run);
-  }
-  return [...newest].map(([text, { scheduled_at: at, status, execution_id: id }]) => {
-    return { atMs: Date.parse(at), state: status, text, address: to(["executions", id ?? ""]) };
-  });
 }

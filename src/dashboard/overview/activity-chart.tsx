@@ -9,7 +9,7 @@ import { scaleOf, stepsOf, medianDurationMs, type Scale, type SpanName, type Ste
 import type { Activity, Execution, Forecast } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
 import { barUrl, barsOf, openBarMs } from "./bar-details.tsx";
-import { Bars, ChartLabels, TimeChart, percent, positionOn, spanName, type ChartLabel } from "../ui/time-axis.tsx";
+import { Bars, TimeChart, percent, positionOn, spanName, type BarNote } from "../ui/time-axis.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "8h", "24h", "7d"];
@@ -36,9 +36,9 @@ export function useActivityChart(defaultSpan: SpanName): ChartData {
 }
 
 /** If `opens` is true, clicking a bar lists its runs. */
-type ChartProps = ChartData & { readonly running: readonly Execution[]; readonly said: readonly ChartLabel[]; readonly opens?: boolean };
+type ChartProps = ChartData & { readonly running: readonly Execution[]; readonly notes?: readonly BarNote[]; readonly opens?: boolean };
 
-export function ActivityChart({ scale, chosen, steps, forecast, running, said, since, opens = false }: ChartProps) {
+export function ActivityChart({ scale, chosen, steps, running, notes = [], since, opens = false }: ChartProps) {
   const knownMs = since === undefined ? nowMs.value : Date.parse(since);
   const bars = opens ? barsOf(steps, scale) : [];
   const legend = (
@@ -59,33 +59,39 @@ export function ActivityChart({ scale, chosen, steps, forecast, running, said, s
       )}
       <span>
         <i class="k-bad" />
-        below the line: went wrong
+        failed
       </span>
+      {steps.some(({ odd }) => odd > 0) ? (
+        <span>
+          <i class="k-odd" />
+          unknown or missed
+        </span>
+      ) : null}
       {since === undefined || knownMs <= scale.fromMs ? null : (
         <span>
           <i class="k-blank" />
           not counted before <Time at={since} />
         </span>
       )}
-      {bars.length === 0 ? null : <a href={barUrl(bars.at(-1))}>Open a bar</a>}
+      {bars.length === 0 ? null : (
+        <a class="on-focus" href={barUrl(bars.at(-1))}>
+          List the runs in the latest bar
+        </a>
+      )}
     </>
   );
   return (
     <TimeChart label="Past, current and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
-      <Peak scale={scale} forecast={forecast} />
-      <Bars steps={steps} scale={scale} told={summarize(steps)} knownMs={knownMs}>
-        {bars.map((atMs) => (
-          <rect
-            key={atMs}
-            class={atMs === openBarMs(scale) ? "hit open" : "hit"}
-            x={percent(positionOn(scale, atMs))}
-            width={percent(1 / scale.steps)}
-            height="100%"
-            onClick={() => navigate(barUrl(atMs))}
-          />
-        ))}
-      </Bars>
-      <ChartLabels said={said} scale={scale} />
+      <Bars
+        steps={steps}
+        scale={scale}
+        told={summarize(steps)}
+        knownMs={knownMs}
+        top={(starts) => count(starts, "start")}
+        notes={notes}
+        openMs={openBarMs(scale)}
+        onOpen={opens ? (atMs) => navigate(barUrl(atMs)) : undefined}
+      />
       {running.length === 0 ? null : <Lanes running={running} scale={scale} />}
     </TimeChart>
   );
@@ -101,33 +107,19 @@ function summarize(steps: readonly Step[]): string {
   return `${started} started, ${wrong}; ${sum((step) => step.coming).toLocaleString("en")} upcoming`;
 }
 
-/** Labels the busiest upcoming minute, if there is room next to it. */
-function Peak({ scale, forecast }: { readonly scale: Scale; readonly forecast: Forecast | undefined }) {
-  const busiest = forecast?.busiest[0];
-  if (busiest === undefined || forecast === undefined || busiest.count < 2) return null;
-  const at = positionOn(scale, Date.parse(busiest.at) + scale.stepMs);
-  if (Date.parse(busiest.at) < nowMs.value || at > 0.85) return null;
-  return (
-    <p class="busy" style={{ left: percent(at) }}>
-      {busiest.count.toLocaleString("en")} in a minute, {forecast.slots.toLocaleString("en")} slots
-    </p>
-  );
-}
-
 const LANES = 4;
 
 function Lanes({ running, scale }: { readonly running: readonly Execution[]; readonly scale: Scale }) {
   const longest = running.toSorted((a, b) => startMs(a) - startMs(b)).slice(0, LANES);
-  const more = running.length - longest.length;
   return (
     <ul class="lanes">
       {longest.map((run) => (
         <Lane key={run.execution_id} run={run} scale={scale} />
       ))}
-      {more > 0 ? (
+      {running.length > LANES ? (
         <li>
           <p class="soft">
-            and <a href={to(["executions"], { status: "running" })}>{more} more</a>
+            and <a href={to(["executions"], { status: "running" })}>more</a>
           </p>
         </li>
       ) : null}

@@ -2,6 +2,7 @@
 
 import { fetchApi, askPages, allowCached } from "../app/api.ts";
 import { failureStreak, isBad } from "../jobs/last-run.ts";
+import { badgesOf } from "./headline.ts";
 import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
 
 /** If more than this many jobs are failing, they are grouped by error instead of being listed one by one. */
@@ -10,7 +11,7 @@ const PAGES_MAX = 20;
 const RUNS = 24;
 
 export function failureCount(now: Live | undefined): number {
-  return now?.dead_letters ?? now?.failing ?? 0;
+  return badgesOf(now).failures;
 }
 
 export type FailingJob = ListedJob & { readonly letter?: DeadLetter | undefined };
@@ -51,8 +52,16 @@ export function failedRuns({ recent = [] }: Pick<ListedJob, "recent">): { readon
   return { ...(newest && { newest }), ...(first && { first }) };
 }
 
+/** A dead letter counts only the failures since one was last handled, and `recent` has only the last few runs. Both are lower bounds. */
+export function streakOf({ recent = [], letter }: Pick<FailingJob, "recent" | "letter">): { failures: number; isWhole: boolean } {
+  const seen = failureStreak(recent).length;
+  const failures = Math.max(seen, letter?.failures ?? 0);
+  return { failures, isWhole: failures === seen && (recent.length < RUNS || recent.some(({ status }) => status === "completed")) };
+}
+
 export function failingSince(job: FailingJob): string | null {
-  return job.letter?.failing_since ?? failedRuns(job).first?.scheduled_at ?? job.end_time;
+  if (job.letter?.failures === streakOf(job).failures) return job.letter.failing_since;
+  return failedRuns(job).first?.scheduled_at ?? job.end_time;
 }
 
 /** Sorts by when each job started failing, newest first, so a repeat failure doesn't reorder the list. */
@@ -68,9 +77,9 @@ export function failureSummary({
   retries,
   letter,
 }: Pick<FailingJob, "recent" | "error" | "retries" | "letter">): string {
-  const streak = letter?.failures ?? failureStreak(recent).length;
+  const { failures, isWhole } = streakOf({ recent, letter });
   const isUnknown = recent.find(isBad)?.status === "unknown";
   const why = error ?? (isUnknown ? "the outcome is unknown" : "no reason given");
-  if (streak > 1) return `${streak} times in a row${letter === undefined && streak >= RUNS ? " or more" : ""}: ${why}`;
+  if (failures > 1) return `${isWhole ? "" : "At least "}${failures} times in a row: ${why}`;
   return retries > 0 ? `${retries + 1} attempts: ${why}` : why;
 }

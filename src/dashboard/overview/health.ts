@@ -3,13 +3,11 @@
 import { capitalize } from "../../base/values.ts";
 import type { Live } from "../app/types.ts";
 
-const LATE_MS = 1_000;
+export const LATE_MS = 1_000;
+/** A placeholder leader id during an election. It is never a valid node id. */
+export const ELECTING = " ";
 
 type Waiting = Pick<Live, "due_waiting" | "late_p99_ms" | "unheld_late_p99_ms" | "waiting_by_reason">;
-
-export function heldBack({ waiting_by_reason: reasons }: Waiting): number {
-  return (["self", "key", "queue", "rate", "paused", "steps"] as const).reduce((sum, reason) => sum + (reasons?.[reason] ?? 0), 0);
-}
 
 export function latenessMs({ unheld_late_p99_ms: unheld, late_p99_ms: all }: Waiting): number | null {
   return unheld === undefined ? all : unheld;
@@ -29,11 +27,4 @@ type Problem = NonNullable<Live["health"]>["problems"][number];
 /** A node's name keeps its case. */
 export function problemSentence({ text, node_id: id }: Problem): string {
   return text.startsWith(`${id} `) || /^\w+\.pem /.test(text) ? text : capitalize(text);
-}
-
-/** The worst problem in a few words. It skips those that the headline words differently: elections, pauses and jobs without a node. */
-export function worstProblem({ health, members, no_node: noNode }: Pick<Live, "health" | "members" | "no_node">): string | undefined {
-  const skipped = ["paused", noNode && "no_node", isMajority(members) && "no_majority"];
-  const worst = health?.problems.find(({ code }) => !skipped.includes(code));
-  return worst && problemSentence(worst).replace(/(?: \(|: |, so |, and ).*/, "");
 }

@@ -20,7 +20,7 @@ export function peakMinutes<Minute extends { readonly count: number }>(
 }
 
 export function JobSample({ jobs, of, noun = "start" }: JobSampleProps) {
-  const more = of - jobs.reduce((sum, { followers = 0 }) => sum + 1 + followers, 0);
+  const more = of - jobs.reduce((sum, job) => sum + (job.followers === undefined ? 1 : job.count + job.followers), 0);
   return (
     <>
       {jobs.map(({ job_id: id, count: groupSize, followers }, i) => (
@@ -30,7 +30,8 @@ export function JobSample({ jobs, of, noun = "start" }: JobSampleProps) {
           {followers === undefined ? null : (
             <span class="soft">
               {" "}
-              (+{followers.toLocaleString("en")} after {groupSize === 1 ? "it" : "that schedule"})
+              ({groupSize === 1 ? "" : `+${(groupSize - 1).toLocaleString("en")} on its schedule, `}+{followers.toLocaleString("en")} after{" "}
+              {groupSize === 1 ? "it" : "them"})
             </span>
           )}
         </span>

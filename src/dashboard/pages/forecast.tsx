@@ -7,7 +7,6 @@ import { nowMs } from "../app/live-stats.ts";
 import { JobSample, peakMinutes } from "../overview/job-sample.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Empty, Head, Section, QueryStatus } from "../ui/page-layout.tsx";
-import { Spreading } from "../overview/jitter-advice.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { navigate, currentRoute, to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
@@ -57,7 +56,8 @@ function headline(body: Coming | undefined, busiest: { readonly at: string; read
       Busiest {when}: {about}
       {count(busiest.count, "start")} in a minute.{" "}
       <span>
-        {isTight ? `There are ${body.slots} slots, so some runs may have to wait.` : `${body.slots} slots are enough for all of them.`}
+        The cluster has {count(body.slots, "slot")}
+        {isTight ? ", so some runs may have to wait" : ""}.
       </span>
     </>
   );
@@ -107,8 +107,37 @@ function Minutes({ coming, fromMs, hours, most }: MinutesProps) {
     const hour = Math.floor(since / 60);
     rows.set(hour, [...(rows.get(hour) ?? []), { ...step, minute: since % 60 }]);
   }
+  const least = Math.min(...coming.steps.map((step) => step.count));
+  // The scale is logarithmic, so that one spike doesn't make all other minutes look alike.
+  const shade = (due: number): string =>
+    (most === least ? 0.5 : 0.1 + 0.9 * (Math.log(due / least) / Math.log(most / least)) ** 2).toFixed(2);
+  const levels = new Set([0, 1, 2, 3, 4].map((level) => Math.round(least * (most / least) ** (level / 4))));
   return (
     <figure class="minutes" aria-label={`Starts per minute for ${hours} hours, one hour per row`}>
+      <figcaption class="key">
+        Starts per minute
+        {[...levels].map((due) => (
+          <span key={due}>
+            <i class={due > coming.slots ? "hot" : ""} style={{ opacity: shade(due) }} />
+            {due.toLocaleString("en")}
+          </span>
+        ))}
+        {most > coming.slots ? (
+          <span>
+            <i class="hot" />
+            more starts than slots
+          </span>
+        ) : null}
+      </figcaption>
+      <div class="soft" aria-hidden="true">
+        <span>Minute</span>
+        <p>
+          {[0, 10, 20, 30, 40, 50].map((minute) => (
+            <span key={minute}>{clock(fromMs + minute * MINUTE_MS, zone.value).slice(2)}</span>
+          ))}
+        </p>
+        <span>Total</span>
+      </div>
       {Array.from({ length: hours }, (_, hour) => {
         const steps = rows.get(hour) ?? [];
         const atMs = fromMs + hour * HOUR_MS;
@@ -128,7 +157,7 @@ function Minutes({ coming, fromMs, hours, most }: MinutesProps) {
                   y="0"
                   width={CELL - 2}
                   height="14"
-                  fill-opacity={(0.12 + 0.88 * (due / most) ** 2).toFixed(2)}
+                  fill-opacity={shade(due)}
                 >
                   <title>{`${clock(Date.parse(at), zone.value)}: ${count(due, "start")}`}</title>
                 </rect>
@@ -164,9 +193,6 @@ function Busiest({ coming }: { readonly coming: Coming }) {
           </tr>
         ))}
       </DataTable>
-      {coming.busiest.map((minute) => (
-        <Spreading key={minute.at} minute={minute} />
-      ))}
     </Section>
   );
 }

@@ -4,11 +4,11 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { jobActions, deadLetterActions } from "../actions/actions.ts";
 import { useQuery } from "../app/use-query.ts";
 import { JOBS_MAX, sortByFailure, findFailing, findUnhandled } from "../overview/failing-jobs.ts";
-import { failureCount, failedRuns, failingSince, failureSummary } from "../overview/failing-jobs.ts";
+import { failureCount, failedRuns, failingSince, failureSummary, streakOf } from "../overview/failing-jobs.ts";
 import type { FailingJob } from "../overview/failing-jobs.ts";
 import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
 import { lastRun } from "../jobs/last-run.ts";
-import { ELECTING, areStatsForbidden, live, nowMs, leaderStatus } from "../app/live-stats.ts";
+import { areStatsForbidden, live, nowMs, leaderStatus } from "../app/live-stats.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
@@ -19,7 +19,7 @@ import { Empty, Head, Section, JobLink } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { BarDetails } from "../overview/bar-details.tsx";
 import { LastNight } from "../overview/last-night.tsx";
-import type { ChartLabel } from "../ui/time-axis.tsx";
+import type { BarNote } from "../ui/time-axis.tsx";
 import { NeverDue } from "../overview/never-due.tsx";
 import { ActivityChart, useActivityChart } from "../overview/activity-chart.tsx";
 import { NodeState } from "../cluster/node-status.tsx";
@@ -28,11 +28,12 @@ import { State } from "../ui/status-badge.tsx";
 import { RunStrip } from "../jobs/run-strip.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Undelivered } from "../alerts/undelivered.tsx";
-import { NoNode, attentionCount, healthHeadline } from "../overview/health-headline.tsx";
+import { headlineOf, needsYou } from "../overview/headline.ts";
+import { NoNode, Sentences } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../app/types.ts";
-import { heldBack, latenessMs } from "../overview/health.ts";
+import { LATE_MS, latenessMs } from "../overview/health.ts";
 import { count, duration } from "../format/humanize.ts";
 
 /** Runs shorter than this are left off the chart, because they would keep shifting the layout. */
@@ -44,7 +45,9 @@ export function Overview() {
   const chart = useActivityChart("1h");
   const running = useQuery<Execution[]>("/executions?status=running&limit=100");
   const { found, again } = useFailing();
-  const errors = useQuery<DeadErrors>(failureCount(live.value) > JOBS_MAX ? "/dead-letters/errors" : undefined, FAILING_POLL_MS);
+  const needsErrors = areStatsForbidden.value || failureCount(live.value) > JOBS_MAX;
+  const errors = useQuery<DeadErrors>(needsErrors ? "/dead-letters/errors" : undefined, FAILING_POLL_MS);
+  const failures = areStatsForbidden.value ? errors.body?.count : failureCount(live.value);
   const alerts = useQuery<Alert[]>("/alerts", FAILING_POLL_MS);
   const cluster = useQuery<Cluster>("/cluster", CLUSTER_POLL_MS);
   const calendars = useQuery<ListedCalendar[]>("/calendars", CLUSTER_POLL_MS);
@@ -56,13 +59,13 @@ export function Overview() {
   const alertRows = useFrozenRows(alerts.body, isStill, ({ job_id: id }) => id) ?? [];
   return (
     <div ref={box} onPointerMove={moved} onPointerDown={moved}>
-      <Headline failing={failing} />
+      <Headline failures={failures} />
       {live.value?.jobs === 0 ? <FirstSteps /> : <LastNight />}
       {areStatsForbidden.value ? (
         <Empty>The activity chart needs the permission cluster:read.</Empty>
       ) : (
         <>
-          <ActivityChart {...chart} running={lanes} said={(failing ?? []).flatMap(failureLabel)} opens />
+          <ActivityChart {...chart} running={lanes} notes={(failing ?? []).map(failureNote)} opens />
           <BarDetails scale={chart.scale} steps={chart.steps} />
         </>
       )}
@@ -71,10 +74,8 @@ export function Overview() {
           <Undelivered alerts={alertRows} />
           <ExpiringCertificates cluster={cluster.body} />
           <NeverDue calendars={calendars.body} />
-          <div id="needs">
-            <NoNode found={live.value?.no_node} />
-          </div>
-          {kinds === undefined || failureCount(live.value) <= JOBS_MAX ? (
+          <NoNode found={live.value?.no_node} />
+          {kinds === undefined || (failures ?? 0) <= JOBS_MAX ? (
             <NeedsYou failing={failing} again={again} />
           ) : (
             <FailuresByError errors={kinds} />
@@ -89,12 +90,8 @@ export function Overview() {
   );
 }
 
-/** Returns a chart label with the job's name, placed at the time when the job started failing. */
-export function failureLabel(job: FailingJob): readonly ChartLabel[] {
-  const { newest, first } = failedRuns(job);
-  const [since, state] = [job.letter?.failing_since ?? first?.scheduled_at, job.letter?.status ?? newest?.status];
-  if (since === undefined || state === undefined) return [];
-  return [{ atMs: Date.parse(since), state, text: job.job_id, address: to(["jobs", job.job_id]) }];
+function failureNote(job: FailingJob): BarNote {
+  return { atMs: Date.parse(failingSince(job) ?? ""), text: `${job.job_id} started failing` };
 }
 
 function FirstSteps() {
@@ -102,9 +99,9 @@ function FirstSteps() {
     <Section title="Get started">
       <ol class="steps">
         <li>
-          <b>
-            <a href={to(["new"])}>Create a job</a>
-          </b>{" "}
+          <a class="button first" href={to(["new"])}>
+            Create a job
+          </a>{" "}
           <span class="soft">in a form that shows when it will run.</span>
         </li>
         <li>
@@ -120,44 +117,35 @@ function FirstSteps() {
   );
 }
 
-function Headline({ failing: found }: { readonly failing: readonly ListedJob[] | undefined }) {
+function Headline({ failures }: { readonly failures: number | undefined }) {
   const now = live.value;
-  if (areStatsForbidden.value) return <Head title="Overview">{found === undefined ? "Loading…" : restrictedHeadline(found.length)}</Head>;
-  const failing = now === undefined ? 0 : attentionCount(now, found);
-  const title = failing === 0 ? "Overview" : `${count(failing, "job")} ${failing === 1 ? "needs" : "need"} you`;
+  if (areStatsForbidden.value) {
+    return <Head title="Overview">{failures === undefined ? "Overview" : <Sentences of={[needsYou(failures)]} />}</Head>;
+  }
+  const sentences = now && headlineOf(now);
   return (
-    <Head title={title} below={now === undefined ? <p class="facts">&nbsp;</p> : <Facts now={now} />}>
-      {now === undefined ? "Loading…" : healthHeadline(now, found, "#needs")}
+    <Head
+      title={sentences?.find(({ isAlarm }) => isAlarm)?.text ?? "Overview"}
+      below={now === undefined ? <p class="facts">&nbsp;</p> : <Facts now={now} />}
+    >
+      {sentences === undefined ? "Loading…" : <Sentences of={sentences} />}
     </Head>
   );
 }
 
-function restrictedHeadline(failing: number) {
-  if (failing === 0) return "None of your jobs needs you.";
-  return (
-    <>
-      <a class="failed" href="#needs">
-        {failing < JOBS_MAX ? count(failing, "job") : `${failing} jobs or more`} {failing === 1 ? "needs" : "need"} you
-      </a>
-      .
-    </>
-  );
-}
-
 function Facts({ now }: { readonly now: Live }) {
-  const { members, leader_id: leader } = now;
-  const lateMs = latenessMs(now);
-  const held = heldBack(now);
+  const { members } = now;
+  const lateMs = latenessMs(now) ?? 0;
   return (
     <ul class="facts">
       <li>
         <a href={to(["executions"], { status: "running" })}>
-          <b>{now.running}</b> running on {now.slots} slots
+          <b>{now.running.toLocaleString("en")}</b> running on {count(now.slots, "slot")}
         </a>
       </li>
       <li>
-        <a href={to(["executions"], { status: "queued" })}>
-          <b>{now.due_waiting}</b> due and waiting
+        <a href={to(["queues"])}>
+          <b>{now.due_waiting.toLocaleString("en")}</b> due and waiting
         </a>
       </li>
       {now.sleeping ? (
@@ -167,32 +155,23 @@ function Facts({ now }: { readonly now: Live }) {
           </a>
         </li>
       ) : null}
-      {held === 0 ? null : (
-        <li>
-          <a href={to(["queues"])}>
-            <b>{held.toLocaleString("en")}</b> held back
-          </a>
+      {lateMs > LATE_MS ? (
+        <li title="The 99th percentile over the last minute">
+          Slow starts are <b>{duration(lateMs)}</b> late
         </li>
-      )}
-      <li>
-        {lateMs === null ? (
-          <>{now.late_p99_ms === null ? "Nothing started" : "No late starts"} in the last minute</>
-        ) : (
-          <>
-            <b>{duration(lateMs)}</b> late at most<span class="wide">, for 99% of starts</span>
-          </>
-        )}
-      </li>
+      ) : null}
       <li>
         <a class={members.healthy < members.all ? "failed" : ""} href={to(["cluster"])}>
           <b>
             {members.healthy} of {members.all}
           </b>{" "}
-          members<span class="wide">{leader === null || leader === ELECTING ? ", no leader" : `, leader ${leader}`}</span>
+          members up
         </a>
       </li>
-      <li class="wide">
-        <a href={to(["wall"])}>Show on a wall</a>
+      <li class="wide to-wall">
+        <a class="button" href={to(["wall"])}>
+          Show on a wall
+        </a>
       </li>
     </ul>
   );
@@ -259,9 +238,9 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
 
 function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: () => void }) {
   const { job_id: id, recent = [], next_run: next, letter } = job;
-  const { newest, first } = failedRuns(job);
+  const { newest } = failedRuns(job);
   const what = failureSummary(job);
-  const isBefore = letter === undefined && first === recent.at(-1) && recent.length === 24;
+  const { failures, isWhole } = streakOf(job);
   const run = to(["executions", newest?.execution_id ?? ""]);
   const redrive = live.value?.dead_letters === undefined ? jobActions.trigger : deadLetterActions(new Map()).redrive;
   return (
@@ -282,18 +261,20 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
         <RunStrip runs={recent} />
       </td>
       <td class="fit when">
-        {(letter === undefined ? first === newest : letter.failures === 1) ? "" : isBefore ? "before " : "since "}
+        {failures < 2 ? "" : isWhole ? "since " : "at least since "}
         <Time at={failingSince(job)} />
       </td>
-      <td class="fit soft later">{job.status === "paused" ? "when resumed" : <Time at={next} relative none="none" />}</td>
+      <td class="fit soft later">{job.status === "paused" ? <State state="paused" /> : <Time at={next} relative none="none" />}</td>
       <td class="fit num">
-        {newest?.status === "unknown" || letter?.steps !== undefined ? (
-          <a class="button" href={to(["failures"], { q: id, job: id })}>
-            Review
-          </a>
-        ) : (
-          <ActionButton action={redrive} ids={[id]} spaces={job.namespace} after={again} look="small" label="Run again" />
-        )}
+        <span class="row-actions">
+          {newest?.status === "unknown" || letter?.steps !== undefined ? (
+            <a class="button" href={to(["failures"], { q: id, job: id })}>
+              Review
+            </a>
+          ) : (
+            <ActionButton action={redrive} ids={[id]} spaces={job.namespace} after={again} look="small" label="Run again" />
+          )}
+        </span>
       </td>
     </tr>
   );

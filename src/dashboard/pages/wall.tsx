@@ -7,11 +7,12 @@ import { Head } from "../ui/page-layout.tsx";
 import { LastNight } from "../overview/last-night.tsx";
 import { ActivityChart, useActivityChart } from "../overview/activity-chart.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { healthHeadline } from "../overview/health-headline.tsx";
+import { headlineOf } from "../overview/headline.ts";
+import { Sentences } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { me } from "../app/session.ts";
 import { zone, zoneLabel } from "../app/preferences.ts";
-import { failureLabel, useFailing } from "./overview.tsx";
+import { useFailing } from "./overview.tsx";
 
 /** Returns a warning if the data is stale, or undefined while it is live. */
 function staleness() {
@@ -34,12 +35,16 @@ export function Wall() {
   return (
     <div class={stale === undefined ? "wall" : "wall stale"}>
       <Head title="Wall" trail={me.value?.cluster.name}>
-        {stale ?? (now === undefined ? waiting : healthHeadline(now, found, to([])))}
+        {stale ?? (now === undefined ? waiting : <Sentences of={headlineOf(now)} />)}
       </Head>
       {stale === undefined ? <LastNight /> : null}
-      {stale === undefined && !areStatsForbidden.value ? (
-        <ActivityChart {...ribbon} running={[]} said={(found ?? []).flatMap(failureLabel)} />
+      {stale === undefined && found?.length ? (
+        <p class="night names">
+          <b>Failures include: </b>
+          {found.map(({ job_id: id }) => id).join(", ")}
+        </p>
       ) : null}
+      {stale === undefined && !areStatsForbidden.value ? <ActivityChart {...ribbon} running={[]} /> : null}
       <p class="acts soft">
         <a href={to([])}>Leave the wall</a>
         {document.fullscreenEnabled && document.fullscreenElement === null ? (

@@ -3,10 +3,10 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { clock, date, offsetMinutes } from "../format/timestamps.ts";
+import { clock, date, moment, offsetMinutes } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { currentRoute, to } from "../app/router.ts";
-import { spans, ticksOf, packLabels, type Scale, type SpanName, type Step } from "./time-scale.ts";
+import { spans, ticksOf, type Scale, type SpanName, type Step } from "./time-scale.ts";
 import { zone } from "../app/preferences.ts";
 import { DAY_MS } from "../../base/duration.ts";
 
@@ -105,6 +105,10 @@ export function TimeChart({ label, scale, names, chosen, legend, children }: Tim
   );
 }
 
+export type BarNote = { readonly atMs: number; readonly text: string };
+
+const NOTES_MAX = 10;
+
 type BarsProps = {
   readonly steps: readonly Step[];
   readonly scale: Scale;
@@ -112,84 +116,76 @@ type BarsProps = {
   readonly told: string;
   /** The area before this time has no data and is hatched, since blank space would suggest that nothing failed. */
   readonly knownMs?: number;
-  readonly children?: ComponentChildren;
+  /** Describes a bar's height, for the label at the top and for tooltips. */
+  readonly top?: (height: number) => string;
+  /** Extra lines for the tooltips. */
+  readonly notes?: readonly BarNote[];
+  readonly openMs?: number;
+  readonly onOpen?: ((atMs: number) => void) | undefined;
 };
 
-export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
-  const now = positionOn(scale, nowMs.value);
-  const max = Math.max(1, ...steps.map((step) => step.up + step.coming));
+function tooltip({ up, bad, odd, coming }: Step, atMs: number, { scale, top, notes = [] }: BarsProps): string {
+  const texts = new Set(notes.filter((note) => note.atMs >= atMs && note.atMs < atMs + scale.stepMs).map(({ text }) => text));
+  const figures = [up && top?.(up), coming && top && `${top(coming)} expected`, bad && `${bad} failed`, odd && `${odd} unknown or missed`];
+  return [moment(atMs, nowMs.value, zone.value), ...figures.filter(Boolean), ...[...texts].slice(0, NOTES_MAX)].join("\n");
+}
+
+export function Bars(props: BarsProps) {
+  const { steps, scale, told, knownMs = 0, top, openMs, onOpen } = props;
+  const max = Math.max(...steps.map((step) => step.up + step.coming));
   const wide = WIDTH / steps.length;
   const height = (n: number): number => (n === 0 ? 0 : Math.max(2, (66 * n) / max));
   return (
-    <svg class="time" viewBox={`0 0 ${WIDTH} 116`} height="116" preserveAspectRatio="none" role="img" aria-label={told}>
-      {knownMs <= scale.fromMs ? null : (
-        <>
-          <pattern id="hatch" width="8" height="8" patternUnits="userSpaceOnUse">
-            <path d="M0 8L8 0" />
-          </pattern>
-          <rect class="blank" y="20" width={percent(positionOn(scale, knownMs))} height="96" />
-        </>
+    <div class="plot">
+      {top === undefined || max === 0 ? null : (
+        <p class="maximum">
+          <span>{top(max)}</span>
+        </p>
       )}
-      {steps.map(({ up, bad, odd, coming }, i) => {
-        const x = i * wide + wide * 0.1;
-        const width = wide * 0.8;
-        const below = Math.max(6, Math.min(16, 6 + bad + odd));
-        return (
-          <g key={i}>
-            {coming === 0 ? null : <rect class="next" x={x} width={width} y={LINE - height(up + coming)} height={height(up + coming)} />}
-            {up === 0 ? null : <rect class="past" x={x} width={width} y={LINE - height(up)} height={height(up)} />}
-            {bad === 0 ? null : <rect class="bad" x={x} width={width} y={LINE + 12} height={below} />}
-            {odd === 0 ? null : (
-              <rect class="odd" x={x + (bad === 0 ? 0 : width / 2)} width={bad === 0 ? width : width / 2} y={LINE + 12} height={below} />
-            )}
-          </g>
-        );
-      })}
-      <path class="rack ahead" d={teeth(now * WIDTH, WIDTH, wide)} />
-      <path class="rack" d={teeth(0, now * WIDTH, wide)} />
-      {children}
-    </svg>
+      <svg class="time" viewBox={`0 0 ${WIDTH} 116`} height="116" preserveAspectRatio="none" role="img" aria-label={told}>
+        {knownMs <= scale.fromMs ? null : (
+          <>
+            <pattern id="hatch" width="8" height="8" patternUnits="userSpaceOnUse">
+              <path d="M0 8L8 0" />
+            </pattern>
+            <rect class="blank" y="20" width={percent(positionOn(scale, knownMs))} height="96" />
+          </>
+        )}
+        <path class="rack" d={teeth(steps.length)} />
+        {steps.map((step, i) => {
+          const { up, bad, odd, coming } = step;
+          if (up + bad + odd + coming === 0) return null;
+          const atMs = scale.fromMs + i * scale.stepMs;
+          const open = onOpen && up + bad + odd > 0 ? () => onOpen(atMs) : undefined;
+          const x = i * wide + wide * 0.1;
+          const width = wide * 0.8;
+          const below = Math.max(6, Math.min(16, 6 + bad + odd));
+          return (
+            <g key={i}>
+              <title>{tooltip(step, atMs, props)}</title>
+              {coming === 0 ? null : <rect class="next" x={x} width={width} y={LINE - height(up + coming)} height={height(up + coming)} />}
+              {up === 0 ? null : <rect class="past" x={x} width={width} y={LINE - height(up)} height={height(up)} />}
+              {bad === 0 ? null : <rect class="bad" x={x} width={width} y={LINE + 12} height={below} />}
+              {odd === 0 ? null : (
+                <rect class="odd" x={x + (bad === 0 ? 0 : width / 2)} width={bad === 0 ? width : width / 2} y={LINE + 12} height={below} />
+              )}
+              <rect
+                class={atMs === openMs ? "hit open" : open && "hit"}
+                fill="transparent"
+                x={i * wide}
+                width={wide}
+                height="100%"
+                onClick={open}
+              />
+            </g>
+          );
+        })}
+      </svg>
+    </div>
   );
 }
 
 /** Returns an SVG path that draws the axis as a sawtooth line, with one tooth per time step. */
-function teeth(from: number, until: number, wide: number): string {
-  const points = [`M${from.toFixed(1)} 96V94`];
-  for (let x = Math.ceil(from / wide) * wide; x + wide <= until + 0.01; x += wide)
-    points.push(`L${x.toFixed(1)} 94L${(x + wide).toFixed(1)} 87V94`);
-  return `${points.join("")}L${until.toFixed(1)} 94V96z`;
-}
-
-export type ChartLabel = { readonly atMs: number; readonly state: string; readonly text: string; readonly address: string };
-
-const LETTER_PX = 8.5;
-/** The approximate width of a character relative to the chart. Used on the wall page, where text scales with the chart. */
-const WALL_LETTER = 0.0088;
-const LINES = 3;
-
-/** Draws labels for failures under the axis. If they don't all fit, the first ones in the list take priority. */
-export function ChartLabels({ said, scale }: { readonly said: readonly ChartLabel[]; readonly scale: Scale }) {
-  const now = positionOn(scale, nowMs.value);
-  const visible = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
-  const letter = Math.max(LETTER_PX / chartPx.value, currentRoute.value.parts[0] === "wall" ? WALL_LETTER : 0);
-  const placed = visible.map((each) => {
-    const wide = letter * each.text.length + 0.01;
-    const step = Math.floor((each.atMs - scale.fromMs) / scale.stepMs);
-    // Labels must end before the "now" line, so they don't cross it.
-    return { ...each, wide, from: Math.max(0, Math.min((step + 0.1) / scale.steps, now - wide)) };
-  });
-  const lines = packLabels(placed, LINES);
-  return (
-    <>
-      {(lines.length === 0 ? [[]] : lines).map((line, i) => (
-        <div key={i} class="said">
-          {line.map(({ from, state, text, address }) => (
-            <a key={address} class={state} href={address} style={{ left: percent(from) }}>
-              {text}
-            </a>
-          ))}
-        </div>
-      ))}
-    </>
-  );
+function teeth(count: number): string {
+  return `M0 96V94${`l${WIDTH / count} -5v5`.repeat(count)}V96z`;
 }

@@ -96,17 +96,3 @@ export function ticksOf({ fromMs, toMs, tickMs }: Scale, offsetMs = 0): readonly
   for (let atMs = Math.ceil((fromMs + offsetMs) / tickMs) * tickMs - offsetMs; atMs < toMs; atMs += tickMs) ticks.push(atMs);
   return ticks;
 }
-
-type Placed = { readonly from: number; readonly wide: number };
-
-/** Packs labels in order into up to `maxLines` lines, dropping any that don't fit. Positions and sizes are fractions of a line. */
-export function packLabels<T extends Placed>(texts: readonly T[], maxLines: number): readonly (readonly T[])[] {
-  const lines: T[][] = [];
-  for (const text of texts) {
-    const isClearOf = ({ from, wide }: T): boolean => text.from + text.wide <= from || text.from >= from + wide;
-    const line = lines.find((each) => each.every(isClearOf));
-    if (line !== undefined) line.push(text);
-    else if (lines.length < maxLines) lines.push([text]);
-  }
-  return lines;
-}

@@ -10,11 +10,16 @@ export type HealthSummary = { class: Severity | "ok"; problems: (Note & { class:
 
 /** `findings` must be sorted worst first. */
 export function summarize(findings: readonly Finding[], rights: Rights): HealthSummary {
-  const visible = findings.flatMap((finding) => visiblePart(finding, rights) ?? []);
-  const distinct = [...Map.groupBy(visible, ({ text }) => text).values()].flatMap((same) => same.slice(0, 1));
+  const distinct = visibleFindings(findings, rights);
   const shown = [...Map.groupBy(distinct, (each) => `${each.class} ${each.code}`).values()].flatMap(abridged);
   const problems = shown.flatMap((each) => (each.class === "note" ? [] : [{ class: each.class, ...noteOf(each) }]));
   return { class: problems[0]?.class ?? "ok", problems, notes: shown.filter((each) => each.class === "note").map(noteOf) };
+}
+
+/** What the caller may see, without duplicates, and before long lists are shortened. */
+export function visibleFindings(findings: readonly Finding[], rights: Rights): Finding[] {
+  const visible = findings.flatMap((finding) => visiblePart(finding, rights) ?? []);
+  return [...Map.groupBy(visible, ({ text }) => text).values()].flatMap((same) => same.slice(0, 1));
 }
 
 function noteOf({ code, text, command, nodeId }: Finding): Note {

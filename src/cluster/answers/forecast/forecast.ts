@@ -65,6 +65,8 @@ export class ForecastBuilder {
   private readonly counts: Uint32Array;
   private readonly examples: Uint32Array;
   private readonly followers: Uint32Array;
+  /** A job with this cron expression that starts a chain, or 0. It makes a better example than a job that merely shares the schedule. */
+  private readonly chainExamples: Uint32Array;
   private readonly firstMs: Float64Array;
   private readonly byMinute: Uint32Array;
   private steadyExample = 0;
@@ -94,6 +96,7 @@ export class ForecastBuilder {
     const { end } = state.schedules;
     [this.counts, this.examples, this.firstMs] = [new Uint32Array(end), new Uint32Array(end), new Float64Array(end)];
     [this.followers, this.byMinute] = [new Uint32Array(end), new Uint32Array(minutes)];
+    this.chainExamples = new Uint32Array(end);
     this.heads = wanted === undefined ? new ChainHeads(state) : undefined;
   }
 
@@ -147,7 +150,7 @@ export class ForecastBuilder {
     const ref = jobs.schedule[head] as number;
     if (ref !== 0 && schedules.value(ref).kind === "every") return this.phase(ref, minute, job);
     if (ref === 0) this.add(minute, 1);
-    else this.grouped(ref, job, dueMs, job !== head);
+    else this.grouped(ref, job, dueMs, head);
     // A cron job that is due in the forecast's first two minutes may simply run every minute, so don't use it as an example.
     if (job === head && (ref === 0 || minute > 1)) this.byMinute[minute] ||= job;
   }
@@ -165,14 +168,16 @@ export class ForecastBuilder {
   }
 
   /** Adds a job to its schedule's group, unless the schedule was created after the forecast started. */
-  private grouped(ref: number, job: number, dueMs: number, isFollower: boolean): void {
+  private grouped(ref: number, job: number, dueMs: number, head: number): void {
     const { counts, firstMs } = this;
     const count = counts[ref];
     if (count === undefined) return;
     counts[ref] = count + 1;
     if (count === this.followers[ref]) this.examples[ref] = job;
-    if (isFollower) this.followers[ref] = (this.followers[ref] as number) + 1;
     if (count === 0 || dueMs < (firstMs[ref] as number)) firstMs[ref] = dueMs;
+    if (job === head) return;
+    this.followers[ref] = (this.followers[ref] as number) + 1;
+    if (this.queue === undefined || this.state.classOf(head).queue.name === this.queue) this.chainExamples[ref] ||= head;
   }
 
   private playIntervals(): void {
@@ -241,7 +246,8 @@ export class ForecastBuilder {
       refs.push(...(this.sizes[size] ?? []).slice(0, LARGEST - refs.length));
     }
     const groups = refs.map((ref) => {
-      return { ref, job: this.examples[ref] as number, count: this.counts[ref] as number, followers: this.followers[ref] as number };
+      const job = this.chainExamples[ref] || (this.examples[ref] as number);
+      return { ref, job, count: this.counts[ref] as number, followers: this.followers[ref] as number };
     });
     return groups.sort((a, b) => b.count - a.count);
   }

@@ -1,52 +1,51 @@
-// Live statistics on runs that are waiting or late. Finding the due jobs that no node can run takes a scan of the job table. The scan
-// happens only while the leader reports such a job, and its result is cached.
+// Live statistics on jobs and runs that are held back or late. Jobs are counted only while somebody watches, and the result is cached.
 
 import type { State } from "../../../jobs/state.ts";
 import type { QueueRow } from "../../../jobs/tables/groups.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import type { WaitReason, Waits } from "../../../jobs/views.ts";
 import type { HeldBackView } from "../../../jobs/views/heldbackview.ts";
-import { blockersOf, eligibleNodes } from "../../../jobs/views/waiting.ts";
+import { blockersOf } from "../../../jobs/views/waiting.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { CachedQuery, type TimedValue } from "../cachedquery.ts";
 import type { Slices } from "../slices.ts";
+import { JobCensus, LISTED_MAX, sumOf, type Tally } from "./job-census.ts";
 
-const STEP_CLASSES = 32;
-const STEP_ROWS = 2_048;
-const LISTED_MAX = 10;
-
-type Stranded = { count: number; readonly jobs: number[] };
+/** A busy node can take seconds to count millions of jobs. Frames must keep coming, or the dashboard reports a lost connection. */
+const PATIENCE = { waitMs: limits.liveStepMs / 2, graceMs: 30_000 };
 
 export class HeldBack {
   private readonly state: State;
   private readonly slices: Slices;
-  private readonly system: Pick<System, "wallMs">;
-  private readonly stranded: CachedQuery<ReadonlyMap<string, Stranded>>;
+  private readonly system: Pick<System, "wallMs" | "after">;
+  private readonly total: CachedQuery<ReadonlyMap<string, Tally>>;
+  private readonly bySpace: CachedQuery<ReadonlyMap<string, Tally>>;
   /** When the cluster or a queue was last seen paused. Tracked here because the state doesn't record when a pause ended. */
   private readonly pausedAtMs = new WeakMap<QueueRow | State, number>();
 
-  constructor(state: State, slices: Slices, system: Pick<System, "monotonicMs" | "wallMs">) {
+  constructor(state: State, slices: Slices, system: Pick<System, "monotonicMs" | "wallMs" | "after">) {
     this.state = state;
     this.slices = slices;
     this.system = system;
-    this.stranded = new CachedQuery(system, limits.strandedRest, () => this.search());
+    this.total = new CachedQuery(system, limits.censusRest, () => this.count(false));
+    this.bySpace = new CachedQuery(system, limits.censusRest, () => this.count(true));
   }
 
   /** `names` lists the caller's namespaces, and `waits` covers only those. `waits` is undefined while the leader is unreachable. */
   async of(waits: Pick<Waits, "reasons"> | undefined, names: readonly string[] | undefined): Promise<HeldBackView> {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
-    const found = (waits?.reasons.placement ?? 0) > 0 ? await this.stranded.newest() : new Map<string, Stranded>();
-    const visible = names?.flatMap((name) => found.get(name) ?? []) ?? [...found.values()];
+    const found = await (names === undefined ? this.total : this.bySpace).within(this.system, PATIENCE);
+    const visible = names?.flatMap((name) => found?.get(name) ?? []) ?? [...(found?.values() ?? [])];
     const jobs = visible
-      .slice(0, LISTED_MAX)
-      .flatMap((each) => each.jobs)
+      .flatMap((each) => each.strandedJobs)
       .slice(0, LISTED_MAX)
       .flatMap((job) => this.named(job, names));
     return {
       reasons: waits && Object.fromEntries(reasons.map(([reason, count]) => [reason, Math.round(count)])),
       lateMs: this.lateIn(names),
-      stranded: { count: visible.reduce((sum, { count }) => sum + count, 0), jobs },
+      conditions: found && sumOf(visible),
+      stranded: { count: visible.reduce((sum, { stranded }) => sum + stranded, 0), jobs },
     };
   }
 
@@ -85,36 +84,9 @@ export class HeldBack {
     return lateness.sort()[Math.ceil(lateness.length * 0.99) - 1];
   }
 
-  private async search(): Promise<TimedValue<ReadonlyMap<string, Stranded>>> {
-    const { state, slices } = this;
-    const { classes, jobs, everyNode } = state;
-    const hasNoNode = new Uint8Array(classes.end);
-    const found = new Map<string, Stranded>();
-    const nowMs = Math.max(state.clockMs, this.system.wallMs());
-    let [ref, job] = [1, 1];
-    const classesMs = await slices.whole(() => {
-      for (const end = Math.min(ref + STEP_CLASSES, hasNoNode.length); ref < end; ref++) {
-        if (classes.text(ref) !== "" && eligibleNodes(state, classes.value(ref).spec).length === 0) hasNoNode[ref] = 1;
-      }
-      return ref >= hasNoNode.length;
-    });
-    const jobsMs = await slices.whole(() => {
-      const { class: classOf, dueAtMs, liveCount, running } = jobs;
-      for (const end = Math.min(job + STEP_ROWS, jobs.rows.rowCount()); job < end; job++) {
-        if (hasNoNode[classOf[job] as number] !== 1 || !jobs.pool.has(job) || !jobs.enabled(job)) continue;
-        const dueMs = dueAtMs[job] as number;
-        const isNewestDue = (state.live.timerAtMs[jobs.liveHead[job] as number] as number) <= nowMs;
-        const asleep = isNewestDue ? 0 : state.live.sleepersOfJob.get(job);
-        const waits = (dueMs !== 0 && dueMs <= nowMs) || (liveCount[job] as number) > (running[job] as number) + asleep;
-        // Skip every-node jobs. Each per-node copy can only be waiting for its own node, and that node is already shown as down.
-        if (!waits || everyNode.isParent(job) || everyNode.copies.has(job)) continue;
-        const { name } = state.spaceOf(job);
-        const stranded = found.get(name) ?? { count: 0, jobs: [] };
-        if (stranded.count === 0) found.set(name, stranded);
-        if (stranded.count++ < LISTED_MAX) stranded.jobs.push(job);
-      }
-      return job >= jobs.rows.rowCount();
-    });
-    return { value: found, spentMs: classesMs + jobsMs };
+  private async count(isBySpace: boolean): Promise<TimedValue<ReadonlyMap<string, Tally>>> {
+    const census = new JobCensus(this.state, Math.max(this.state.clockMs, this.system.wallMs()), isBySpace);
+    const steps = census.steps();
+    return { value: census.tallies, spentMs: await this.slices.whole(() => steps.next().done === true) };
   }
 }
