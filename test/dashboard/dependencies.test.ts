@@ -47,6 +47,20 @@ test("every job blocked by a failure shows what it waits for, but an on-failure 
   assert.deepEqual(combineStatuses(all.slice(3, 4)), { state: "completed", word: "All completed" });
 });
 
+test("a job that the chain's run hasn't reached doesn't show the previous run's result", () => {
+  const states = (first: Node, second: Node, met = false): string => {
+    const edges = ["ab", "bc", "cd"].map(([from = "", to = ""]) => ({ from, to, on: "success" as const, met: met && from === "a" }));
+    const nodes = [first, second, node("c", "failed"), node("d", "completed")];
+    return [...graphStatuses({ nodes, edges, more: 0 }).values()].map(({ state }) => state).join(" ");
+  };
+  const [a, b] = [node("a", "completed"), node("b", "completed")];
+  assert.equal(states(a, b), "completed completed failed blocked");
+  assert.equal(states(a, { ...b, running: 1 }), "completed running waiting waiting");
+  assert.equal(states(node("a", "failed", { running: 1 }), b), "running waiting waiting waiting");
+  assert.equal(states(a, { ...b, status: "paused" }, true), "completed paused waiting waiting");
+  assert.equal(states(node("a", "failed"), b), "failed blocked blocked blocked");
+});
+
 test("a job that is waiting normally for others shows its last run", () => {
   const job = { status: "waiting", running: 0 } as const;
   const recent: RecentRun[] = [{ execution_id: "x", scheduled_at: "", status: "completed", took_ms: 1 }];

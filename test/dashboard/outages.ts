@@ -56,7 +56,7 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   assert.equal((await client.jobs.get("once")).revision, 2);
 
   // Wait until the runs and the revisions are shown before measuring. The two lists load separately, and each lengthens the page.
-  await page.sees(/Live.*started manually.*2 runs completed.*created it/);
+  await page.sees(/Live.*No output.*run duration.*(Completed started manually.*){2}created it/);
   await page.sees(/changed it · revision 2/);
   const before = await positions(page);
   proxy.cut(true);

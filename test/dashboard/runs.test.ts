@@ -33,13 +33,13 @@ async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
   for (let runs = 0; runs < 4; runs++) await runToEnd(client, "export");
   await page.open("/jobs/export");
   await page.press("Run now");
-  await page.sees(/Run finished.*exported 7 rows/);
-  await until("the table has it", WITHIN_MS, async () => (await page.count("table.runs tbody tr")) === 5);
+  await page.sees(/Last run Completed.*exported 7 rows/);
+  await until("the table has it", WITHIN_MS, async () => (await page.count(".story .completed")) === 5);
 
   await client.jobs.update("export", { payload: { argv: ["sh", "-c", "echo still exporting; sleep 600"] } });
   const { execution_id: id } = await client.jobs.trigger("export");
   await page.open("/jobs/export");
-  await page.sees(/Running now.*Slower than usual \(\d.*still exporting.*Runs.*Slower than usual/);
+  await page.sees(/Running now.*Slower than usual \(\d.*still exporting.*History.*Slower than usual/);
   await page.press("Cancel run");
   await page.sees(/export has been running for \d.*isn't retried/);
   await checkVisuals(page);
@@ -70,7 +70,7 @@ async function nameFailure(page: BrowserPage, client: Client): Promise<void> {
   }
   const { start_time: start, end_time: end } = await client.executions.get(id);
   const took = duration(Date.parse(end ?? "") - Date.parse(start ?? ""));
-  assert.deepEqual(await page.tab.locator(".run-line .soft, .runs td.when").allInnerTexts(), [`after ${took}`, took]);
+  assert.deepEqual(await page.tab.locator(".run-line > .soft, .story td.when").allInnerTexts(), [`after ${took}`, took]);
   await page.open(`/executions/${id}`);
   await page.sees(new RegExp(`backup failed after ${took}\\..*${ERROR_TEXT}`));
   await page.press("Start a new run");
@@ -99,7 +99,7 @@ async function explainSkips(page: BrowserPage, client: Client): Promise<void> {
     (await client.jobs.occurrences("train", { limit: 100 })).filter(({ status }) => status === "skipped");
   await until("more skips than `why` reads at once", WITHIN_MS, async () => (await skips()).length > 6);
   await page.open("/jobs/train");
-  await page.sees(/Skipped.{0,40}an earlier run was still waiting to start\. No node .{0,30}gpu/);
+  await page.sees(/runs skipped.{0,40}an earlier run was still waiting to start\. No node .{0,30}gpu/);
   const why = await client.jobs.why("train", { at: (await skips()).at(-1)?.at ?? "" });
   assert.match(why.text, /still waiting to start.*no node .*gpu/);
   assert.match(why.next_step, /pawl node ls/);
@@ -137,7 +137,9 @@ async function timeChain(page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.update("load-17", { payload: { duration_ms: 600_000 } });
   await client.jobs.trigger("extract");
   await page.open("/jobs/summary");
-  await page.sees(/or later\..*load-17 is already taking longer.*slowest job is load-17: .* so far.*load-17 and \d+ more.*slow, /);
+  await page.sees(
+    /or later\..*load-17 is already taking longer.*slowest job is load-17: .* so far.*\d+ jobs load-17, .*slow, .*summary Waiting/,
+  );
   await checkVisuals(page);
 }
 
@@ -151,7 +153,7 @@ async function showOthers(page: BrowserPage, client: Client): Promise<void> {
   await page.press("Run with");
   await page.write("region", "us");
   await page.press("Run");
-  await page.sees(/Completed with a warning.*with region=us.*exit code 24: 2 files vanished/);
+  await page.sees(/Last run Warned.*with region=us.*exit code 24: 2 files vanished/);
 }
 
 /** Asserts that the column is marked as sorted and that its values are in that order. Returns the values. */
@@ -171,11 +173,14 @@ async function showOrder(page: BrowserPage, client: Client): Promise<void> {
   await runToEnd(client, "backup");
   await runToEnd(client, "yearly");
   await client.jobs.backfill("yearly", { from: "2019-01-01T00:00:00Z", to: "2019-06-01T00:00:00Z" });
-  for (const address of ["/executions?job=yearly", "/jobs/yearly"]) {
+  for (const [address, column, rows] of [
+    ["/executions?job=yearly", "Ended", 3],
+    ["/jobs/yearly", "When", 4],
+  ] as const) {
     await until("all three have ended", WITHIN_MS, async () => {
       await page.open(address);
-      const ends = await sortedBy(page, "Ended", "descending");
-      return ends.length === 3 && !ends.includes("not yet");
+      const ends = await sortedBy(page, column, "descending");
+      return ends.length === rows && !ends.includes("not yet");
     });
   }
   await page.open("/");

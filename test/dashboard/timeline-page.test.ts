@@ -1,4 +1,4 @@
-// A job's timeline in a real browser: who changed what, the change that preceded failures, rollback, drift and audit links.
+// A job's page in a real browser: a failing job's first screen, who changed what, rollback, drift and audit links.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,10 +6,10 @@ import { createClient, type Client } from "../../src/client/index.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";
-import { findingsOn, topsOf } from "./visual-checks.ts";
+import { findingsOn } from "./visual-checks.ts";
 
-async function runOnce({ jobs, executions }: Client, status: string): Promise<void> {
-  const { execution_id: id } = await jobs.trigger("report");
+async function runOnce({ jobs, executions }: Client, status: string, job = "report"): Promise<void> {
+  const { execution_id: id } = await jobs.trigger(job);
   await until(`the run has ${status}`, 20_000, async () => (await executions.get(id)).status === status);
 }
 
@@ -27,8 +27,75 @@ async function breakJob(client: Client, api: string): Promise<void> {
   await runOnce(client, "failed");
 }
 
+async function checkFirstScreen(page: BrowserPage, client: Client): Promise<void> {
+  const { tab } = page;
+  const shell = (script: string) => ({ payload: { argv: ["sh", "-c", script] } });
+  const retry = { max_attempts: 3, initial_delay: "PT0.01S" };
+  await client.jobs.submit({
+    job_id: "prices",
+    job_type: "shell",
+    schedule: { cron: "0 6 1 1 *" },
+    retry,
+    ...shell("echo $((6 * 7)) rows"),
+  });
+  await tab.setViewportSize({ width: 1440, height: 900 });
+  await page.open("/jobs/prices");
+  await page.sees(/hasn't run yet.*created it/);
+  assert.equal(await page.count(".ribbon"), 0);
+  await client.queues.pause("default", "a test");
+  await tab.reload();
+  await page.sees(/It is due in .*, but can't start\. Its queue default is paused/);
+  await client.queues.resume("default");
+  await runOnce(client, "completed", "prices");
+  await tab.reload();
+  await page.sees(/Last run Completed.*42 rows/);
+
+  // Fail more runs than the page loads.
+  await client.jobs.update("prices", shell("seq 200; exit 3"));
+  const failOften = () => Promise.all(Array.from({ length: 26 }, () => runOnce(client, "failed", "prices")));
+  await failOften();
+  await tab.reload();
+  const text = await page.sees(
+    /Failing since .* \(26 runs\), after admin changed the command.*199.*run duration.*20 runs failed.*Earlier runs/,
+  );
+  assert.equal(text.match(/exit code 3/g)?.length, 1);
+  const answers = [
+    ".job-summary :text('seq 200')",
+    ":text('exit code 3')",
+    ".since p",
+    ".since button",
+    ".nexttimes time",
+    ".first:text('Run now')",
+  ];
+  for (const selector of answers) {
+    const box = await tab.locator(selector).first().boundingBox();
+    assert.ok(box !== null && box.y >= 0 && box.y + box.height <= 900, `${selector} is on the first screen`);
+  }
+  assert.deepEqual([await page.count("main .first"), await page.count(".nexttimes button")], [1, 0]);
+  await page.press("Skip a run");
+  await tab.locator(".nexttimes button").nth(1).click();
+  await page.press("Skip");
+  await page.sees(/Runs that will be skipped/);
+
+  await client.deadLetters.putAside("prices", "known");
+  await failOften();
+  await Promise.all([tab.waitForResponse(/executions\?to=.*limit=100/), tab.reload()]);
+  await page.sees(/Failing since .{1,30} or earlier, after admin/);
+
+  await tab.locator(".since button").click();
+  await page.sees(/Roll prices back to revision 1/);
+  await page.press("Roll back");
+  await page.sees(/No run has finished with the latest one/);
+  await page.press("View run");
+  await page.sees(/Failed 1–3 /);
+  await tab.goBack();
+  await page.sees(/Failing since/);
+  await page.press("Run now");
+  await page.sees(/^(?!.*Failing since).*Last run Completed.*42 rows/);
+}
+
 test(
-  "a job's timeline in a browser",
+  "a job's page in a browser",
   withChromium(async (t, path) => {
     const {
       nodes: [node],
@@ -46,18 +113,16 @@ test(
     await page.press("Log in");
 
     await t.test("shows changes between runs, the change before the failures, and drift", async () => {
-      await page.sees(/2 runs failed .*anna changed it .*1 run completed .*anna changed it · revision 2 cron 0 6 1 1 \* to 30 6 1 1 \*/);
+      await page.sees(/History.*(Failed .*){2}anna changed it .*Completed .*anna changed it · revision 2.* cron 0 6 1 1 \* to 30 6 1 1 \*/);
       await page.sees(/pawl apply --name shop \(commit 3f2a9c1, run by admin\) created it/);
-      await page.sees(/Failing since \S*anna changed the command .*It has drifted/);
+      await page.sees(/Failing since .* \(2 runs\), after \S*anna changed the command .*It has drifted/);
       await page.press("Compare two revisions");
       await page.write("From revision", "1");
       await until("both changes are listed", 20_000, async () => (await page.count(".compare .changes li")) === 2);
       assert.equal(await page.count("#page img"), 0);
       assert.deepEqual(await findingsOn(page), []);
     });
-    await t.test("sits beside the times and the definition, and the now marker stays visible in a narrow window", async () => {
-      const [story, ...others] = await topsOf(page, ".job-facts > section, .job-facts > div > section:first-child");
-      assert.deepEqual(others, [story, story]);
+    await t.test("the now marker stays visible in a narrow window", async () => {
       await page.tab.reload();
       await page.tab.locator(".now").waitFor();
       await page.tab.setViewportSize({ width: 390, height: 844 });
@@ -77,7 +142,7 @@ test(
       await page.press("Roll back to revision 1");
       await page.sees(/owner ben to nothing/);
       await page.press("Roll back");
-      await page.sees(/It matches what was last applied.*revision 5, same as 1/);
+      await page.sees(/revision 5, same as 1.*It matches what was last applied/);
     });
     await t.test("is reached from the audit page", async () => {
       await page.open("/audit?book=work");
@@ -85,7 +150,8 @@ test(
       await page.sees(/2 changes by 1 user/);
       assert.deepEqual(await findingsOn(page), []);
       await page.press("report");
-      await page.sees(/Story/);
+      await page.sees(/History/);
     });
+    await t.test("a failing job's first screen has every answer, and the error once", () => checkFirstScreen(page, client));
   }),
 );

@@ -64,6 +64,14 @@ test("runs that ended alike are one line, unless a change lies between them", ()
   assert.deepEqual(lines, [7, "2 failed", "1 completed", 3, "2 completed", 0]);
 });
 
+test("the newest runs, and runs with different errors, keep their own lines", () => {
+  const runs = historyFrom("------").runs.map((run, at) => ({ ...run, error: at === 5 ? "timeout" : "HTTP 404" }));
+  assert.deepEqual(
+    timelineEntries([], runs, 2).map((line) => "count" in line && line.count),
+    [1, 1, 3, 1],
+  );
+});
+
 test("an audit record links its target where a page shows it", () => {
   const linked = (action: string, target: string) => linkedDescription({ action, target, namespace: "shop" } as AuditRecord);
   assert.deepEqual(linked("job.update", "updated"), { before: "updated ", after: " in shop", path: ["jobs", "updated"], query: {} });

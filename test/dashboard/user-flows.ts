@@ -69,6 +69,7 @@ export async function edit(page: Page, client: Client): Promise<void> {
   await page.write("Attempts", "2");
   await page.press("Create");
   await page.sees(/made-here hasn't run yet.*At 07:00, Monday to Friday, Berlin/);
+  await page.press("Did it run");
   await page.write("At", "2026-01-02T07:00");
   await page.press("Check");
   await page.sees(/made-here didn't exist yet: it was created at .*pawl job history made-here --earlier/);

@@ -232,7 +232,7 @@ test("a waiting join reports which run and job it waits for", () => {
   assert.equal(awaitedRunOf(state, report), undefined);
   play.run("extract", "slow", "quick!");
   const run = `\\(for run ${awaitedRunOf(state, report)?.executionId} of extract\\)`;
-  assert.match(jobWaitsFor(state, report)?.text ?? "", new RegExp(`^waits for quick ${run}, which failed`));
+  assert.match(jobWaitsFor(state, report)?.text ?? "", new RegExp(`^waits for quick, which failed ${run}: `));
   play.run("extract", "quick");
   assert.match(jobWaitsFor(state, report)?.text ?? "", /^waits for slow \(for run \S+ of extract\)$/);
   assert.doesNotMatch(jobWaitsFor(state, report)?.text ?? "", new RegExp(run));

@@ -24,6 +24,8 @@ type JobStates = ReadonlyMap<string, GraphStatus & { readonly time: JobTime | un
 const DEFAULT_WIDTH_PX = 1_190;
 const TIMES_EVERY_MS = 5_000;
 
+const isWaiting = (status: GraphStatus | undefined): boolean => status?.state === "blocked" || status?.state === "waiting";
+
 export function DependencyGraph({ graph, id }: GraphProps) {
   const box = useRef<HTMLDivElement>(null);
   const [wide, setWidth] = useState(0);
@@ -44,7 +46,8 @@ export function DependencyGraph({ graph, id }: GraphProps) {
   const timed = [...graphStatuses(graph)].map(
     ([each, own]) => [each, { ...own, time: jobTime(each, jobs.get(each), nowMs.value) }] as const,
   );
-  const of: JobStates = new Map(timed);
+  // A waiting job's duration would be that of the chain's previous run.
+  const of: JobStates = new Map(timed.map(([each, own]) => [each, isWaiting(own) ? { ...own, time: undefined } : own]));
   const slowest = slowestOf(timed.flatMap(([, { time }]) => time ?? []));
   const estimate = useRef<Estimate | undefined>(undefined);
   if (isConsistent(graph, jobs)) estimate.current = estimateOf(graph, id, jobs, nowMs.value);
@@ -78,7 +81,7 @@ function GraphSvg({ picture, graph, of, choose }: GraphSvgProps) {
     const key = `${holders.get(from)} ${holders.get(end)}`;
     // An unmet edge isn't always pending, because `met` is reset once the edge has triggered a run. So also check that the downstream job
     // is waiting.
-    const isPending = !met && ["blocked", "waiting"].includes(of.get(end)?.state ?? "");
+    const isPending = !met && isWaiting(of.get(end));
     open.set(key, { isOpen: isPending || open.get(key)?.isOpen === true, on });
   }
   return (
@@ -112,11 +115,11 @@ function JobBox({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly
   const look = `box ${status?.state ?? ""}`;
   // A collapsed box shows the name and duration of just one job. It picks a failed job if there is one, and otherwise the slowest.
   const hasFailed = status?.state === "failed" || status?.state === "unknown";
-  const time = hasFailed ? own[0]?.time : slowestOf(own.flatMap((each) => each.time ?? []));
+  const time = hasFailed ? own.find((each) => each.state === status.state)?.time : slowestOf(own.flatMap((each) => each.time ?? []));
   const state = (
     <span class="timed">
       {status === undefined ? null : <State {...status} />}
-      <Took time={time} />
+      {status?.word.includes(", ") && !isSlow(time?.ms, time?.usual) ? null : <Took time={time} />}
     </span>
   );
   if (side === "self")
@@ -133,12 +136,17 @@ function JobBox({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly
         {state}
       </a>
     );
-  const more = (ids.length - (isFar ? 0 : 1)).toLocaleString("en");
   return (
-    <button type="button" class={`${look} fold`} data-side={side} title="Show them in the list" onClick={() => choose(ids)}>
+    <button
+      type="button"
+      class={`${look} fold`}
+      data-side={side}
+      title={`${status?.word}. Show them in the list`}
+      onClick={() => choose(ids)}
+    >
       <span class="names">
-        <b>{isFar ? `${more} ${side === "before" ? "earlier" : "later"} jobs` : (time?.id ?? id)}</b>
-        {isFar ? null : <span class="soft">and {more} more</span>}
+        <b>{count(ids.length, isFar ? `${side === "before" ? "earlier" : "later"} job` : "job")}</b>
+        {isFar ? null : <span class="soft">{time?.id ?? id}, …</span>}
       </span>
       {state}
     </button>

@@ -1,4 +1,5 @@
-// Derives the status of each job in a graph, including which jobs are blocked by a failure.
+// Derives the status of each job in a graph, including which jobs are blocked by a failure. A job that the chain's
+// current run hasn't reached is waiting, however its previous run ended.
 
 import { capitalize } from "../../base/values.ts";
 import { isFailing } from "./collapse.ts";
@@ -9,6 +10,7 @@ export type GraphStatus = { readonly state: string; readonly word: string };
 type GraphNode = Graph["nodes"][number];
 
 const WORDS: Readonly<Record<string, string>> = { unknown: "Outcome unknown" };
+const UNFINISHED = ["scheduled", "waiting", "queued", "paused"];
 /** Most urgent first. */
 const ORDER = ["failed", "unknown", "blocked", "running", "sleeping", "paused", "waiting"];
 
@@ -27,13 +29,26 @@ export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edg
   return found;
 }
 
-function statusOf(node: GraphNode, blocker: string): GraphStatus {
+/** Finds the jobs that a run of the chain has reached but not passed, and all jobs after them. */
+function stillToRun({ nodes, edges }: Graph): ReadonlySet<string> {
+  const [incoming, outgoing] = [Map.groupBy(edges, ({ to }) => to), Map.groupBy(edges, ({ from }) => from)];
+  const isReached = ({ job_id: id, status, running, awaited_run: awaited }: GraphNode): boolean =>
+    running > 0 || awaited !== undefined || (UNFINISHED.includes(status) && incoming.get(id)?.every(({ met }) => met) === true);
+  const unfinished = new Set(nodes.filter(({ status }) => UNFINISHED.includes(status)).map(({ job_id: id }) => id));
+  const found = new Set(nodes.filter(isReached).map(({ job_id: id }) => id));
+  for (const id of found) for (const { to } of outgoing.get(id) ?? []) if (unfinished.has(to)) found.add(to);
+  return found;
+}
+
+function statusOf(node: GraphNode, blocker: string, isAhead: boolean): GraphStatus {
   const { status, last_status: last, running } = node;
   if (running === node.sleeping) return { state: "sleeping", word: "Sleeping" };
   if (running > 0) return { state: "running", word: "Running" };
-  if (isFailing(node)) return { state: last ?? status, word: WORDS[last ?? ""] ?? capitalize(last ?? status) };
+  if (isFailing(node) && !isAhead && (blocker === "" || status !== "waiting"))
+    return { state: last ?? status, word: WORDS[last ?? ""] ?? capitalize(last ?? status) };
   if (status === "paused") return { state: "paused", word: "Paused" };
   if (blocker !== "" && status === "waiting") return { state: "blocked", word: `Waiting for ${blocker}` };
+  if (isAhead) return { state: "waiting", word: "Waiting" };
   if (last !== null) return { state: last, word: capitalize(last) };
   return status === "scheduled"
     ? { state: status, word: "Not yet run" }
@@ -41,11 +56,16 @@ function statusOf(node: GraphNode, blocker: string): GraphStatus {
 }
 
 export function graphStatuses(graph: Graph): ReadonlyMap<string, GraphStatus> {
+  const ahead = stillToRun(graph);
+  const failed = graph.nodes.filter((node) => isFailing(node) && !ahead.has(node.job_id)).map(({ job_id: id }) => id);
+  // A failure behind another failure belongs to an earlier run of the chain.
+  const stuck = blockedBy(failed, graph);
+  const behind = new Set(graph.edges.filter(({ from, on, met }) => stuck.has(from) && on === "success" && !met).map(({ to }) => to));
   const blocked = blockedBy(
-    graph.nodes.filter(isFailing).map(({ job_id: id }) => id),
+    failed.filter((id) => !behind.has(id)),
     graph,
   );
-  return new Map(graph.nodes.map((node) => [node.job_id, statusOf(node, blocked.get(node.job_id) ?? "")]));
+  return new Map(graph.nodes.map((node) => [node.job_id, statusOf(node, blocked.get(node.job_id) ?? "", ahead.has(node.job_id))]));
 }
 
 /** Summarizes a group with text like "3 failed, 12 blocked". The group's state is the worst state among its jobs. */
@@ -62,11 +82,12 @@ function rankOf(state: string): number {
   return (ORDER.indexOf(state) + ORDER.length + 1) % (ORDER.length + 1);
 }
 
-/** The graph's caption: the number of jobs, and how many are failed or blocked. */
+/** The graph's caption: the number of jobs, and how many of those shown are failed, blocked, running or waiting. */
 export function graphCaption(graph: Graph, statuses: ReadonlyMap<string, GraphStatus>): string {
-  const states = [...statuses.values()].map(({ state }) => state);
-  const [failed, blocked] = ["failed", "blocked"].map((state) => states.filter((each) => each === state).length);
+  const groups = Map.groupBy(statuses.values(), ({ state }) => state);
+  const parts = ["failed", "blocked", "running", "waiting"].flatMap((state) =>
+    groups.has(state) ? `${groups.get(state)?.length} ${state}` : [],
+  );
   const jobs = count(graph.nodes.length + graph.more, "job");
-  if (!failed) return jobs;
-  return `${jobs}, ${failed} failed${blocked ? ` and ${blocked} blocked` : ""}`;
+  return parts.length === 0 ? jobs : `${jobs}, ${graph.more > 0 ? "at least " : ""}${new Intl.ListFormat("en-GB").format(parts)}`;
 }

@@ -41,6 +41,30 @@ function hasExtraOptions(schedule: Definition["schedule"]): boolean {
   return schedule !== null && more.some((name) => name in schedule);
 }
 
+/** What the job does, when and for whom. */
+export function JobSummary({ job }: { readonly job: Definition }) {
+  const { schedule, namespace, owner, description } = job;
+  const command = commandOf(job) || job.job_type;
+  const isShort = cronSummary(schedule?.cron ?? "@daily") !== undefined && !hasExtraOptions(schedule);
+  return (
+    <div class="job-summary">
+      {description === "" ? null : <p>{description}</p>}
+      <code title={command}>{command}</code>
+      <span>
+        {isShort ? scheduleSummary(job) : job.schedule_text} {schedule === null ? <Time at={job.schedule_time} worded /> : null}
+      </span>
+      <span class="soft">
+        Namespace <a href={to(["jobs"], { namespace })}>{namespace}</a>
+      </span>
+      {owner === undefined ? null : (
+        <span class="soft">
+          Owner <a href={to(["jobs"], { owner })}>{owner}</a>
+        </span>
+      )}
+    </div>
+  );
+}
+
 export function DefinitionSection({ job }: { readonly job: Definition }) {
   const { schedule } = job;
   const json = JSON.stringify(job, null, 2);
@@ -48,29 +72,10 @@ export function DefinitionSection({ job }: { readonly job: Definition }) {
   const rowsWhere = (isDefault: boolean): readonly FactRow[] =>
     settings.flatMap(([name, value, is]): FactRow[] => (is === isDefault ? [[name, value]] : []));
   const rows: readonly FactRow[] = [
-    [
-      job.alert !== undefined ? "Notifies when a job" : job.depends_on === undefined ? "Schedule" : "Runs after",
-      job.alert !== undefined || job.depends_on !== undefined ? (
-        <EventTriggers job={job} />
-      ) : (
-        <>
-          {cronSummary(schedule?.cron ?? "@daily") === undefined || hasExtraOptions(schedule) ? job.schedule_text : scheduleSummary(job)}
-          {schedule?.cron === undefined ? null : (
-            <>
-              <br />
-              <code>{schedule.cron}</code> {schedule.timezone}
-            </>
-          )}
-          {schedule === null ? (
-            <>
-              {" "}
-              <Time at={job.schedule_time} seconds />
-            </>
-          ) : null}
-        </>
-      ),
-    ],
-    ["Runs", payloadSummary(job)],
+    ["Type", job.job_type],
+    ...(schedule?.cron === undefined ? [] : [["Cron", <code>{schedule.cron}</code>] as const]),
+    ...(schedule?.timezone === undefined ? [] : [["Time zone", schedule.timezone] as const]),
+    ...((job.alert ?? job.depends_on) ? [[job.alert ? "Notifies when a job" : "Runs when", <EventTriggers job={job} />] as const] : []),
     ...(job.inputs === undefined ? [] : [["Inputs", inputLines(job.inputs).join(", ")] as const]),
     ...outcomeRows(job),
     ...rowsWhere(false),
@@ -96,7 +101,7 @@ export function DefinitionSection({ job }: { readonly job: Definition }) {
 type Setting = readonly [name: string, value: ComponentChildren, isDefault: boolean];
 
 function settingsOf(job: Definition): readonly Setting[] {
-  const { retry, misfire, labels, owner, overlap } = job;
+  const { retry, misfire, labels, overlap } = job;
   const isDefault = (...names: readonly string[]): boolean => names.every((name) => hasDefault(job, name));
   const defaultOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
   const retries =
@@ -114,8 +119,6 @@ function settingsOf(job: Definition): readonly Setting[] {
     ["If the outcome is unknown", restarts, isDefault("delivery")],
     ["Runs on", describePlacement(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
     ["Priority", job.priority, isDefault("priority")],
-    ["Namespace", job.namespace, isDefault("namespace")],
-    ["Owner", owner === undefined ? "none" : <a href={to(["jobs"], { owner })}>{owner}</a>, owner === undefined],
     ["Labels", hasLabels ? labelLinks(labels) : "none", !hasLabels],
   ];
 }
@@ -152,18 +155,10 @@ function describePlacement({
   return needs.length === 0 ? nodes : `${nodes} with ${needs.join(" and ")} free`;
 }
 
-function payloadSummary({ job_type: type, payload, alert }: Definition): ComponentChildren {
+function commandOf({ job_type: type, payload, alert }: Definition): string {
   const line = type === "container" ? "" : (shellScriptOf(payload) ?? textIn(payload, "command"));
   const listed = (name: string): string[] => (isObject(payload) && Array.isArray(payload[name]) ? payload[name].map(String) : []);
   const words = type === "container" ? [textIn(payload, "image"), ...listed("entrypoint"), ...listed("command")] : listed("argv");
   const url = textIn(payload, "url");
-  const told = line || typeable(words) || (url === "" ? "" : `${methodOf({ payload, alert })} ${url}`);
-  return told === "" ? (
-    type
-  ) : (
-    <>
-      {type}
-      <code class="told">{told}</code>
-    </>
-  );
+  return line || typeable(words) || (url === "" ? "" : `${methodOf({ payload, alert })} ${url}`);
 }

@@ -6,7 +6,8 @@ import { option } from "../ui/filter.tsx";
 import { typeable } from "../../base/values.ts";
 import { change, Problem, errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
-import { notice } from "../actions/run-action.ts";
+import { actionsOf } from "../actions/actions.ts";
+import { disabledReason, notice } from "../actions/run-action.ts";
 import { managedText, type ManagedResult } from "./drift-notice.ts";
 import type { Differences } from "./timeline-entries.ts";
 import type { Job } from "../app/types.ts";
@@ -23,7 +24,7 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
   const { From: from = numbers[1], To: to = numbers[0] } = picked;
   const { body, error } = useQuery<Differences>(isOpen ? `${jobPath(job)}/diff?from=${from}&to=${to}` : undefined, 0);
   return (
-    <details class="compare" onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details class="compare commands" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>Compare two revisions</summary>
       <div class="acts">
         {Object.entries({ From: from, To: to }).map(([label, value]) => (
@@ -42,6 +43,23 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
 }
 
 type RollbackProps = { readonly job: Job; readonly to: number; readonly close: () => void };
+
+type ButtonProps = Omit<RollbackProps, "close"> & { readonly open: (to: number) => void };
+
+export function RollbackButton({ job, to, open }: ButtonProps): ComponentChildren {
+  const why = disabledReason({ permission: "jobs:write" }, job.namespace);
+  if (actionsOf(job).length === 0 || job.copy_of !== undefined) return null;
+  return (
+    <button
+      type="button"
+      aria-disabled={why !== undefined}
+      title={why}
+      onClick={() => (why === undefined ? open(to) : (notice.value = { text: `Roll back: ${why}.` }))}
+    >
+      Roll back to revision {to}
+    </button>
+  );
+}
 
 /** The rollback dialog. Rollback fails if the job changed after the dialog opened, so only the displayed diff can be applied. */
 export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {

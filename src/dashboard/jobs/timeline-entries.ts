@@ -9,8 +9,8 @@ export type Revisions = Static<typeof revisionsResponse>;
 export type Revision = Revisions["revisions"][number];
 export type Differences = Pick<Revision, "changes" | "more">;
 
-/** Consecutive runs with the same status and no revision between them. */
-export type RunRow = { readonly newest: Execution; count: number };
+/** Consecutive runs that ended alike, with no revision between them. */
+export type RunRow = { readonly newest: Execution; oldest: Execution; count: number };
 export type TimelineEntry = { readonly revision: Revision } | RunRow;
 
 const FIELDS: Readonly<Record<string, string>> = {
@@ -42,16 +42,19 @@ export function describeAuthor({ by, apply }: Revision): string {
 }
 
 /** The time that determines which definition a run used. For a backfill it is the start time, and otherwise the due time. */
-function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
+export function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
   return kind === "backfill" ? (start ?? due) : due;
 }
 
-export function runTime({ newest }: RunRow): string {
-  return timeOf(newest);
+function endedAlike(a: Execution, b: Execution): boolean {
+  return !isOpen(a) && (["status", "error", "warning", "reason", "kind"] as const).every((field) => a[field] === b[field]);
 }
 
-/** Merges revisions and runs, newest first. API timestamps all have the same format, so they are compared as strings. */
-export function timelineEntries(revisions: readonly Revision[], runs: readonly Execution[]): TimelineEntry[] {
+/**
+ * Merges revisions and runs, newest first. In the first `unfolded` lines, each run that started has a line of its own. API timestamps all
+ * have the same format, so they are compared as strings.
+ */
+export function timelineEntries(revisions: readonly Revision[], runs: readonly Execution[], unfolded = 0): TimelineEntry[] {
   const left = [...revisions];
   const lines: TimelineEntry[] = [];
   for (const run of runs.toSorted((a, b) => timeOf(b).localeCompare(timeOf(a)))) {
@@ -61,8 +64,10 @@ export function timelineEntries(revisions: readonly Revision[], runs: readonly E
     }
     const last = lines.at(-1);
     const count = run.range_count ?? 1;
-    if (last !== undefined && "newest" in last && last.newest.status === run.status) last.count += count;
-    else lines.push({ newest: run, count });
+    if (last !== undefined && "newest" in last && endedAlike(last.newest, run) && (lines.length > unfolded || run.attempt === 0)) {
+      last.count += count;
+      last.oldest = run;
+    } else lines.push({ newest: run, oldest: run, count });
   }
   return [...lines, ...left.map((revision) => ({ revision }))];
 }

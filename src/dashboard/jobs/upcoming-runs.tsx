@@ -1,5 +1,7 @@
 // Shows a job's upcoming and skipped runs. Also has the form fields for the job's `inputs` and `after_end` settings.
 
+import { useState } from "preact/hooks";
+import { NextTimes } from "../editor/schedule-preview.tsx";
 import type { Fields } from "../editor/draft.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { inputLines, parseInputs, runWith, skipRun, undoSkip } from "../actions/trigger-skip.ts";
@@ -29,10 +31,31 @@ export function OneRunButtons({ job, again }: JobProps) {
   );
 }
 
-export function SkipMark({ job, at, again }: JobProps & { readonly at: string }) {
-  if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
-  if (job.next_run === null) return null;
-  return <ActionButton action={skipRun(at)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />;
+export function NextRuns({ job, again }: JobProps) {
+  const [isChoosing, setChoosing] = useState(false);
+  const { job_id: id, schedule, next_run: next } = job;
+  if (schedule === null || job.status === "paused") return null;
+  if (schedule.after_end === true)
+    return (
+      <Section title="Next run">
+        <NextAfterEnd job={job} />
+      </Section>
+    );
+  if (next === null) return null;
+  const mark = (at: string) => {
+    if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
+    return isChoosing && <ActionButton action={skipRun(at)} ids={[id]} spaces={job.namespace} after={again} look="small" />;
+  };
+  const toggle = (
+    <button type="button" class="link soft" onClick={() => setChoosing(!isChoosing)}>
+      {isChoosing ? "Done" : "Skip a run…"}
+    </button>
+  );
+  return (
+    <Section title="Next runs" more={toggle}>
+      <NextTimes schedule={schedule} job={id} mark={mark} />
+    </Section>
+  );
 }
 
 export function SkippedRuns({ job, again }: JobProps) {
@@ -53,7 +76,7 @@ export function SkippedRuns({ job, again }: JobProps) {
 }
 
 /** Shows only the next run of an `after_end` schedule, because each later run depends on when the previous run ends. */
-export function NextAfterEnd({ job: { next_run: next, schedule_text: text, status } }: Pick<JobProps, "job">) {
+function NextAfterEnd({ job: { next_run: next, schedule_text: text, status } }: Pick<JobProps, "job">) {
   if (next === null) return <p class="note soft">{status === "scheduled" ? `Due again ${text}.` : "None."}</p>;
   return (
     <>

@@ -1,17 +1,12 @@
-// The "Did it run at ...?" form. The user enters or picks a time, and the server explains why the job did or didn't run.
+// The "Did it run at ...?" form. The user enters a time, and the server explains why the job did or didn't run.
 
 import { useRef, useState } from "preact/hooks";
 import { fetchApi, errorMessage } from "../app/api.ts";
-import { useQuery } from "../app/use-query.ts";
-import { parseLocalTime, moment } from "../format/timestamps.ts";
-import { nowMs } from "../app/live-stats.ts";
+import { parseLocalTime } from "../format/timestamps.ts";
 import { to } from "../app/router.ts";
 import { zone, zoneLabel } from "../app/preferences.ts";
-import type { Occurrences, Why } from "../app/types.ts";
-import { Section } from "../ui/page-layout.tsx";
+import type { Why } from "../app/types.ts";
 import { State } from "../ui/status-badge.tsx";
-
-const PAST_TIMES_MAX = 20;
 
 type WhyResult = { readonly why?: Why; readonly text: string };
 
@@ -27,7 +22,8 @@ export function DidItRun({ id }: { readonly id: string }) {
     if (number === newest.current) setResult(found);
   };
   return (
-    <Section title="Did it run at …">
+    <details class="commands">
+      <summary>Did it run at …?</summary>
       <form
         class="ask"
         onSubmit={(event) => {
@@ -41,9 +37,8 @@ export function DidItRun({ id }: { readonly id: string }) {
         <span class="soft">{zoneLabel.value}</span>
         <button>Check</button>
       </form>
-      <PastTimes path={path} pick={(at) => void check(Date.parse(at))} />
       {result === undefined ? null : <Explanation {...result} />}
-    </Section>
+    </details>
   );
 }
 
@@ -52,25 +47,6 @@ async function whyAt(path: string, atMs: number): Promise<WhyResult> {
   const query = new URLSearchParams({ at: new Date(atMs).toISOString(), timezone });
   const { body } = await fetchApi<Why>(`${path}/why?${query.toString()}`);
   return { why: body, text: body.text };
-}
-
-function PastTimes({ path, pick }: { readonly path: string; readonly pick: (at: string) => void }) {
-  const { body } = useQuery<Occurrences>(`${path}/occurrences?limit=${PAST_TIMES_MAX}`, 30_000);
-  const past = (body?.occurrences ?? []).filter(({ status }) => status !== "scheduled").toReversed();
-  if (past.length === 0) return null;
-  return (
-    <label class="ask">
-      or at{" "}
-      <select value="" onChange={(event) => pick(event.currentTarget.value)}>
-        <option value="" disabled>
-          a past scheduled time
-        </option>
-        {past.map(({ at, status }) => (
-          <option key={at} value={at}>{`${moment(Date.parse(at), nowMs.value, zone.value, true)}: ${status}`}</option>
-        ))}
-      </select>
-    </label>
-  );
 }
 
 function Explanation({ why, text }: WhyResult) {

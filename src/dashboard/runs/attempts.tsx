@@ -3,20 +3,37 @@
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";
 import { duration } from "../format/humanize.ts";
+import { tookMs } from "../jobs/last-run.ts";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 type Attempt = NonNullable<Execution["attempts"]>[number];
+type Alike = [Attempt, ...Attempt[]];
 
 export const WIDTH = 500;
 const SHOWN_MAX = 50;
 
-export function Attempts({ run }: { readonly run: Execution }) {
+const stateOf = ({ status }: Attempt): string => (status === "retried" ? "failed" : status);
+
+/** Groups consecutive attempts that ended alike. */
+export function foldAttempts({ attempts = [] }: Pick<Execution, "attempts">): readonly Alike[] {
+  const groups: Alike[] = [];
+  for (const each of attempts.slice(-SHOWN_MAX)) {
+    const last = groups.at(-1);
+    const isNext = last !== undefined && last[0].attempt + last.length === each.attempt;
+    if (isNext && stateOf(last[0]) === stateOf(each) && last[0].error === each.error) last.push(each);
+    else groups.push([each]);
+  }
+  return groups;
+}
+
+/** `said` is an error that the page already shows. */
+export function Attempts({ run, said }: { readonly run: Execution; readonly said?: string | null }) {
   const { next_attempt_at: next, end_time: end } = run;
-  const attempts = run.attempts?.slice(-SHOWN_MAX) ?? [];
-  if (attempts[0] === undefined) return null;
+  const groups = foldAttempts(run);
+  if (groups[0] === undefined) return null;
   // Start the chart at the first attempt, not at the due time. In a backfill, the due time can be days earlier.
-  const fromMs = Date.parse(attempts[0].start_time);
+  const fromMs = Date.parse(groups[0][0].start_time);
   const endMs = end === null ? Math.max(nowMs.value, next === undefined ? 0 : Date.parse(next)) : Date.parse(end);
   const scale = WIDTH / Math.max(1, endMs - fromMs);
   const xOf = (at: string): number => Math.max(0, (Date.parse(at) - fromMs) * scale);
@@ -36,8 +53,8 @@ export function Attempts({ run }: { readonly run: Execution }) {
         </tr>
       </thead>
       <tbody>
-        {attempts.map((each) => (
-          <Row key={each.attempt} attempt={each} x={xOf(each.start_time)} scale={scale} />
+        {groups.map((group) => (
+          <Row key={group[0].attempt} group={group} said={said} xOf={xOf} scale={scale} />
         ))}
         {next === undefined ? null : (
           <tr>
@@ -63,25 +80,34 @@ export function Attempts({ run }: { readonly run: Execution }) {
   );
 }
 
-function Row({ attempt: each, x, scale }: { readonly attempt: Attempt; readonly x: number; readonly scale: number }) {
-  const ms = Math.max(0, (each.end_time === null ? nowMs.value : Date.parse(each.end_time)) - Date.parse(each.start_time));
-  const state = each.status === "retried" ? "failed" : each.status;
+type RowProps = { readonly group: Alike; readonly said: unknown; readonly xOf: (at: string) => number; readonly scale: number };
+
+function Row({ group, said, xOf, scale }: RowProps) {
+  const [each] = group;
+  const msOf = (attempt: Attempt): number => tookMs(attempt, nowMs.value) ?? 0;
+  const range = [Math.min, Math.max].map((pick) => duration(pick(...group.map(msOf))));
+  const nodes = new Set(group.map(({ node_id: node }) => node));
+  const state = stateOf(each);
   return (
     <tr>
       <td class="fit">
         <State state={state} {...(state === "slept" && { word: "Went to sleep" })} />
       </td>
-      <td class="fit num">{each.attempt}</td>
+      <td class="fit num">{group.length === 1 ? each.attempt : `${each.attempt}–${group.at(-1)?.attempt}`}</td>
       <td class="fit at">
         <Time at={each.start_time} seconds />
       </td>
       <td class="bars">
-        <Bar x={x} width={ms * scale} state={state} />
+        <div class="overlaid">
+          {group.map((one) => (
+            <Bar key={one.attempt} x={xOf(one.start_time)} width={msOf(one) * scale} state={state} />
+          ))}
+        </div>
       </td>
-      <td class="fit">{duration(ms)}</td>
-      <td class="fit at">{each.node_id}</td>
+      <td class="fit">{[...new Set(range)].join("–")}</td>
+      <td class="fit at">{nodes.size > 2 ? `${nodes.size} nodes` : [...nodes].join(", ")}</td>
       <td class="cut at" title={each.error ?? undefined}>
-        {each.error}
+        {each.error && each.error === said ? <span class="soft">As above</span> : each.error}
       </td>
     </tr>
   );

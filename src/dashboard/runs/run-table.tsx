@@ -72,7 +72,7 @@ export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = f
 const LATE_MS = 1_000;
 const KINDS = { trigger: "started manually", backfill: "backfill", redrive: "redriven after a failure" } as const;
 
-function explainRun(run: Execution, rows: readonly Execution[]): string {
+export function explainRun(run: Execution, rows: readonly Execution[]): string {
   const { waiting_for: wait, kind } = run;
   if (wait !== undefined) return waitText(wait);
   const before = unstartedBefore(run, rows);

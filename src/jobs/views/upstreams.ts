@@ -47,8 +47,8 @@ export function waitsForUpstream(state: State, job: number): WaitingFor | undefi
   const awaited = awaitedRunOf(state, job);
   const run = awaited === undefined ? "" : ` (for run ${awaited.executionId}${awaited.jobId === undefined ? "" : ` of ${awaited.jobId}`})`;
   const hasFailed = jobs.has(edge.upstream, jobFlags.dead) && (awaited === undefined || jobs.liveCount[edge.upstream] === 0);
-  const hint = hasFailed ? `, which failed: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
-  return { reason: "upstream", text: `waits for ${jobId}${run}${hint}` };
+  const hint = hasFailed ? `: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
+  return { reason: "upstream", text: `waits for ${jobId}${hasFailed ? ", which failed" : ""}${run}${hint}` };
 }
 
 /** If the job is a waiting join, returns the newest root run that any upstream job has an outcome for. Otherwise returns 0. */

@@ -1,0 +1,128 @@
+// The headline of a job's page: what the job is doing or last did, and when it runs next.
+
+import type { ComponentChildren } from "preact";
+import { noNextRunText } from "../actions/trigger-skip.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { zone } from "../app/preferences.ts";
+import { to } from "../app/router.ts";
+import type { Execution, Graph, Job, Why } from "../app/types.ts";
+import { useQuery } from "../app/use-query.ts";
+import { fromNow } from "../format/humanize.ts";
+import { atMoment } from "../format/timestamps.ts";
+import { waitText } from "../format/wait-reason.ts";
+import { graphStatuses } from "../graph/job-states.ts";
+import { isOpen, onlySleep } from "./last-run.ts";
+import { jobPath } from "./rollback.tsx";
+
+type Facts = { readonly job: Job; readonly runs: readonly Execution[]; readonly graph: Graph | undefined };
+
+const BLOCKERS_POLL_MS = 15_000;
+const OUTCOMES: Readonly<Record<string, string>> = {
+  failed: "failed",
+  completed: "completed",
+  warned: "completed with a warning",
+  unknown: "ended with an unknown outcome",
+};
+const CONDITIONS = { success: "finished", completion: "finished", failure: "failed" } as const;
+
+export function JobHeadline(facts: Facts): ComponentChildren {
+  const { job } = facts;
+  const why = useQuery<Why>(job.next_run === null ? undefined : `${jobPath(job)}/why`, BLOCKERS_POLL_MS);
+  return (
+    <>
+      {job.job_id}
+      {job.copies === undefined ? <> {describeState(facts)}</> : `: ${job.copies.text.replace(/^\d+ of \d+/, "$& completed")}`}.{" "}
+      <span>{describeNext(facts, why.body?.blocked_by?.[0])}</span>
+    </>
+  );
+}
+
+function describeState({ job, runs, graph }: Facts): ComponentChildren {
+  const link = (look: string, text: string, id = job.execution_id) => (
+    <a class={look} href={id === null ? to(["executions"], { job: job.job_id }) : to(["executions", id])}>
+      {text}
+    </a>
+  );
+  const running = runs.find(({ status }) => status === "running");
+  if (running !== undefined) return link("running", "is running", running.execution_id);
+  if (job.waiting_for !== undefined && job.waiting_for.reason !== "upstream")
+    return (
+      <a class="retrying" href={to(["queues"])}>
+        is waiting to start
+      </a>
+    );
+  if (onlySleep(runs)) return link("sleeping", "is sleeping");
+  const queued = runs.find(isOpen);
+  if (queued !== undefined) return link("retrying", `is waiting to ${queued.error ? "retry" : "start"}`, queued.execution_id);
+  const newest = runs.find(({ status }) => status !== "skipped") ?? runs[0];
+  if (newest === undefined) {
+    // History expires, but the graph remembers how the last run ended.
+    const hasRun = graph?.nodes.some(({ job_id: id, last_status: last }) => id === job.job_id && last !== null);
+    return hasRun ? "has no runs in its history" : "hasn't run yet";
+  }
+  const state = newest.detail === "warned" ? "warned" : newest.status;
+  const when = atMoment(Date.parse(newest.end_time ?? newest.scheduled_at), nowMs.value, zone.value);
+  return link(state === "completed" ? "" : state, `${OUTCOMES[state] ?? `was ${state}`} ${when}`, newest.execution_id);
+}
+
+function describeNext({ job, runs, graph }: Facts, blocker: { readonly text: string } | undefined): ComponentChildren {
+  const { waiting_for: wait, alert, next_run: next } = job;
+  if (wait !== undefined && wait.reason !== "upstream")
+    return `${runs.some(({ status }) => status === "running") ? "The next run is due. " : ""}${waitText(wait)}.`;
+  if (job.status === "paused")
+    return alert === undefined ? "It is paused until you resume it." : "It is paused and sends no notifications.";
+  if (alert !== undefined)
+    return (
+      <>
+        It is <a href={to(["alerts"])}>an alert</a> and runs when there is something to report.
+      </>
+    );
+  if (job.depends_on !== undefined) return describeUpstreams(job, graph);
+  if (next !== null) {
+    const when = fromNow(Math.max(nowMs.value, Date.parse(next)), nowMs.value);
+    if (blocker !== undefined) return `It is due ${when}, but can't start. ${waitText(blocker)}.`;
+    // The overlap policy may skip or delay the next run.
+    return `It ${job.running > 0 ? "is due" : "runs"} ${runs.length === 0 ? "" : "again "}${when}.`;
+  }
+  if (job.schedule?.at_boot) return "It runs at the next boot.";
+  if (job.detail === "sleeping") return "Its run continues when the sleep ends.";
+  return job.schedule === null && job.running > 0 ? "" : noNextRunText(job);
+}
+
+function describeUpstreams(
+  { status, upstreams = [], waiting_for: wait, awaited_run: awaited }: Job,
+  graph: Graph | undefined,
+): ComponentChildren {
+  if (!["scheduled", "waiting", "queued", "running"].includes(status)) return "It won't run again.";
+  const open = upstreams.filter(({ met }) => !met);
+  const states = graph && graphStatuses(graph);
+  const failed = open.find(
+    ({ job_id: id, on, last_status: last }) => on === "success" && ["failed", "unknown"].includes(states?.get(id)?.state ?? last ?? ""),
+  );
+  if (failed !== undefined && status === "waiting") {
+    const id = failed.job_id;
+    const href = wait?.text.includes(`${id}, which `) ? to(["failures"], { q: id, job: id }) : to(["jobs", id]);
+    return (
+      <>
+        It is waiting for {id}, which{" "}
+        <a class="failed" href={href}>
+          {failed.last_status === "unknown" ? "may have failed" : "failed"}
+        </a>
+        .
+      </>
+    );
+  }
+  if (open[0] === undefined) return "Its next run is due.";
+  return (
+    <>
+      It runs when {open.length === 1 ? `${open[0].job_id} has ${CONDITIONS[open[0].on]}` : `${open.length} other jobs have finished`}
+      {awaited && (
+        <>
+          {" "}
+          for <a href={to(["executions", awaited.execution_id])}>this run of {awaited.job_id ?? "the first job"}</a>
+        </>
+      )}
+      .
+    </>
+  );
+}
