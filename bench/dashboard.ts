@@ -20,7 +20,7 @@ import { fill } from "./filled.ts";
 import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestStallsMs, type Thread } from "./holds.ts";
 import { measureViewers, type ViewerPlan } from "./onlookers.ts";
 import { timePageLoads } from "./opening.ts";
-import { firstSearch, laterSearches, searchText } from "./searching.ts";
+import { firstSearch, JOB_LIST, laterSearches, scans, searchText } from "./searching.ts";
 import { caughtUp } from "./ticking.ts";
 
 const HOUR_MS = 3_600_000;
@@ -47,11 +47,15 @@ const queries: readonly (readonly [name: string, path: () => string])[] = [
   ["activity of a day", () => `/activity?from=${later(-24)}&step_minutes=15`],
   ["forecast of a day", () => "/forecast"],
   ["forecast of a week", () => `/forecast?to=${later(167)}`],
-  ["100 jobs", () => "/jobs?limit=100"],
+  ["100 jobs", () => JOB_LIST],
   ["100 jobs, the last 24 runs of each", () => "/jobs?prefix=tick-&recent=24&limit=100"],
   ["scheduled times of a job", () => "/jobs/tick-0/occurrences"],
   ["runs in progress", () => "/executions?status=running&limit=100"],
   ["job types", () => "/job-types"],
+  ["100 runs", () => "/executions?limit=100"],
+  ["100 runs of a search's jobs", () => "/executions?search=tick-7&limit=100"],
+  ["dead letters", () => "/dead-letters?limit=100"],
+  ["dead letters by error", () => "/dead-letters/errors"],
   ["nodes", () => "/nodes"],
   ["what this node is called", () => "/auth/me"],
 ];
@@ -61,10 +65,10 @@ const coldQueries = queries.slice(0, 4);
 
 /** Worst-case searches, which match the last job or none (D1). */
 const searches: readonly (readonly [name: string, path: string])[] = [
-  ["jobs that failed last: the last of all", "/jobs?last_status=failed&recent=24"],
-  ["jobs that were cancelled last: none", "/jobs?last_status=cancelled"],
-  ["jobs with a label: the last of all", "/jobs?label=place%3Dlast"],
-  ["jobs with a label: none", "/jobs?label=place%3Dnowhere"],
+  ["jobs that failed last: the last of all", `${JOB_LIST}&last_status=failed`],
+  ["jobs that were cancelled last: none", `${JOB_LIST}&last_status=cancelled`],
+  ["jobs with a label: the last of all", `${JOB_LIST}&label=place%3Dlast`],
+  ["jobs with a label: none", `${JOB_LIST}&label=place%3Dnowhere`],
   ["jobs by prefix: the last of all", `/jobs?prefix=${LAST}`],
   ["jobs by prefix: none", "/jobs?prefix=nobody-"],
 ];
@@ -105,6 +109,7 @@ export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate
     }
     add(await timeTextSearches(place, plan));
     for (const [name, path] of queries) add(await timeQuery(place, plan.asks, name, path));
+    for (const [name, scan] of scans) add(await timeOnce(place, `whole scan: ${name}`, () => scan(cluster, place.node)));
     await load(cluster, [place.node], { kind: "ticks", from: TICKS, count: plan.perSecond - TICKS });
     await wait(plan.settleMs);
     await caughtUp(cluster, place.node, plan.perSecond);
@@ -120,14 +125,18 @@ async function timeTextSearches(place: Setup, { jobs, asks }: Plan): Promise<Fig
   const { cluster, node } = place;
   const memoryMib = (): number => memoryOf(node.pid)?.anonymousMib ?? Number.NaN;
   const beforeMib = memoryMib();
-  const first = await timeCalls(place, 1, firstSearch.name, (at) => searchText(cluster, node, firstSearch, at));
-  // The latency target applies only to repeated searches.
-  const figures = first.map(({ aim, ...figure }): Figure => (figure.figure === "p99" || aim === undefined ? figure : { ...figure, aim }));
+  const figures = await timeOnce(place, firstSearch.name, () => searchText(cluster, node, firstSearch, 0));
   for (const search of laterSearches(jobs)) {
     if (search.name.includes("again")) await searchText(cluster, node, search, 0);
     figures.push(...(await timeCalls(place, asks, search.name, (at) => searchText(cluster, node, search, at))));
   }
   return [...figures, ...known([{ figure: "memory that all searches added", value: memoryMib() - beforeMib, unit: "MiB" }])];
+}
+
+/** Times a call that reads every job. The latency target doesn't apply to it, but the one for holding a thread does. */
+async function timeOnce(place: Setup, name: string, once: () => Promise<unknown>): Promise<Figure[]> {
+  const figures = await timeCalls(place, 1, name, once);
+  return figures.map(({ aim, ...figure }): Figure => (figure.figure === "p99" || aim === undefined ? figure : { ...figure, aim }));
 }
 
 function timeQuery(place: Setup, times: number, name: string, path: () => string): Promise<Figure[]> {

@@ -6,11 +6,12 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import { Pool } from "undici";
-import { latencyOf } from "./asking.ts";
+import { ask, latencyOf } from "./asking.ts";
 import type { BenchCluster, BenchNode } from "./cluster.ts";
 import { coreRanOf } from "./cpu.ts";
 import { type Figure, figuresOf, known, quantile, say } from "./figure.ts";
 import { growth, scrape } from "./scrape.ts";
+import { JOB_LIST } from "./searching.ts";
 
 export type ViewerPlan = {
   readonly dashboards: number;
@@ -24,6 +25,7 @@ type Poll = { readonly path: () => string; readonly everyMs: number };
 
 const HOUR_MS = 3_600_000;
 const STEP_MS = 300_000;
+const LIST_POLL_MS = 5_000;
 const SETTLE_SHARE = 0.1;
 
 /** Returns the time `hours` from now. The time is rounded, as it is in the dashboard, so that all viewers send identical queries. */
@@ -35,14 +37,25 @@ const overview: readonly Poll[] = [
   { path: () => `/activity?from=${instant(-4)}&step_minutes=5`, everyMs: 5_000 },
   { path: () => `/forecast?to=${instant(4)}`, everyMs: 15_000 },
   { path: () => "/executions?status=running&limit=100", everyMs: 5_000 },
-  { path: () => "/jobs?last_status=failed&recent=24&limit=8", everyMs: 10_000 },
+  { path: () => "/dead-letters?limit=10", everyMs: 10_000 },
+  { path: () => "/jobs?job_ids=zz-last&recent=24", everyMs: 10_000 },
+  { path: () => "/alerts", everyMs: 10_000 },
   { path: () => "/nodes", everyMs: 5_000 },
 ];
-const jobs: readonly Poll[] = [{ path: () => "/jobs?recent=24&limit=100", everyMs: 10_000 }];
-const ticks: readonly Poll[] = [{ path: () => "/jobs?prefix=tick-&recent=24&limit=100", everyMs: 10_000 }];
 const forecast: readonly Poll[] = [{ path: () => `/forecast?to=${instant(24)}`, everyMs: 15_000 }];
+
+/** The job list polls its total only if one request can count it. */
+async function jobList(cluster: BenchCluster, node: BenchNode, filter?: string): Promise<readonly Poll[]> {
+  const [rows, total] = filter === undefined ? [JOB_LIST, "/counts/jobs"] : [`${JOB_LIST}&${filter}`, `/counts/jobs?${filter}`];
+  const { complete } = await ask<{ complete: boolean }>(cluster, node, total);
+  return (complete ? [rows, total] : [rows]).map((path) => ({ path: () => path, everyMs: LIST_POLL_MS }));
+}
+
 /** Six in ten viewers are on the overview. */
-const pages = [overview, jobs, overview, ticks, overview, overview, forecast, overview, jobs, overview];
+async function openPages(cluster: BenchCluster, node: BenchNode): Promise<readonly (readonly Poll[])[]> {
+  const [jobs, ticks] = [await jobList(cluster, node), await jobList(cluster, node, "search=tick-")];
+  return [overview, jobs, overview, ticks, overview, overview, forecast, overview, jobs, overview];
+}
 
 class Viewers {
   readonly tookMs = new Map<string, number[]>();
@@ -51,7 +64,7 @@ class Viewers {
   private readonly headers: Readonly<Record<string, string>>;
   private readonly looking: Promise<unknown>;
 
-  constructor(cluster: BenchCluster, node: BenchNode, count: number) {
+  constructor(cluster: BenchCluster, node: BenchNode, count: number, pages: readonly (readonly Poll[])[]) {
     this.pool = new Pool(node.api, { connections: 3 * count, pipelining: 1 });
     this.headers = { authorization: `Bearer ${cluster.token}` };
     const dashboards = Array.from({ length: count }, (_, at) => pages[at % pages.length] as readonly Poll[]);
@@ -116,11 +129,12 @@ async function measureSpan(cluster: BenchCluster, node: BenchNode, seconds: numb
 /** Measures the extra CPU time that open dashboards cost the core (O1). */
 export async function measureViewers(cluster: BenchCluster, node: BenchNode, looking: ViewerPlan): Promise<Figure[]> {
   const { dashboards, rounds, seconds, perSecond } = looking;
+  const pages = await openPages(cluster, node);
   const alone = [await measureSpan(cluster, node, seconds)];
   const more: number[] = [];
   const tookMs = new Map<string, number[]>();
   for (let round = 0; round < rounds; round++) {
-    const viewers = new Viewers(cluster, node, dashboards);
+    const viewers = new Viewers(cluster, node, dashboards, pages);
     await wait(seconds * SETTLE_SHARE * 1000);
     const watched = await measureSpan(cluster, node, seconds);
     await viewers.leave();

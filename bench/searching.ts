@@ -1,7 +1,11 @@
-// The text searches that `--only dashboard` measures. The server can return a short page even when there are more matches. So each search
-// keeps fetching pages until it has a screenful of jobs or reaches the end. The dashboard's job list does the same.
+// The searches and scans that `--only dashboard` measures. The server can return a short page even when there are more matches. So each
+// search keeps fetching pages until it has a screenful of jobs or reaches the end. The job list shows rows as they arrive.
 
+import { ask } from "./asking.ts";
 import type { BenchCluster, BenchNode } from "./cluster.ts";
+
+/** The job list's request, without filters. */
+export const JOB_LIST = "/jobs?recent=24&limit=100";
 
 const SCREEN_JOBS = 25;
 const SEARCH_MAX_MS = 900_000;
@@ -26,16 +30,56 @@ export function laterSearches(jobs: number): readonly TextSearch[] {
 }
 
 export async function searchText(cluster: BenchCluster, node: BenchNode, { text, found }: TextSearch, at: number): Promise<void> {
+  const count = await fillScreen(cluster, node, `search=${encodeURIComponent(text(at))}`);
+  if (found !== undefined && Math.min(count, SCREEN_JOBS) !== found) throw new Error(`the search for ${text(at)} found ${count} jobs`);
+}
+
+async function fillScreen(cluster: BenchCluster, node: BenchNode, query: string): Promise<number> {
   const headers = { authorization: `Bearer ${cluster.token}` };
   const sinceMs = performance.now();
   let count = 0;
-  let next: string | undefined = `/api/v1/jobs?limit=${SCREEN_JOBS}&search=${encodeURIComponent(text(at))}`;
+  let next: string | undefined = `/api/v1${JOB_LIST}&${query}`;
   while (next !== undefined && count < SCREEN_JOBS) {
     const response: Response = await fetch(node.api + next, { headers });
     if (!response.ok) throw new Error(`${next}: ${response.status} ${await response.text()}`);
     count += ((await response.json()) as unknown[]).length;
     next = /<([^>]+)>; rel="next"/.exec(response.headers.get("link") ?? "")?.[1];
-    if (performance.now() - sinceMs > SEARCH_MAX_MS) throw new Error(`the search for ${text(at)} took more than ${SEARCH_MAX_MS} ms`);
+    if (performance.now() - sinceMs > SEARCH_MAX_MS) throw new Error(`${query} took more than ${SEARCH_MAX_MS} ms`);
   }
-  if (found !== undefined && Math.min(count, SCREEN_JOBS) !== found) throw new Error(`the search for ${text(at)} found ${count} jobs`);
+  return count;
+}
+
+type Scan = (cluster: BenchCluster, node: BenchNode) => Promise<void>;
+type Part = { readonly cursor?: string; readonly total?: number; readonly values?: readonly string[] };
+
+/** Requests that read every match. Pages send them beside their rows, or when the user asks. */
+export const scans: readonly (readonly [name: string, scan: Scan])[] = [
+  ["count of all jobs", survey("/counts/jobs?")],
+  ["count of a search's jobs", survey("/counts/jobs?search=tick&")],
+  ["count of all runs", survey("/counts/executions?")],
+  ["label completion", survey("/suggestions?field=label&search=place&")],
+  ["preview of pausing all jobs", survey("/operations/preview", { action: "pause", select: {} })],
+  ["a search's jobs by name", sorted("search=tick&sort=name")],
+  ["all jobs by next run", sorted("sort=next_run")],
+  ["all jobs by name", sorted("sort=name")],
+];
+
+function survey(path: string, body?: object): Scan {
+  return async (cluster, node) => {
+    let part: Part = {};
+    let found = 0;
+    do {
+      const { cursor } = part;
+      if (body !== undefined) part = await ask<Part>(cluster, node, path, "POST", { ...body, cursor });
+      else part = await ask<Part>(cluster, node, cursor === undefined ? path : `${path}cursor=${encodeURIComponent(cursor)}`);
+      found += part.total ?? part.values?.length ?? 0;
+    } while (part.cursor !== undefined);
+    if (found === 0) throw new Error(`${path} found nothing`);
+  };
+}
+
+function sorted(query: string): Scan {
+  return async (cluster, node) => {
+    if ((await fillScreen(cluster, node, query)) < SCREEN_JOBS) throw new Error(`${query} found too few jobs`);
+  };
 }

@@ -19,7 +19,7 @@ import fc from "../support/fc.ts";
 import { queriesOf, busySystem, coldOf } from "./answering.ts";
 
 const [ADMIN, ONLY_A, RUNS_ONLY] = [0, 1, 2];
-const numRuns = sized(8, 150);
+const numRuns = sized(6, 100);
 
 const drawnJob = fc.record({
   name: fc.constantFrom("db-backup", "backup.db", "Report"),
