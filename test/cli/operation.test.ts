@@ -46,6 +46,19 @@ test("a bulk trigger or redrive says that it includes paused jobs, and a dry run
   }
 });
 
+test("a filter that an older server doesn't know stops the command", async (t) => {
+  const fake = await fakeServer(t, {
+    "GET /api/v1/dead-letters": { status: 400, body: { code: "invalid", field: "paused", detail: "paused: unknown field" } },
+    "GET /api/v1/counts/jobs": { status: 404, body: { code: "not_found", detail: "there is no /api/v1/counts/jobs" } },
+  });
+  for (const line of ["dead-letter redrive --all --skip-paused", "job ls --count"]) {
+    const words = line.split(" ");
+    const { stderr } = await ranWith(words, { env: fake.env });
+    assert.match(stderr, new RegExp(`^pawl: ${words.at(-1)}: the server runs an older version`));
+  }
+  assert.equal(fake.asked.length, 2);
+});
+
 test("giving neither or both of names and a filter is an error", async (t) => {
   const fake = await fakeServer(t, {});
   const table: readonly (readonly [string, RegExp])[] = [

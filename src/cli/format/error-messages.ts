@@ -84,11 +84,20 @@ export function refusalText({ code, message }: { readonly code: string; readonly
   }, message);
 }
 
+/** These commands send only filters that this version knows, so a server that doesn't know one is older. */
+function olderServerText({ message, field }: PawlError, invocation: Invocation): string | undefined {
+  if (!["ls", "redrive"].includes(invocation.command.name())) return undefined;
+  const text = "the server runs an older version, which doesn't support this; upgrade it, or choose another with --server";
+  if (message.startsWith("there is no /api/v1/counts/")) return `--count: ${text}`;
+  if (!message.startsWith(`${field}: unknown field`)) return undefined;
+  return withFlags(`${field === "paused" ? "skip_paused" : field}: ${text}`, invocation);
+}
+
 export function inOwnWords(error: unknown, invocation: Invocation | undefined): unknown {
   if (!(error instanceof PawlError)) return error;
   const { code, field, outcome } = error;
   const text = refusalText(error);
   const isAboutInput = field !== undefined && ["invalid", "unprocessable", "too_large"].includes(code);
   const message = isAboutInput && invocation !== undefined ? withFlags(text, invocation) : text;
-  return new PawlError(code, message, { field, outcome, cause: error });
+  return new PawlError(code, (invocation && olderServerText(error, invocation)) ?? message, { field, outcome, cause: error });
 }
