@@ -15,12 +15,28 @@ if (folder === undefined) {
 }
 mkdirSync(folder, { recursive: true });
 
-// oxfmt-ignore
-const { outputFiles } = await build({
-  entryPoints: [join(source, "main.tsx"), join(source, "pawl.css")],
-  outdir: folder, entryNames: "[name]-[hash]", write: false, bundle: true, minify: true, format: "iife", target: ["es2022"],
-  jsx: "automatic", jsxImportSource: "preact", tsconfig: join(source, "tsconfig.json"), legalComments: "none", logLevel: "warning",
-});
+/** Bundles the dashboard, with these values in place of all of `src/limits.ts`. */
+async function bundle(limits) {
+  const contents = `export const limits = ${JSON.stringify(limits)};`;
+  const plugin = { name: "limits", setup: ({ onLoad }) => onLoad({ filter: /src.limits\.ts$/ }, () => ({ contents })) };
+  // oxfmt-ignore
+  const { outputFiles } = await build({
+    entryPoints: [join(source, "main.tsx"), join(source, "pawl.css")], plugins: [plugin],
+    outdir: folder, entryNames: "[name]-[hash]", write: false, bundle: true, minify: true, format: "iife", target: ["es2022"],
+    jsx: "automatic", jsxImportSource: "preact", tsconfig: join(source, "tsconfig.json"), legalComments: "none", logLevel: "warning",
+  });
+  return outputFiles;
+}
+
+/** The dashboard names few of the server's limits, but a bundler can't drop an object's unused fields. */
+async function usedLimits() {
+  const { outputFiles } = await build({ entryPoints: [join(root, "src", "limits.ts")], bundle: true, write: false, format: "esm" });
+  const { limits } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+  const words = new Set((await bundle({})).flatMap(({ text }) => text.match(/\w+/g)));
+  return Object.fromEntries(Object.entries(limits).filter(([name]) => words.has(name)));
+}
+
+const outputFiles = await bundle(await usedLimits());
 for (const { path, contents } of outputFiles) writeFileSync(path, contents);
 
 const icon = readFileSync(join(source, "icon.svg"));

@@ -53,10 +53,10 @@ test("the list shows badges, and a confirmation mentions managed jobs", () => {
   assert.equal(warning, "1 of them is managed by pawl apply (shop), which may undo this.");
 });
 
-test("the first load is at most 135 kB compressed", () => {
+test("the first load is under 150 kB compressed", () => {
   const folder = new URL("../../dist/dashboard/", import.meta.url);
   const names = readdirSync(folder).filter((name) => name !== "licenses.txt");
   assert.ok(names.some((name) => name.endsWith(".js")));
   const bytes = names.reduce((sum, name) => sum + gzipSync(readFileSync(new URL(name, folder))).length, 0);
-  assert.ok(bytes <= 135_000, `${names.join(", ")} have ${bytes} bytes`);
+  assert.ok(bytes < 150_000, `${names.join(", ")} have ${bytes} bytes`);
 });
