@@ -56,6 +56,7 @@ async function followRun(page: BrowserPage, client: Client): Promise<void> {
   await worker.call({ running: [{ token: attempt.token, progress: { percent: 40 }, output: STACK }] });
   await page.open(`/executions/${attempt.execution_id}`);
   await page.tab.locator('progress[value="40"]').waitFor();
+  assert.doesNotMatch(await page.sees(/Progress: 40%/), /percent/);
   await worker.end(attempt, { error: "no such size", retry: false });
   const text = await page.sees(/photo failed.*Run again.*at resize.*"width": 640/);
   for (const fact of ["no such size", "at resize", '"width"']) assert.equal(text.split(fact).length, 2, fact);
@@ -81,12 +82,19 @@ async function listTypes(page: BrowserPage, client: Client, worker: StepWorker):
   await page.open("/types");
   await page.sees(/3 job types\. 1 has no worker\..*noop 1 node-a order 1 1 1 1 1 No worker resize resize/);
   assert.deepEqual(await findingsOn(page), []);
+  assert.equal(await page.count("a.waiting"), 0, "the list of queued runs would include the sleeping one");
   for (const [status, job] of Object.entries({ running: "chatty", retrying: "flaky", sleeping: "asleep", failed: "broken" })) {
     await page.open("/types");
     await page.tab.locator(`tr:has-text("order") a.${status}`).click();
     await page.tab.locator("tbody a.job", { hasText: job }).waitFor();
     assert.deepEqual(await page.tab.locator("tbody a.job").allInnerTexts(), [job]);
   }
+  await client.nodes.drain("resize");
+  await client.jobs.trigger("photo");
+  await page.open("/types");
+  await page.tab.locator("a.waiting").click();
+  await page.tab.locator("tbody a.job", { hasText: "photo" }).waitFor();
+  assert.equal(await page.count("tbody a.job"), 1);
 }
 
 async function inBrowser(t: TestContext, chromium: string): Promise<void> {

@@ -31,6 +31,7 @@ import { Steps } from "../runs/steps.tsx";
 
 /** A run with more steps than this is polled less often, because every response includes all of its steps. */
 const FEW_STEPS = 100;
+const GENERATED_ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 /** When a run ends, its buttons are disabled this long before others replace them, so a late click can't start a run. */
 const SETTLE_MS = 1_500;
 
@@ -74,7 +75,8 @@ export function Execution() {
         trail={trail}
         actions={<Buttons run={run} job={job} again={result.again} />}
       >
-        <Link path={["jobs", run.job_id]}>{run.job_id}</Link> {statusPhrase(run)}
+        <Link path={["jobs", run.job_id]}>{GENERATED_ID.test(run.job_id) ? `This ${run.job_type} job` : run.job_id}</Link>{" "}
+        {statusPhrase(run)}
         {took(run)}
       </Head>
       <SlowNotice run={run} />
@@ -86,7 +88,9 @@ export function Execution() {
         others={[
           typeable(["pawl", "execution", "get", id]),
           typeable(["pawl", "execution", "logs", ...(isLive ? ["--follow"] : []), id]),
-          ...(isLive ? [] : [typeable(["pawl", "job", "trigger", run.job_id, ...setOptions(Object.entries(run.inputs ?? {}))])]),
+          ...(isLive || !canTrigger(job)
+            ? []
+            : [typeable(["pawl", "job", "trigger", run.job_id, ...setOptions(Object.entries(run.inputs ?? {}))])]),
         ]}
       />
     </>
@@ -135,6 +139,10 @@ function openStartedRun(from: Run): void {
   if (started !== undefined && currentRoute.value.parts[1] === from.execution_id) navigate(to(["executions", started.executionId]));
 }
 
+function canTrigger(job: Job | undefined): boolean {
+  return job === undefined || ["scheduled", "waiting", "paused", "queued", "running"].includes(job.status);
+}
+
 function Buttons({ run, job, again }: RunProps & { readonly again: () => void }) {
   const isLive = isOpen(run);
   const [isSettled, settle] = useState(!isLive);
@@ -157,8 +165,7 @@ function Buttons({ run, job, again }: RunProps & { readonly again: () => void })
   // Only a dead letter can be redriven.
   const letter = letters.body?.find(({ execution_id: id }) => id === run.execution_id);
   const trigger = <ActionButton {...shared} action={action} label="Start a new run" over={over} look={letter ? "" : "first"} />;
-  const canTrigger = job === undefined || ["scheduled", "waiting", "paused", "queued", "running"].includes(job.status);
-  if (letter === undefined) return canTrigger ? trigger : null;
+  if (letter === undefined) return canTrigger(job) ? trigger : null;
   // With the status "unknown", the redrive names this run, so the server refuses it if the job has run again since.
   const redrives = redriveChoices(new Map([[run.job_id, { ...letter, status: "unknown" }]])).slice(letter.payload_changed ? -1 : 0);
   return (
@@ -166,7 +173,7 @@ function Buttons({ run, job, again }: RunProps & { readonly again: () => void })
       {redrives.map((each, at) => (
         <ActionButton key={each.label} {...shared} action={each} look={at === 0 ? "first" : ""} />
       ))}
-      {canTrigger ? <Menu label="More actions">{trigger}</Menu> : null}
+      {canTrigger(job) ? <Menu label="More actions">{trigger}</Menu> : null}
     </>
   );
 }
@@ -265,11 +272,11 @@ function Facts({ run }: { readonly run: Run }) {
     [
       run.attempt > 1 ? "First started" : "Started",
       <>
-        <Time at={first} seconds none={run.attempt > 0 ? "no longer known" : "none"} />
+        <Time at={first} seconds none={run.attempt > 0 ? "no longer known" : isOpen(run) ? "not yet" : "never"} />
         {lateMs === undefined || lateMs < SECOND_MS ? "" : `, ${duration(lateMs)} later`}
       </>,
     ],
-    ["Ended", <Time at={run.end_time} seconds none="not yet" />],
+    ...(run.end_time === null ? [] : [["Ended", <Time at={run.end_time} seconds />] as const]),
     ...(next === undefined ? [] : [[run.detail === "sleeping" ? "Sleeps until" : "Next attempt", <Time at={next} seconds />] as const]),
     ...relatedRows(run),
     ...Object.entries(run.inputs ?? {}).map(([name, value]) => [`Input ${name}`, <code key={name}>{value}</code>] as const),
@@ -277,7 +284,7 @@ function Facts({ run }: { readonly run: Run }) {
     ...(run.pod ? [["Pod", `${run.pod.namespace}/${run.pod.name}`] as const] : []),
     ["Type", <a href={to(["executions"], { type: run.job_type })}>{run.job_type}</a>],
     ["Run ID", <code>{run.execution_id}</code>],
-    ["Fencing token", <code>{run.fencing_token ?? "none"}</code>],
+    ...(run.fencing_token ? [["Fencing token", <code>{run.fencing_token}</code>] as const] : []),
   ];
   return (
     <Section title="Details">

@@ -37,8 +37,10 @@ export function JobTypes() {
 
 function Row({ job_type: type, workers, worker_ids: ids, due, queued, ...others }: JobTypeSummary) {
   const counts = { ...others, waiting: due + queued };
+  // The list of queued runs lacks due jobs, and includes retrying and sleeping runs.
+  const isListed = due + others.retrying + others.sleeping === 0;
   const figure = (status: keyof typeof counts) => [counts[status].toLocaleString("en"), <span class="narrow"> {status}</span>];
-  const link = (status: keyof typeof others, address = to(["executions"], { type, status })) =>
+  const link = (status: keyof typeof counts, address = to(["executions"], { type, status })) =>
     counts[status] === 0 ? null : (
       <a class={status} href={address}>
         {figure(status)}
@@ -51,9 +53,8 @@ function Row({ job_type: type, workers, worker_ids: ids, due, queued, ...others 
           {type}
         </a>
       </td>
-      {/* Not a link, because no list has both jobs and runs. */}
       <td class="num" title={`${count(due, "job")} due, ${count(queued, "run")} queued`}>
-        {counts.waiting === 0 ? null : figure("waiting")}
+        {isListed || counts.waiting === 0 ? link("waiting", to(["executions"], { type, status: "queued" })) : figure("waiting")}
       </td>
       <td class="num">{link("running")}</td>
       <td class="num">{link("retrying")}</td>

@@ -39,12 +39,19 @@ export function RunResult({ value }: { readonly value: unknown }) {
 
 /** Progress like `{ percent: 40 }` or `{ done: 2, total: 5 }` gets a bar. */
 export function RunProgress({ value }: { readonly value: unknown }) {
-  const { percent, done, total } = isObject(value) ? value : {};
+  if (value === undefined) return null;
+  const { percent, done, total, ...others } = isObject(value) ? value : {};
   const [part, whole] = percent === undefined ? [done, total] : [percent, 100];
-  return value === undefined ? null : (
-    <Section title="Progress">
-      {typeof part === "number" && typeof whole === "number" ? <progress aria-label="Progress" value={part} max={whole} /> : null}
-      <Json value={typeof value === "string" ? value : JSON.stringify(value)} label="Progress" />
+  const hasBar = typeof part === "number" && typeof whole === "number";
+  const isAllSaid = hasBar && Object.keys(others).length === 0 && (percent === undefined || (done ?? total) === undefined);
+  return (
+    <Section
+      title={
+        hasBar ? `Progress: ${part.toLocaleString("en")}${percent === undefined ? ` of ${whole.toLocaleString("en")}` : "%"}` : "Progress"
+      }
+    >
+      {hasBar ? <progress aria-label="Progress" value={part} max={whole} /> : null}
+      {isAllSaid ? null : <Json value={typeof value === "string" ? value : JSON.stringify(value)} label="Progress" />}
     </Section>
   );
 }
