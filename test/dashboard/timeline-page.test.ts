@@ -56,7 +56,7 @@ async function checkFirstScreen(page: BrowserPage, client: Client): Promise<void
   await failOften();
   await tab.reload();
   const text = await page.sees(
-    /Failing since .* \(26 runs\), after admin changed the command.*199.*run duration.*20 runs failed.*Earlier runs/,
+    /Failing since .* \(26 runs\), after admin changed the command.* to sh -c 'seq 200; exit 3'.*199.*run duration.*20 runs failed.*Earlier runs/,
   );
   assert.equal(text.match(/exit code 3/g)?.length, 1);
   const answers = [

@@ -1,10 +1,12 @@
 // Shows a field-by-field diff between two definitions of a job.
 
 import type { ComponentChildren } from "preact";
+import { typeable } from "../../base/values.ts";
 import { fieldLabel, type Differences } from "./timeline-entries.ts";
 
-function Value({ of }: { readonly of: unknown }): ComponentChildren {
+function Value({ of, field }: { readonly of: unknown; readonly field: string }): ComponentChildren {
   if (of === undefined || of === "") return <span class="soft">nothing</span>;
+  if (field === "payload.argv" && Array.isArray(of)) return <code>{typeable(of.map(String))}</code>;
   return <code>{typeof of === "string" ? of : JSON.stringify(of)}</code>;
 }
 
@@ -18,7 +20,7 @@ export function Changes({ changes, more }: Differences): ComponentChildren {
             "the payload, which you can't view"
           ) : (
             <>
-              {fieldLabel(field)} <Value of={from} /> to <Value of={to} />
+              {fieldLabel(field)} <Value of={from} field={field} /> to <Value of={to} field={field} />
             </>
           )}
         </li>

@@ -40,7 +40,8 @@ function Chart({ path, fitting }: { readonly path: string; readonly fitting: Spa
   const usualMs = medianDurationMs(runs);
   const bad = runs.filter(isBad);
   const ahead = `${coming.length === UPCOMING_MAX ? "more than " : ""}${coming.length} upcoming`;
-  const summary = `${count(runs.length, "run")}, of which ${bad.length} went wrong; ${ahead}`;
+  const knownMs = runs.length < RUNS ? 0 : Date.parse(runs.at(-1)?.scheduled_at ?? "");
+  const summary = `${knownMs > 0 ? "The latest " : ""}${count(runs.length, "run")}, of which ${bad.length} went wrong; ${ahead}`;
   const legend = (
     <>
       <span>
@@ -63,6 +64,7 @@ function Chart({ path, fitting }: { readonly path: string; readonly fitting: Spa
         steps={runSteps(scale, runs, coming, nowMs.value)}
         scale={scale}
         told={summary}
+        knownMs={knownMs}
         top={(height) => duration(height ** 2)}
         notes={bad.map((run) => ({ atMs: Date.parse(run.scheduled_at), text: outcomeText(run) }))}
       />
