@@ -25,9 +25,10 @@ export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number,
     const atMs = Date.parse(at);
     return atMs >= fromMs && atMs < toMs && (principal === undefined || by === principal);
   };
-  const items = records.filter(matches).slice(0, limit);
+  const found = records.filter(matches);
+  const items = found.slice(0, limit);
   const last = items.length === limit ? (items.at(-1)?.number ?? from) : from;
-  const isDone = rows.length === 0 || last <= 1 || Date.parse(records.at(-1)?.at ?? "") < fromMs;
+  const isDone = rows.length === 0 || last <= 1 || (found.length <= limit && Date.parse(records.at(-1)?.at ?? "") < fromMs);
   return isDone ? { items } : { items, cursor: String(last) };
 }
 
