@@ -18,7 +18,7 @@ export type CompanyCalls = {
   };
   /** The steps of `pawl login`. They need no token. */
   readonly companyLogin: {
-    offer(): Promise<{ enabled: boolean; dashboard_url?: string }>;
+    offer(): Promise<{ enabled: boolean; dashboard_url?: string; cluster_name?: string }>;
     begin(how: { flow: "browser"; port: number } | { flow: "device" }): Promise<CompanyBegun>;
     /** `answer` is the query string of the browser's redirect. Omit it for the device flow. */
     finish(pending: string, answer?: string): Promise<CompanyFinished>;

@@ -14,6 +14,9 @@ import {
 } from "../../src/dashboard/access/grants.ts";
 import { auditCommand, auditQuery, toDateTimeInput, describeOrigin, describeAction } from "../../src/dashboard/access/audit-records.ts";
 import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/types.ts";
+import { readFileSync } from "node:fs";
+import { PAGE, bookQueries, mergeBooks } from "../../src/dashboard/access/audit-records.ts";
+import { bulkActions } from "../../src/jobs/tables/operations.ts";
 
 const nowMs = Date.parse("2026-02-12T10:00:00Z");
 
@@ -79,7 +82,7 @@ test("an audit record is described in words", () => {
     [{ action: "pause.set", change: { pause: [null, {}] } }, "paused the cluster"],
     [
       { action: "job.create", target: "a-21", count: 1200, until: "a-1220", namespace: "shop" },
-      "created a-21 to a-1220 (1,200 in total) in shop",
+      "created a-21 and 1,199 more in shop, ending with a-1220",
     ],
     [{ action: "new.thing", target: "<b>" }, "new.thing <b>"],
   ];
@@ -94,4 +97,43 @@ test("the page URL, API query and command select the same records", () => {
   assert.equal(auditCommand(query), "pawl audit ls --book work --by ben --from 2026-02-12T10:00:00.000Z");
   assert.equal(toDateTimeInput(query.get("from"), "Europe/Berlin"), "2026-02-12T11:00");
   assert.deepEqual([toDateTimeInput(null, "UTC"), toDateTimeInput("never", "UTC")], ["", ""]);
+});
+
+test("every audited action has words", () => {
+  const files = ["planner/authorization", "planner/inputauthorization", "planner/managed", "api/cluster", "api/routes/cluster-key"];
+  const source = files.map((file) => readFileSync(`src/${file}.ts`, "utf8")).join("");
+  const actions = [
+    ...(source.match(/(?<=")[a-z]+\.[a-z_]+(?=")/g) ?? assert.fail("no actions found")),
+    ...bulkActions.flatMap((action) => [`jobs.${action}`, `jobs.${action}.dry_run`]),
+    ...["queue", "halt", "drain", "namespace", "revoked", "pause"].flatMap((setting) => [`${setting}.set`, `${setting}.delete`]),
+    "calendar.put",
+    "calendar.delete",
+  ];
+  for (const action of actions) assert.doesNotMatch(describeAction({ action } as AuditRecord), /\./);
+});
+
+test("paging through both audit logs shows each record once, even if times repeat or go back", () => {
+  for (const sizes of [
+    [0, 0],
+    [3, 250],
+    [100, 100],
+    [301, 0],
+    [170, 230],
+  ]) {
+    const logs = sizes.map((length) =>
+      Array.from({ length }, (_, i) => ({ number: i + 1, at: new Date(i - (i % 3) * 2).toISOString() }) as AuditRecord).reverse(),
+    );
+    const seen: AuditRecord[] = [];
+    for (let cursor: string | undefined = ""; cursor !== undefined && seen.length < 1_000;) {
+      const { body = [], next } = mergeBooks(
+        bookQueries(new URLSearchParams({ cursor })).map((query, i) => {
+          const left = logs[i]?.filter(({ number }) => number < Number(query.get("cursor") || Infinity)) ?? [];
+          return { body: left.slice(0, PAGE), next: left.length > PAGE ? String(left[PAGE - 1]?.number) : undefined };
+        }),
+      );
+      seen.push(...body);
+      cursor = next;
+    }
+    assert.deepEqual([seen.length, new Set(seen).size], [logs.flat().length, logs.flat().length]);
+  }
 });

@@ -63,6 +63,8 @@ export class BrowserPage extends Page {
   async write(label: string, text: string): Promise<void> {
     const labels = this.tab.locator(`${FRONT} label`).filter({ hasText: new RegExp(`^\\s*${escapeRegExp(label)}`) });
     const field = labels.first().locator("input, select, textarea");
+    await field.waitFor({ state: "attached" });
+    for (const fold of await field.locator("xpath=ancestor::details[not(@open)]/summary").all()) await fold.click();
     if ((await field.evaluate((element) => element.tagName)) === "SELECT") await field.selectOption(text);
     else await field.fill(text);
   }

@@ -16,7 +16,7 @@ test("codes are typed into the form, and a run with a warning is shown and found
   const page = await pageWithoutBrowser(t, node?.api ?? "");
   await signIn(page);
   await page.open("/new");
-  await page.write("ID", "mirror");
+  await page.write("Name", "mirror");
   await page.write("Type", "http");
   await page.write("HTTP statuses", "404=ok");
   await page.write("Type", "shell");

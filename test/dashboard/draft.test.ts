@@ -16,6 +16,8 @@ import {
   withField,
   withResource,
   shellSplit,
+  scheduleOf,
+  targetOf,
 } from "../../src/dashboard/editor/draft.ts";
 import { assignErrors } from "../../src/dashboard/editor/field-errors.ts";
 
@@ -135,4 +137,13 @@ test("container resources are set in one place", () => {
   const fields = { payload: { image: "a", memory_mb: 64 }, resources: { memory_mb: 64, cpu: 1 } };
   assert.deepEqual(withResource(fields, "memory_mb", 128), { payload: { image: "a" }, resources: { cpu: 1, memory_mb: 128 } });
   assert.deepEqual(withResource({ payload: { image: "a", cpu: 2 } }, "cpu", undefined), { payload: { image: "a" }, resources: undefined });
+});
+
+test("one field takes words or cron, and another a URL or a command", () => {
+  for (const cron of ["0 9 * * MON", "*/5", "H H(1-5) * * *", "@daily", "TZ=UTC 0 9 * * *", "0 9 * * * # a; b"])
+    assert.deepEqual(scheduleOf(cron), { cron });
+  for (const when of ["", "Hourly", "5 minutes after each run ends", "2027-01-05 9:00", "@reboot", "0 9 * * *; 0 5 * * 1"])
+    assert.deepEqual(scheduleOf(when), { when });
+  for (const text of ["", "htt", " HTTPS://a/b\n"]) assert.equal(targetOf(text)["job_type"], "http", text);
+  for (const text of ["httpd -t", "http ", "curl https://a"]) assert.equal(shellScriptOf(targetOf(text)["payload"]), text);
 });

@@ -78,13 +78,15 @@ async function otherForms(page: BrowserPage): Promise<void> {
   assert.equal(await fieldOf(page, "Reason").inputValue(), "half");
   await keyboard.press("Escape");
   await page.press("Discard");
-  await until("no dialog is open", WITHIN_MS, async () => (await page.count("dialog")) === 0);
+  await until("no dialog is open", WITHIN_MS, async () => (await page.count("dialog[open]")) === 0);
 
   await page.open("/people");
+  await page.press("Add a user");
   await page.write("Name", "anna");
-  await page.press("Queues");
+  await keyboard.press("Escape");
   await page.press("Keep editing");
   await page.open("/secrets");
+  await page.press("Set a secret");
   await page.write("Name", "key");
   await page.write("Namespace", "default");
   await page.write("Value", "long enough to keep");
@@ -98,10 +100,10 @@ type Wrong = readonly [label: string, text: string, error: RegExp];
 // oxfmt-ignore
 const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
   http: [
-    ["ID", "my job", /without spaces/], ["ID", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
+    ["Name", "my job", /without spaces/], ["Name", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
     ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: can't be set/], ["Inputs", "a".repeat(99), /name/],
-    ["Description", "a".repeat(1_025), /limit is 1024/], ["Owner", "a".repeat(129), /limit is 128/], ["Cron expression", "", /empty/],
-    ["Cron expression", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],
+    ["Description", "a".repeat(1_025), /limit is 1024/], ["Owner", "a".repeat(129), /limit is 128/], ["Schedule", "", /when it runs|empty/],
+    ["Schedule", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],
     ["Not after (Europe/Berlin)", "2020-01-01T00:00", /no runs are left/i], ["Spread over", "900d", /1 s and 1 d, not 900 d/],
     ["Calendar of days off", "nope", /no calendar/], ["Calendar of days off", "a b", /"a b"/], ["Attempts", "0", /1 to 1000/],
     ["First retry after", "99d", /30 days/], ["Timeout per attempt", "1 month", /like 10m/],
@@ -121,20 +123,20 @@ async function errorAt(page: BrowserPage, label: string): Promise<string> {
 
 async function wrongInput(page: BrowserPage): Promise<void> {
   await page.open("/new");
-  await page.write("ID", "my job");
-  await page.write("Cron expression", "61 * * * *");
-  assert.match(await errorAt(page, "Cron expression"), /61/);
-  assert.match(await errorAt(page, "ID"), /without spaces/);
-  await page.write("ID", "");
-  await page.write("Cron expression", YEARLY.cron);
-  await page.press("Window");
+  await page.write("Name", "my job");
+  await page.write("Schedule", "61 * * * *");
+  assert.match(await errorAt(page, "Schedule"), /61/);
+  assert.match(await errorAt(page, "Name"), /without spaces/);
+  await page.write("Name", "");
+  await page.write("Schedule", YEARLY.cron);
   for (const [type, rows] of Object.entries(WRONG)) {
     await page.write("Type", type);
     await (type === "http" ? page.write("URL", TARGET) : page.write("Command", "true"));
     for (const [label, text, error] of rows) {
       const field = fieldOf(page, label);
       const before = await field.inputValue();
-      await field.fill(text);
+      await page.write(label, text);
+      await page.tab.evaluate(`document.querySelectorAll("details").forEach((fold) => (fold.open = false))`);
       await page.press("Create");
       await field.and(page.tab.locator(":focus")).waitFor();
       assert.match(await errorAt(page, label), error, label);
@@ -161,11 +163,11 @@ async function wrongInput(page: BrowserPage): Promise<void> {
 
 async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
   await page.open("/new");
-  await page.write("ID", "report");
+  await page.write("Name", "report");
   await page.write("URL", TARGET);
   await page.write("Method", "POST");
   await page.write("Body", '{"month": 11}');
-  await page.write("Cron expression", YEARLY.cron);
+  await page.write("Schedule", YEARLY.cron);
   await page.sees(/Sent as JSON/);
   await page.press("Create");
   await page.sees(/report was created/);
@@ -186,6 +188,134 @@ async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(/report was updated/);
   assert.equal((await client.jobs.get("report")).schedule_time, "2099-07-01T07:00:00.000Z");
   await page.sees(/Retries ?5 attempts/);
+}
+
+async function login(page: BrowserPage, client: Client): Promise<void> {
+  await page.open("/");
+  await page.sees(new RegExp(`Pawl ${(await client.cluster.status()).name} Log in`));
+  assert.deepEqual(await findingsOn(page), []);
+  await signIn(page);
+}
+
+async function manySecrets(page: BrowserPage, client: Client): Promise<void> {
+  for (let batch = 0; batch < 11; batch++) {
+    await Promise.all(Array.from({ length: 91 }, (_, i) => client.secrets.set(`key-${batch}-${i}`, "long enough", { namespace: "many" })));
+  }
+  await page.open("/secrets?namespace=many");
+  await page.sees(/(?<!least )1,001 secrets in many\..*Showing the first/);
+}
+
+async function primaryActions(page: BrowserPage): Promise<void> {
+  const labels = { alerts: "Add an alert", people: "Add a user", "nodes/node-a": "Drain", cluster: "Add a node" };
+  for (const [path, label] of Object.entries(labels)) {
+    await page.open(`/${path}`);
+    await page.sees(new RegExp(label));
+    assert.deepEqual(await page.tab.locator("main :is(.first, input):visible").allInnerTexts(), [label]);
+  }
+  await page.press("Add a node");
+  await page.sees(/pawl cluster add.*pawl worker --join/);
+  assert.deepEqual(await findingsOn(page), []);
+}
+
+async function threeFields(page: BrowserPage, client: Client): Promise<void> {
+  const rows = [
+    ["by-url", TARGET, "yearly on 1 March at noon", { job_type: "http", payload: { url: TARGET }, schedule: { cron: "0 12 1 3 *" } }],
+    ["by-command", "hostname -s", YEARLY.cron, { job_type: "shell", payload: { argv: ["sh", "-c", "hostname -s"] }, schedule: YEARLY }],
+  ] as const;
+  for (const [name, target, schedule, wanted] of rows) {
+    await page.open("/new");
+    await page.write("Name", name);
+    assert.equal(await page.count("main :is(input, select, textarea):visible"), 3);
+    for (const text of [target, schedule]) await page.tab.keyboard.press("Tab").then(() => page.tab.keyboard.type(text));
+    await page.tab.keyboard.press("Enter");
+    await page.sees(/was created/);
+    assert.partialDeepStrictEqual(await client.jobs.get(name), wanted);
+  }
+  await page.open("/jobs/by-command/edit");
+  for (const [words, preview] of [
+    ["every 90 seconds", /Next runs Every/],
+    ["in 2 hours", /Next runs Once/],
+    ["now", /Next runs Immediately/],
+    ["at boot", /Next runs [^.]*boot(?!.*no future)/],
+  ] as const) {
+    await page.write("Schedule", words);
+    await page.sees(preview);
+  }
+  await page.write("Schedule", "daily at 7:00");
+  await save(page, "by-command");
+  assert.partialDeepStrictEqual((await client.jobs.get("by-command")).schedule, { cron: "0 7 * * *", timezone: "Europe/Berlin" });
+}
+
+async function editAlert(page: BrowserPage, client: Client): Promise<void> {
+  const match = { namespace: "quiet" };
+  await client.jobs.submit({
+    job_id: "tell",
+    job_type: "http",
+    payload: { url: TARGET },
+    alert: { on: ["failed"], match: { ...match, job_id: "a*" } },
+  });
+  await page.open("/alerts");
+  await page.press("Edit");
+  await page.tab.getByLabel("fails its last attempt").uncheck();
+  await page.press("Save");
+  await page.sees(/Choose at least one event.*Not saved/);
+  await page.tab.getByLabel("is overdue").check();
+  await page.write("Jobs matching", "");
+  await save(page, "tell");
+  const { alert } = await client.jobs.get("tell");
+  assert.deepEqual([alert?.on, alert?.after, alert?.match], [["overdue"], "PT30M", match]);
+  await page.press("Add an alert");
+  assert.deepEqual(await findingsOn(page), []);
+}
+
+async function paletteCommands(page: BrowserPage): Promise<void> {
+  const find = (text: string): Promise<void> => page.tab.keyboard.press("Control+k").then(() => page.tab.keyboard.type(`${text}\n`));
+  await page.open("/cluster");
+  await page.sees(/The only member is up/);
+  for (const [text, question] of [
+    ["drain", /Drain node-a.*Reason/],
+    ["cluster pause", /Pause everything in.*Reason/],
+  ] as const) {
+    await find(text);
+    await page.sees(question);
+    await page.press("Cancel");
+  }
+  await find("dark");
+  await page.tab.locator("html[data-theme=dark]").waitFor();
+  await find("theme system");
+  await page.tab.locator("html:not([data-theme])").waitFor();
+  await find("command by");
+  await page.tab.waitForURL("**/jobs/by-command");
+}
+
+async function audit(page: BrowserPage, client: Client): Promise<void> {
+  await client.calendars.set("de", { dates: [], weekend: ["SUN"] });
+  await page.open("/audit");
+  await page.sees(/admin set the calendar de.*Download/);
+  await client.jobs.pause("taken");
+  await page.open("/audit");
+  await page.sees(/admin paused taken.*Download.*paused taken.*set the calendar de/);
+  const list = async (filter: object): Promise<string[]> => {
+    const times: string[] = [];
+    for await (const { at } of client.audit.list({ book: "work", ...filter })) times.push(at);
+    return times;
+  };
+  const from = (await list({})).at(-2);
+  assert.deepEqual(await list({ from, limit: 2 }), await list({ from }), "a start time doesn't end the list after one page");
+}
+
+/** Must run last, because it stops the browser's clock. */
+async function clockChange(page: BrowserPage): Promise<void> {
+  for (const [day, words, hasNote] of [
+    ["01-05", "daily at 7:00", false],
+    ["03-20", "daily at 7:00", true],
+    ["03-20", "* * * * *", false],
+  ] as const) {
+    await page.tab.clock.setFixedTime(`2027-${day}T12:00:00Z`);
+    await page.open("/new");
+    await page.write("Schedule", words);
+    assert.equal((await page.sees(/Next runs (At 07:00|Every minute)/)).includes("DST moves the clocks"), hasNote, `${day} ${words}`);
+  }
 }
 
 async function newerFields(page: BrowserPage, client: Client): Promise<void> {
@@ -276,15 +406,22 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
   await client.jobs.submit({ job_id: "taken", job_type: "noop", schedule: YEARLY });
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, timezoneId: "Europe/Berlin" });
   const parts: Readonly<Record<string, (page: BrowserPage, client: Client) => Promise<void>>> = {
-    "signs in": signIn,
+    "names the cluster at the login": login,
     "asks before a half-filled form is lost": unsaved,
     "asks in dialogs and other forms too": otherForms,
     "shows each error at its field": wrongInput,
     "makes a POST from nothing, in the browser's zone": fromNothing,
+    "creates a job from three fields": threeFields,
+    "edits an alert's events": editAlert,
+    "finds commands, and words in any order": paletteCommands,
+    "shows both audit logs": audit,
+    "counts secrets beyond the first page": manySecrets,
+    "gives each page one primary action": primaryActions,
     "sets every node, boot, inputs, after end and exit codes, and keeps them": newerFields,
     "sets and clears a container's working directory": containerDirectory,
     "keeps what somebody else changed meanwhile": conflict,
     "shows a run moved from a DST Sunday at its own time, and switches zones on a phone": zones,
+    "mentions DST only when it is near and matters": clockChange,
   };
   for (const [name, run] of Object.entries(parts)) {
     const page = new BrowserPage(await context.newPage(), node.api);

@@ -6,7 +6,7 @@ import type { Page } from "./browsing.ts";
 
 export async function checkRunOverrides(page: Page, client: Client): Promise<void> {
   await page.open("/new");
-  await page.write("ID", "differs");
+  await page.write("Name", "differs");
   await page.write("Type", "noop");
   await page.write("Inputs", "month\nregion=eu");
   await page.write("How often", "every");
@@ -35,7 +35,7 @@ export async function checkRunOverrides(page: Page, client: Client): Promise<voi
   await client.jobs.cancel("differs");
 
   await page.open("/new");
-  await page.write("ID", "not-at-boot");
+  await page.write("Name", "not-at-boot");
   await page.write("Type", "noop");
   await page.write("How often", "boot");
   await page.write("How often", "cron");

@@ -18,6 +18,7 @@ async function readOneTimeValue(page: BrowserPage): Promise<string> {
 /** Sets, replaces and deletes a secret, and checks that its value doesn't remain in the page. */
 async function manageSecret(page: BrowserPage): Promise<void> {
   await page.open("/secrets");
+  await page.press("Set a secret");
   await page.write("Name", "stripe");
   await page.write("Value", "short");
   await page.press("Save secret");
@@ -49,6 +50,7 @@ async function limitNamespace(page: BrowserPage): Promise<void> {
 export async function onboardUser(t: TestContext, browser: Browser, page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "ben-reports", job_type: "noop", namespace: "reports", schedule: { cron: "0 0 1 1 *" } });
   await page.open("/people");
+  await page.press("Add a user");
   await page.write("Name", "ben");
   await page.write("Namespace", "reports");
   await page.press("Add the user");
@@ -82,6 +84,7 @@ export async function onboardUser(t: TestContext, browser: Browser, page: Browse
   await own.sees(/Drain: Needs cluster:operate in all namespaces/);
 
   await own.open("/people");
+  await own.press("Add a token");
   await own.write("Name", "laptop");
   await own.press("Add the token");
   assert.match(await readOneTimeValue(own), /^pawl_t_/);
@@ -109,7 +112,9 @@ export async function onboardUser(t: TestContext, browser: Browser, page: Browse
 
   await page.open("/audit");
   await page.sees(/deleted the token ben:laptop.*deleted the secret stripe in default.*added the user ben, who may edit and run jobs/);
-  const saved = page.tab.waitForEvent("download");
+  const saved = ["access", "work"].map((book) =>
+    page.tab.waitForEvent("download", (file) => file.suggestedFilename() === `audit-${book}.json`),
+  );
   await page.press("Download");
-  assert.equal((await saved).suggestedFilename(), "audit-access.json");
+  await Promise.all(saved);
 }

@@ -41,16 +41,16 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
     ["/nodes", /\d members? and 1 worker are accepting runs.*node-a.*hands.*gpu/],
     ["/nodes/hands", /hands ?is accepting runs.*Nothing is running on this node.*stores no data/],
     ["/cluster", /node-a/],
-    ["/people", /Only the admin can log in.*Add a user/],
+    ["/people", /No users or tokens yet.*Add a user/],
     ["/secrets", /No secrets yet.*Set a secret/],
-    ["/audit", /No changes recorded|made a change/],
+    ["/audit", /created hostile/],
     ["/settings", /Logged in as ?admin/],
   ];
 }
 
 export async function edit(page: Page, client: Client): Promise<void> {
   await page.open("/new");
-  await page.write("ID", "made-here");
+  await page.write("Name", "made-here");
   await page.write("Type", "container");
   await page.write("Image", "tool:1");
   await page.write("Command", "resize 'a");
@@ -60,9 +60,8 @@ export async function edit(page: Page, client: Client): Promise<void> {
   await page.press("Create");
   await page.sees(/Container jobs are off/);
   await page.write("Type", "noop");
-  await page.write("Cron expression", "0 7 * * 1-5");
+  await page.write("Schedule", "0 7 * * 1-5");
   await page.write("Time zone", "Europe/Berlin");
-  await page.sees(/DST moves the clocks in that time zone (forward|back) by 1 h/);
   await page.write("Attempts", "two");
   await page.press("Create");
   await page.sees(/Not saved\. “Attempts” has an invalid value/);
@@ -76,7 +75,7 @@ export async function edit(page: Page, client: Client): Promise<void> {
 
   await page.press("Edit");
   await page.sees(/No changes/);
-  await page.write("Cron expression", "30 8 * * 1-5");
+  await page.write("Schedule", "30 8 * * 1-5");
   await page.sees(/schedule\.cron ?0 7 \* \* 1-5 ?30 8 \* \* 1-5/);
   await client.jobs.update("made-here", { description: "by somebody else" });
   await page.press("Save");
@@ -115,7 +114,7 @@ export async function triageFailures(page: Page, failed: string): Promise<void> 
   await page.sees(/Set aside ?by admin (at|yesterday).* \d\d:\d\d(:\d\d)?: <img/);
 
   await page.open("/new");
-  await page.write("ID", "follows");
+  await page.write("Name", "follows");
   await page.write("Type", "noop");
   await page.write("How often", "after");
   await page.write("Runs after", "hostile");
@@ -125,12 +124,11 @@ export async function triageFailures(page: Page, failed: string): Promise<void> 
   await page.sees(/follows hasn't run yet\. It is waiting for hostile, which ?failed.*Dependencies/);
 
   await page.open("/new");
-  await page.write("ID", "worded");
+  await page.write("Name", "worded");
   await page.write("Type", "noop");
-  await page.write("How often", "words");
-  await page.write("Schedule in words", "every mondy at noon");
+  await page.write("Schedule", "every mondy at noon");
   await page.sees(/Unknown word "mondy"/);
-  await page.write("Schedule in words", "yearly on 1 March at noon");
+  await page.write("Schedule", "yearly on 1 March at noon");
   await page.sees(/At 12:00, the 1st, in March, UTC/);
   await page.press("Create");
   await page.sees(/worded was created/);
@@ -138,6 +136,7 @@ export async function triageFailures(page: Page, failed: string): Promise<void> 
 
 export async function manageAlert(page: Page): Promise<void> {
   await page.open("/alerts");
+  await page.press("Add an alert");
   await page.write("Notify by", "command");
   await page.write("Command", "exit 7");
   await page.write("Alert name", "tell-me");

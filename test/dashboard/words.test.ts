@@ -17,6 +17,7 @@ import { plain } from "../../src/dashboard/format/sanitize.ts";
 import { scaleOf, stepsOf } from "../../src/dashboard/ui/time-scale.ts";
 import type { Operation } from "../../src/dashboard/app/types.ts";
 import { cronSummary, duration, fromNow, formatIsoDuration, scheduleSummary } from "../../src/dashboard/format/humanize.ts";
+import { clusterHeadline } from "../../src/dashboard/cluster/headline.ts";
 
 const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From, To])[]): void => {
   for (const [from, expected] of rows) assert.deepEqual(of(from), expected, JSON.stringify(from));
@@ -213,4 +214,22 @@ test("an operation shows its progress, then its result and rejections, until it 
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, refused]);
   assert.deepEqual(shownAt("2026-11-21T12:00:00Z"), [going]);
   assert.deepEqual(shownAt("2026-11-21T09:01:30Z", ["7@2026-11-21T09:00:00.000Z"]), [going]);
+});
+
+test("the cluster's headline is true of every mix of up to five voters and learners", () => {
+  for (let size = 1; size <= 5; size++) {
+    for (let mix = 0; mix < 4 ** size; mix++) {
+      const members = [...mix.toString(4).padStart(size, "0")].map(
+        (digit, i) => ({ id: `n${i}`, role: digit < "2" ? "voter" : "learner", healthy: Number(digit) % 2 === 0 }) as const,
+      );
+      const voters = members.filter(({ role }) => role === "voter");
+      const survives = (lost: number): boolean => 2 * (voters.filter(({ healthy }) => healthy).length - lost) > voters.length;
+      const text = clusterHeadline(members, "n0").join(" ");
+      assert.equal(text.startsWith("No majority"), !survives(0), text);
+      if (!survives(0)) continue;
+      const spare = Number(/can lose (\d)/.exec(text)?.[1] ?? 0);
+      assert.ok(survives(spare) && !survives(spare + 1), text);
+      for (const { id, healthy } of members) assert.equal(text.includes(id), !healthy, text);
+    }
+  }
 });

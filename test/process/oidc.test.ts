@@ -58,7 +58,7 @@ async function changeAndRemove(page: Page, group: string, expire: () => Promise<
 }
 
 async function inDashboard({ nodes, provider, first, client }: Fixture, page: Page): Promise<void> {
-  const signedIn = (): Promise<void> => page.getByRole("heading", { name: "Map a group" }).waitFor();
+  const signedIn = (): Promise<void> => page.getByRole("button", { name: "Map a group" }).waitFor();
   let rounds = 0;
   const expire = async (): Promise<void> => {
     await page.context().clearCookies({ name: /^pawl-/ });
@@ -79,6 +79,7 @@ async function inDashboard({ nodes, provider, first, client }: Fixture, page: Pa
   assert.deepEqual([page.url(), provider.prompts], [`${first.api}/people`, prompts]);
 
   // Form input survives the next session renewal, which happens in another tab.
+  await page.getByRole("button", { name: "Map a group" }).click();
   await page.getByLabel("Group", { exact: true }).fill("Data Team/EU");
   await expire();
   await page.getByRole("button", { name: /in a new tab$/ }).click();

@@ -33,8 +33,14 @@ export function createOidc(settings: CompanySettings | undefined, parts: OidcPar
         method: "GET",
         path,
         answers: { 200: forms.offer },
-        summary: "Returns whether this node offers company login",
-        handle: () => ({ body: { enabled: settings !== undefined, dashboard_url: settings?.dashboardUrl } }),
+        summary: "Returns the cluster's name, and whether this node offers company login",
+        handle: () => ({
+          body: {
+            enabled: settings !== undefined,
+            dashboard_url: settings?.dashboardUrl,
+            cluster_name: parts.rows.backend.memberApi().clusterName,
+          },
+        }),
       }),
       route({
         ...open,

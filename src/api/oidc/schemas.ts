@@ -7,7 +7,11 @@ import { input, instant, text } from "../schema-parts.ts";
 const optional = (description: string, maxLength = 3_000): Type.TOptional<Type.TString> =>
   Type.Optional(Type.String({ maxLength, description }));
 
-export const offer = Type.Object({ enabled: Type.Boolean(), dashboard_url: optional("The address at which a browser must begin") });
+export const offer = Type.Object({
+  enabled: Type.Boolean(),
+  dashboard_url: optional("The address at which a browser must begin"),
+  cluster_name: optional("Shown on the login page"),
+});
 
 export const begin = input({
   flow: Type.Enum(["dashboard", "browser", "device"], { description: "browser and device are for the command line" }),

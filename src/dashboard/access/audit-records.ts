@@ -6,7 +6,7 @@ import { offsetMinutes } from "../format/timestamps.ts";
 import { describeGrant } from "./permissions.ts";
 import type { AuditRecord } from "../app/types.ts";
 
-export const BOOKS = { access: "access", work: "jobs" } as const;
+export const BOOKS = { access: "access and cluster", work: "jobs and runs" } as const;
 export const PAGE = 100;
 
 const grantsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
@@ -22,13 +22,18 @@ export function describeAction({ action, target = "", namespace, count = 1, unti
     if (before?.join() === after?.join()) return `changed how ${target} logs in`;
     return `changed the grants of ${target}; now: ${describeGrants(after ?? [])}; before: ${describeGrants(before ?? [])}`;
   }
+  if (action.startsWith("jobs.")) {
+    const label = auditLabels[action.replace(".dry_run", "")] ?? action;
+    const jobs = `${target === "all jobs" ? "" : "jobs with "}${target}${count > 1 ? `, and ${count - 1} more like it` : ""}`;
+    return `${action.endsWith(".dry_run") ? label.replace("started", "previewed") : label} ${jobs}`;
+  }
   const done = `${auditLabels[action] ?? action} ${target}`.trim();
   if (action === "group.create") return `${done}, whose members ${describeGrants(after ?? [])}`;
   if (action.endsWith(".create") && after !== undefined)
     return `${done}, who ${describeGrants(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");
   // For users and tokens, the namespace only controls who can read the record, so it isn't shown.
   const where = namespace === undefined || /^(user|token)\./.test(action) ? "" : ` in ${namespace}`;
-  return count > 1 ? `${done} to ${until} (${count.toLocaleString("en")} in total)${where}` : `${done}${where}`;
+  return count > 1 ? `${done} and ${(count - 1).toLocaleString("en")} more${where}, ending with ${until}` : `${done}${where}`;
 }
 
 type LinkedText = {
@@ -63,6 +68,33 @@ export function describeOrigin({ via, from, node }: AuditRecord): string {
   return [via ?? "admin token", from === undefined ? "" : `from ${from}`, node === undefined ? "" : `on ${node}`]
     .filter((part) => part !== "")
     .join(" ");
+}
+
+export type BookPage = { readonly body: readonly AuditRecord[] | undefined; readonly next: string | undefined };
+
+/**
+ * Merges the logs into one page, newest first. Each must supply a full page, or all it has left. `next` joins their cursors with a dot.
+ * Records are taken in each log's own order, because its cursor is a record number and its times are only roughly sorted.
+ */
+export function mergeBooks(books: readonly BookPage[]): BookPage {
+  if (books.some(({ body }) => body === undefined)) return { body: undefined, next: undefined };
+  const left = books.map(({ body = [] }) => [...body]);
+  const body: AuditRecord[] = [];
+  while (body.length < PAGE) {
+    const record = left.reduce((a, b) => ((b[0]?.at ?? "") > (a[0]?.at ?? "") ? b : a)).shift();
+    if (record === undefined) break;
+    body.push(record);
+  }
+  body.sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
+  const cursors = left.map(([first], i) => (first === undefined ? (books[i]?.next ?? "0") : String(first.number + 1)));
+  return { body, next: cursors.every((cursor) => cursor === "0") ? undefined : cursors.join(".") };
+}
+
+/** Splits the page's query into one for each log that it shows. */
+export function bookQueries(query: URLSearchParams): readonly URLSearchParams[] {
+  if (query.get("book")) return [query];
+  const cursors = query.get("cursor")?.split(".") ?? [];
+  return Object.keys(BOOKS).map((book, i) => new URLSearchParams({ ...Object.fromEntries(query), book, cursor: cursors[i] ?? "" }));
 }
 
 export function auditQuery(query: URLSearchParams, cursor = query.get("cursor") ?? "", limit = PAGE): URLSearchParams {

@@ -15,7 +15,8 @@ import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { Empty, Section, QueryStatus } from "../ui/page-layout.tsx";
-import { GrantFields, CreateForm, grantError, defaultNamespace } from "./user-token-forms.tsx";
+import { GrantFields, CreateForm, grantError, defaultNamespace, type CreateProps } from "./user-token-forms.tsx";
+import { DialogButton } from "../ui/form-dialog.tsx";
 
 const groupPath = (group: string): string => `/groups/${encodeURIComponent(group)}`;
 
@@ -58,15 +59,13 @@ const unmapAction: Action = {
 export function Groups({ after }: { readonly after: () => void }) {
   const query = useQuery<MappedGroup[]>("/groups");
   const refresh = (): void => [query.again, after].forEach((each) => each());
+  const add = <DialogButton label="Map a group">{(close) => <MapGroup after={refresh} close={close} />}</DialogButton>;
   return (
-    <>
-      <Section title="Groups" note="Users who log in with their company account get the grants of their groups">
-        <QueryStatus asked={query} what="Groups" />
-        {query.body?.length === 0 ? <Empty>No group is mapped, so nobody can log in with a company account yet.</Empty> : null}
-        {query.body === undefined || query.body.length === 0 ? null : <GroupTable groups={query.body} again={refresh} />}
-      </Section>
-      <MapGroup after={refresh} />
-    </>
+    <Section title="Groups" more={<div>{add}</div>} note="Users who log in with their company account get the grants of their groups">
+      <QueryStatus asked={query} what="Groups" />
+      {query.body?.length === 0 ? <Empty>No group is mapped, so nobody can log in with a company account yet.</Empty> : null}
+      {query.body === undefined || query.body.length === 0 ? null : <GroupTable groups={query.body} again={refresh} />}
+    </Section>
   );
 }
 
@@ -83,7 +82,9 @@ function GroupTable({ groups, again }: { readonly groups: readonly MappedGroup[]
             <td class="cut">{row.grants.map(describeGrant).join("; ")}</td>
             <td class="fit soft">{count(row.users, "user")}</td>
             <td class="fit num">
-              <ActionButton action={editAction(row)} {...shared} /> <ActionButton action={unmapAction} {...shared} />
+              <span class="row-actions">
+                <ActionButton action={editAction(row)} {...shared} /> <ActionButton action={unmapAction} {...shared} />
+              </span>
             </td>
           </tr>
         );
@@ -92,17 +93,13 @@ function GroupTable({ groups, again }: { readonly groups: readonly MappedGroup[]
   );
 }
 
-function MapGroup({ after }: { readonly after: () => void }) {
+function MapGroup(props: CreateProps) {
   const [form, setForm] = useState({ name: "", role: "viewer", space: defaultNamespace() });
   const update = (changes: Partial<typeof form>): void => setForm((previous) => ({ ...previous, ...changes }));
-  const add = async (): Promise<Notice> => {
-    const done = await mapGroup(form.name.trim(), grantOf(form));
-    update({ name: "" });
-    return done;
-  };
+  const add = (): Promise<Notice> => mapGroup(form.name.trim(), grantOf(form));
   const command = typeable(mapCommand(form.name.trim() || "platform", grantOf(form)));
   return (
-    <CreateForm title="Map a group" id="map-group" label="Map the group" add={add} after={after} why={grantError(form)} command={command}>
+    <CreateForm title="Map a group" label="Map the group" add={add} {...props} why={grantError(form)} command={command}>
       <Text label="Group" hint="platform" value={form.name} set={(name) => update({ name })} />
       <GrantFields granted={form} put={update} />
     </CreateForm>

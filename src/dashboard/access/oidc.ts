@@ -16,6 +16,7 @@ const BACK_MAX_CHARS = 512;
 
 /** The dashboard URL registered with the provider, or undefined if OIDC is off on this node. */
 export const oidcUrl = signal<string | undefined>(undefined);
+export const clusterName = signal<string | undefined>(undefined);
 
 /** The callback URL of `pawl login`, set while the page asks for consent. */
 export const cliCallbackUrl = signal<string | undefined>(undefined);
@@ -61,8 +62,9 @@ export function takeStartMark(): boolean {
 
 /** Called when nobody is logged in. Redirects to the provider at most once per session, so it can't loop. */
 export async function offerOidcLogin(isRequested: boolean): Promise<void> {
-  const offer = await fetchApi<{ dashboard_url?: string }>("/auth/company").catch(() => undefined);
+  const offer = await fetchApi<{ dashboard_url?: string; cluster_name?: string }>("/auth/company").catch(() => undefined);
   oidcUrl.value = offer?.body.dashboard_url;
+  clusterName.value = offer?.body.cluster_name;
   const hasExpired = Date.parse(readStored(EXPIRES) ?? "") - CLOCK_SLACK_MS <= Date.now();
   if (oidcUrl.value === undefined || !(isRequested || hasExpired) || hasUnsavedInput()) return;
   rememberSession(undefined);

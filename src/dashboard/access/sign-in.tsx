@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { errorMessage } from "../app/api.ts";
-import { oidcUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
+import { clusterName, oidcUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
 import { invitation, me, loginError, signIn, type SignInRequest } from "../app/session.ts";
 import { writeStored, readStored } from "../app/preferences.ts";
 import { ErrorText } from "../ui/page-layout.tsx";
@@ -67,6 +67,12 @@ export function SignIn({ again }: { readonly again: boolean }) {
   return (
     <dialog ref={dialog} class="signin" aria-labelledby="signin" onCancel={(event) => event.preventDefault()}>
       <form onSubmit={(event) => void submit(event)}>
+        <div class="home">
+          <svg viewBox="0 0 22 22" aria-hidden="true">
+            <path d="M0 20V18.5L10.5 10v8.5L21 10v10zM12.5 2H21v5.3L12.5 14.2z" />
+          </svg>
+          Pawl <span>{clusterName.value}</span>
+        </div>
         <h2 id="signin">{invitation.value !== undefined ? "Choose a password" : again ? "You are logged out" : "Log in to Pawl"}</h2>
         <OidcButton />
         <p class="soft">{methodHint(way, again).replace(/^With/, oidcUrl.value === undefined ? "With" : "Or with")}</p>

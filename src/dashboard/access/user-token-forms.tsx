@@ -1,7 +1,7 @@
 // Forms for creating users and tokens. The one-time code or token is then shown in a separate dialog.
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
 import { loginCodeNotice } from "./actions.ts";
 import { ROLES, TOKEN_ROLES, grantOf, explainGrants, tokenBody, tokenCommand, userBody, userCommand } from "./grants.ts";
@@ -10,11 +10,10 @@ import { change, errorMessage } from "../app/api.ts";
 import { notice, disabledReason, type Notice } from "../actions/run-action.ts";
 import { ALL_NAMESPACES, whyCannotGrant } from "./permissions.ts";
 import { me, rights } from "../app/session.ts";
-import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
-import { ErrorText, Section } from "../ui/page-layout.tsx";
+import { FormDialog } from "../ui/form-dialog.tsx";
 
-type AfterProps = { readonly after: () => void };
+export type CreateProps = { readonly after: () => void; readonly close: () => void };
 type TokenResponse = { readonly name: string; readonly token: string | null };
 
 /** Returns the first namespace where the user can grant access, or "" for all namespaces. */
@@ -23,21 +22,20 @@ export function defaultNamespace(): string {
   return first;
 }
 
-export function AddUser({ after }: AfterProps) {
+export function AddUser(props: CreateProps) {
   const [typed, setForm] = useState<NewUser>({ name: "", role: "submitter", space: defaultNamespace() });
   const put = (changes: Partial<NewUser>): void => setForm((previous) => ({ ...previous, ...changes }));
   const add = async (): Promise<Notice> => {
     const created = await change<{ name: string; code: string | null }>("Creating the user", "POST", "/users", userBody(typed));
-    put({ name: "" });
     return loginCodeNotice(created, location.origin);
   };
   return (
     <CreateForm
       title="Add a user"
-      id="add-user"
+
       label="Add the user"
       add={add}
-      after={after}
+      {...props}
       why={grantError(typed)}
       command={userCommand(typed)}
     >
@@ -47,7 +45,7 @@ export function AddUser({ after }: AfterProps) {
   );
 }
 
-export function AddToken({ after }: AfterProps) {
+export function AddToken(props: CreateProps) {
   const isUser = me.value?.via === "login" && me.value.company !== true;
   const mayGive = disabledReason({ permission: "access:admin" }) === undefined;
   const first: NewToken = { name: "", role: "submitter", space: defaultNamespace(), ends: "90d", isOwn: isUser && !mayGive };
@@ -55,14 +53,13 @@ export function AddToken({ after }: AfterProps) {
   const put = (changes: Partial<NewToken>): void => setForm((previous) => ({ ...previous, ...changes }));
   const add = async (): Promise<Notice> => {
     const { name, token } = await change<TokenResponse>("Creating the token", "POST", "/tokens", tokenBody(typed));
-    put({ name: "" });
     if (token === null)
       return { text: `${name} was created, but the response that contained it was lost. Delete it and create another one.`, isBad: true };
     return { text: `The token ${name} was created`, once: { name: "The token", secret: token } };
   };
   const why = typed.isOwn ? undefined : grantError(typed);
   return (
-    <CreateForm title="Add a token" id="add-token" label="Add the token" add={add} after={after} why={why} command={tokenCommand(typed)}>
+    <CreateForm title="Add a token" label="Add the token" add={add} {...props} why={why} command={tokenCommand(typed)}>
       {isUser && mayGive ? (
         <label class="field">
           <span>For</span>
@@ -105,9 +102,8 @@ export function GrantFields({ granted, put, roles = ROLES }: GrantProps) {
   );
 }
 
-type CreateFormProps = AfterProps & {
+type CreateFormProps = CreateProps & {
   readonly title: string;
-  readonly id: string;
   readonly label: string;
   readonly add: () => Promise<Notice>;
   readonly why: string | undefined;
@@ -115,44 +111,29 @@ type CreateFormProps = AfterProps & {
   readonly children: ComponentChildren;
 };
 
-/** A form that explains why its submit button is disabled, and shows the equivalent command. */
-export function CreateForm({ title, id, label, add, after, why, command, children }: CreateFormProps) {
-  const { error, isBusy, submit } = useAddForm(add, after, why);
-  return (
-    <Section title={title} id={id}>
-      <form onSubmit={submit}>
-        <div class="fields">{children}</div>
-        <ErrorText error={error} />
-        <div class="acts save">
-          <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
-            {isBusy ? "Adding…" : label}
-          </button>
-          {why === undefined ? null : <span class="soft">{why}</span>}
-        </div>
-        <Command text={command} />
-      </form>
-    </Section>
-  );
-}
-
-/** Handles submitting a form, one request at a time. If `why` is set, it is the reason that the form can't be submitted. */
-export function useAddForm(add: () => Promise<Notice>, after: () => void, why: string | undefined) {
+/** A dialog that creates something. If `why` is set, it is the reason that the form can't be submitted. */
+export function CreateForm({ add, after, why, children, ...dialog }: CreateFormProps) {
   const [error, setError] = useState<string>();
   const [isBusy, setBusy] = useState(false);
-  const make = async (): Promise<void> => {
+  const isOpen = useRef(true);
+  useEffect(() => () => void (isOpen.current = false), []);
+  const submit = async (): Promise<void> => {
     setError(undefined);
+    setBusy(true);
     try {
       notice.value = await add();
+      if (isOpen.current) dialog.close();
       after();
     } catch (failure) {
+      if (!isOpen.current) notice.value = { text: `${dialog.title}: ${errorMessage(failure)}`, isBad: true };
       setError(errorMessage(failure));
+      setBusy(false);
     }
   };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    if (isBusy || why !== undefined) return;
-    setBusy(true);
-    void make().finally(() => setBusy(false));
-  };
-  return { error, isBusy, submit };
+  return (
+    <FormDialog {...dialog} error={error} isReady={!isBusy && why === undefined} submit={submit}>
+      {children}
+      {why === undefined ? null : <p class="soft">{why}</p>}
+    </FormDialog>
+  );
 }

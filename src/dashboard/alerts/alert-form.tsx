@@ -1,20 +1,18 @@
-// The form for adding an alert. The user picks a channel and some events, and the form shows the equivalent CLI command.
+// The dialog for adding an alert, and the job form's fields for editing one.
 
 import { useState } from "preact/hooks";
-import { useAddForm } from "../access/user-token-forms.tsx";
+import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { option } from "../ui/filter.tsx";
 import { alertWarnings } from "../../client/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
 import { change } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
 import { EVENTS, DEFAULT_ALERT, alertCommand, alertDefinition, defaultAlertName, type NewAlert as Typed } from "./describe.ts";
-import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
-import { ErrorText, Section } from "../ui/page-layout.tsx";
+import { textIn, withField, type Fields } from "../editor/draft.ts";
+import { DurationField } from "../editor/policy-fields.tsx";
 
-type AddAlertProps = { readonly taken: readonly string[]; readonly after: () => void };
-
-export function AddAlertForm({ taken, after }: AddAlertProps) {
+export function AddAlertForm({ taken, ...props }: CreateProps & { readonly taken: readonly string[] }) {
   const [typed, setTyped] = useState<Typed>(DEFAULT_ALERT);
   const needed = ["jobs:write", "settings:write", ...(typed.kind === "command" ? (["shell:write"] as const) : [])] as const;
   const why = needed.map((permission) => disabledReason({ permission })).find((each) => each !== undefined);
@@ -24,40 +22,45 @@ export function AddAlertForm({ taken, after }: AddAlertProps) {
   const add = async (): Promise<Notice> => {
     const definition = alertDefinition({ ...typed, id: typed.id.trim() || name });
     const { job_id: id } = await change<{ job_id: string }>("Creating the alert", "POST", "/jobs", definition);
-    setTyped({ ...DEFAULT_ALERT, kind: typed.kind });
     return { text: `${id} was created. Click Test to check that its messages arrive.` };
   };
-  const { error, isBusy, submit } = useAddForm(add, after, why);
   return (
-    <Section title="Add an alert" id="add">
-      <form onSubmit={submit}>
-        <div class="fields">
-          <label class="field">
-            <span>Notify by</span>
-            <select value={typed.kind} onChange={(event) => put({ kind: event.currentTarget.value as AlertKind })}>
-              {Object.entries(alertChannels).map(([kind, { label }]) => option([kind, label]))}
-            </select>
-          </label>
-          <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
-          <Text label="Jobs matching" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
-          <Text label="Alert name" hint={name} value={typed.id} set={(id) => put({ id })} />
-        </div>
-        <Events on={typed.on} put={put} />
-        {typed.on.includes("overdue") ? (
-          <div class="fields">
-            <Text label="Overdue after" hint="30m" value={typed.after} set={(late) => put({ after: late })} />
-          </div>
-        ) : null}
-        <Warnings typed={typed} />
-        <ErrorText error={error} />
-        <div class="acts save">
-          <button class="first" aria-disabled={isBusy || why !== undefined} title={why}>
-            {isBusy ? "Adding…" : "Add the alert"}
-          </button>
-        </div>
-        <Command text={alertCommand(typed)} />
-      </form>
-    </Section>
+    <CreateForm title="Add an alert" label="Add the alert" add={add} why={why} command={alertCommand(typed)} {...props}>
+      <label class="field">
+        <span>Notify by</span>
+        <select value={typed.kind} onChange={(event) => put({ kind: event.currentTarget.value as AlertKind })}>
+          {Object.entries(alertChannels).map(([kind, { label }]) => option([kind, label]))}
+        </select>
+      </label>
+      <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
+      <Text label="Jobs matching" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
+      <Text label="Alert name" hint={name} value={typed.id} set={(id) => put({ id })} />
+      <Events on={typed.on} set={(on) => put({ on })} />
+      {typed.on.includes("overdue") ? <Text label="Overdue after" hint="30m" value={typed.after} set={(after) => put({ after })} /> : null}
+      <Warnings typed={typed} />
+    </CreateForm>
+  );
+}
+
+export function AlertFields({ alert, set }: { readonly alert: Fields; readonly set: (alert: Fields) => void }) {
+  const [on, after] = [alert["on"] as Typed["on"], textIn(alert, "after")];
+  const setEvents = (next: Typed["on"]): void =>
+    set(withField({ ...alert, on: next }, "after", next.includes("overdue") ? after || "PT30M" : ""));
+  const setPattern = (text: string): void => set({ ...alert, match: withField(alert["match"], "job_id", text.trim()) });
+  const bound = (name: string) => ({
+    field: `alert.${name}`,
+    value: textIn(alert, name),
+    set: (iso = "") => set(withField(alert, name, iso)),
+  });
+  return (
+    <>
+      <Events on={on} set={setEvents} />
+      <div class="fields">
+        <Text label="Jobs matching" field="alert.match" hint="all, or etl-*" value={textIn(alert["match"], "job_id")} set={setPattern} />
+        <DurationField label="At most one message every" hint="5m" {...bound("at_most_every")} />
+        {on.includes("overdue") ? <DurationField label="Overdue after" {...bound("after")} /> : null}
+      </div>
+    </>
   );
 }
 
@@ -66,9 +69,8 @@ function Warnings({ typed: { kind, target, on } }: { readonly typed: Typed }) {
   return warnings.length === 0 ? null : <p class="note soft">{warnings.map((warning) => `Warning: ${warning}.`).join(" ")}</p>;
 }
 
-function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes: Partial<Typed>) => void }) {
-  const toggle = (event: string): void =>
-    put({ on: Object.keys(EVENTS).filter((each) => (each === event ? !on.includes(each) : on.includes(each))) });
+function Events({ on, set }: { readonly on: Typed["on"]; readonly set: (on: Typed["on"]) => void }) {
+  const toggle = (event: string): void => set(Object.keys(EVENTS).filter((each) => (each === event) !== on.includes(each)));
   return (
     <fieldset class="events">
       <legend>When a job</legend>
@@ -78,6 +80,11 @@ function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes:
           {event === "cluster" ? `or ${words}` : words}
         </label>
       ))}
+      {on.length === 0 ? (
+        <small class="failed" tabIndex={-1} data-odd="When a job">
+          Choose at least one event
+        </small>
+      ) : null}
     </fieldset>
   );
 }

@@ -1,12 +1,11 @@
-// The Ctrl-K search palette. Pressing Enter opens a page, and never runs an action. To run one, the user presses its button, and the usual
-// permission checks and confirmations apply.
+// The Ctrl-K search palette. Enter opens a page, sets a preference or opens an action's dialog, but never changes the cluster by itself.
 
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { abortableAfter } from "./use-query.ts";
 import { errorMessage } from "./api.ts";
 import { SEARCH_MAX_CHARS, DEBOUNCE_MS } from "../jobs/search.ts";
-import { lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
+import { generalCommands, lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
 import { refreshCount } from "./live-stats.ts";
 import { navigate, to } from "./router.ts";
 import { count } from "../format/humanize.ts";
@@ -29,7 +28,7 @@ export function openPalette(listed: readonly Destination[]): void {
     render(null, root);
     root.remove();
   };
-  render(<Palette pages={all.map((page) => ({ ...page, kind: "Page" }))} close={close} />, root);
+  render(<Palette pages={[...all.map((page): Hit => ({ ...page, kind: "Page" })), ...generalCommands()]} close={close} />, root);
 }
 
 type Results = { readonly text: string; readonly hits: readonly Hit[]; readonly isDone: boolean; readonly error?: string };
@@ -51,13 +50,13 @@ function useResults(text: string, pages: readonly Hit[]): Results & { readonly i
   }, [text]);
   if (text === "") return { text, hits: pages, isDone: true, isStale: false };
   if (results.text === text) return { ...results, isStale: false };
-  const earlier = results.hits.filter(({ kind }) => kind !== "Page" && kind !== "List");
+  const earlier = results.hits.filter(({ kind }) => !["Page", "List", "Action"].includes(kind));
   return { text, hits: matching([...pages, ...earlier], text), isDone: false, isStale: true };
 }
 
 function statusOf({ text, hits, isDone, error }: Results): string {
   if (error !== undefined) return `The search failed: ${error}`;
-  if (text === "") return "Type any part of a job's ID, description, owner, URL, command or label. Or type a run ID, node or queue.";
+  if (text === "") return "Type words from a job's name, description, owner, URL, command or label, or an action like “drain”.";
   if (!isDone) return "Searching…";
   return hits.length === 0 ? "Nothing found." : `${count(hits.filter(({ kind }) => kind !== "List").length, "result")} shown.`;
 }
@@ -73,9 +72,10 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const chosenAt = hits.findIndex(({ address }) => address === chosen);
   const at = Math.max(0, chosenAt);
   const hit = hits[at];
-  const open = ({ address }: Hit): void => {
+  const open = ({ address, run }: Hit): void => {
     close();
-    navigate(address);
+    if (run === undefined) navigate(address);
+    else run();
   };
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
@@ -105,8 +105,8 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
         <input
           type="text"
           role="combobox"
-          aria-label="Find a job, run, node, queue or page"
-          placeholder="Find a job, run, node, queue or page"
+          aria-label="Find a job, run, node, page or action"
+          placeholder="Find a job, run, node, page or action"
           aria-autocomplete="list"
           aria-controls="hits"
           aria-expanded={hit !== undefined}

@@ -1,18 +1,25 @@
-// The command palette's search, which covers jobs, runs, nodes, queues and pages. Results that arrive late are added at the end of the
-// list, so that items don't move under the pointer.
+// The command palette's search, which covers jobs, runs, nodes, queues, pages and commands. Results that arrive late are added at the end
+// of the list, so that items don't move under the pointer.
 
-import { actionsOf, cancelRun, nodeActions, queueActions, updateQueueAction, type Action } from "../actions/actions.ts";
+import { actionsOf, cancelRun, clusterActions, nodeActions, queueActions, updateQueueAction, type Action } from "../actions/actions.ts";
 import { fetchApi, Problem } from "./api.ts";
 import { fetchJobPages, type JobResults } from "../jobs/search.ts";
 import { isOpen, lastRun, type LastRun } from "../jobs/last-run.ts";
-import { nowMs } from "./live-stats.ts";
+import { leaderStatus, nowMs, refreshCount } from "./live-stats.ts";
 import { runWith, skipRun } from "../actions/trigger-skip.ts";
 import { to } from "./router.ts";
 import type { Execution, ListedJob, Queue, WorkerNode } from "./types.ts";
+import { disabledReason, notice, start } from "../actions/run-action.ts";
+import { theme, zoneChoice } from "./preferences.ts";
+import { me } from "./session.ts";
 
 export type Destination = { readonly name: string; readonly address: string };
 export type Hit = Destination & {
-  readonly kind: "Job" | "Run" | "Node" | "Queue" | "Page" | "List";
+  readonly kind: "Job" | "Run" | "Node" | "Queue" | "Page" | "List" | "Action";
+  /** Set for a command. Its `address` then only identifies it. */
+  readonly run?: () => void;
+  /** What a command acts on. Its name alone finds the target, not the command. */
+  readonly target?: string;
   readonly detail?: string;
   readonly state?: LastRun;
   readonly namespace?: string;
@@ -41,6 +48,31 @@ function runHit(name: string, run: Execution): Hit {
   return { kind: "Run", name, address: to(["executions", name]), detail, state: { state }, actions };
 }
 
+const command = (name: string, run: () => void): Hit => ({ kind: "Action", name, address: `#${name}`, run });
+
+/** Always asks first, because Enter may have been pressed before the results arrived. */
+function actionCommand(name: string, action: Action, id: string): Hit {
+  return command(name, () => {
+    const why = disabledReason(action);
+    if (why === undefined) start({ asks: [], ...action }, [id], () => refreshCount.value++);
+    else notice.value = { text: `${name}: ${why}.` };
+  });
+}
+
+export function generalCommands(): readonly Hit[] {
+  const cluster = me.value?.cluster.name ?? "";
+  return [
+    leaderStatus.value?.paused
+      ? actionCommand("Resume everything in the cluster", { ...clusterActions.resume, title: "Resume everything in" }, cluster)
+      : actionCommand("Pause everything in the cluster", clusterActions.pause, cluster),
+    ...(["dark", "light", "system"] as const).map((name) => ({
+      ...command(`Use the ${name} theme`, () => (theme.value = name)),
+      detail: `${name} mode`,
+    })),
+    ...(["UTC", "local"] as const).map((name) => command(`Use the ${name} time zone`, () => (zoneChoice.value = name))),
+  ];
+}
+
 /** Returns undefined if the resource doesn't exist or the user can't see it. */
 async function fetchOptional<T>(path: string, signal: AbortSignal): Promise<T | undefined> {
   try {
@@ -56,7 +88,7 @@ export async function nodesAndQueues(signal: AbortSignal): Promise<readonly Hit[
     fetchOptional<WorkerNode[]>("/nodes", signal),
     fetchOptional<Queue[]>("/queues", signal),
   ]);
-  return [
+  const hits = [
     ...nodes.map(({ node_id: name, kind, tags, draining }): Hit => {
       const actions = [draining === null ? nodeActions.drain : nodeActions.resume];
       return { kind: "Node", name, address: to(["nodes", name]), detail: [kind, ...tags].join(" · "), actions };
@@ -66,12 +98,22 @@ export async function nodesAndQueues(signal: AbortSignal): Promise<readonly Hit[
       return { kind: "Queue", name: queue.name, address: to(["jobs"], { queue: queue.name }), actions };
     }),
   ];
+  const commands = hits.flatMap(({ kind, name, actions = [] }) =>
+    actions.map((action) => ({
+      ...actionCommand(`${action.label} ${kind.toLowerCase()} ${name}`, action, name),
+      target: `${kind} ${name}`,
+    })),
+  );
+  return [...hits, ...commands];
 }
 
-/** 0 for an exact match, 1 for a prefix, 2 for a substring, and 3 otherwise. */
+const wordsOf = (text: string): string[] => text.toLowerCase().split(/[\s._:-]+/);
+
+/** 0 for the same words in any order, 1 for a prefix, 2 for a substring, and 3 otherwise. */
 function rankOf({ name }: Hit, text: string): number {
+  if (wordsOf(name).sort().join() === wordsOf(text).sort().join()) return 0;
   const at = name.toLowerCase().indexOf(text.toLowerCase());
-  return at < 0 ? 3 : at > 0 ? 2 : name.length > text.length ? 1 : 0;
+  return at < 0 ? 3 : at > 0 ? 2 : 1;
 }
 
 function ranked(hits: readonly Hit[], text: string): readonly Hit[] {
@@ -79,9 +121,16 @@ function ranked(hits: readonly Hit[], text: string): readonly Hit[] {
 }
 
 export function matching(hits: readonly Hit[], text: string): readonly Hit[] {
-  return hits.filter(({ kind, name, detail = "", address }) => {
+  const beginsWordsOf = (whole: string): boolean => wordsOf(text).every((word) => wordsOf(whole).some((own) => own.startsWith(word)));
+  return hits.filter(({ kind, name, detail = "", address, target = "" }) => {
     // Pages also match by path, so "executions" finds Runs and "people" finds Users.
-    return `${name}\n${kind === "Page" ? address.slice(1) : detail}`.toLowerCase().includes(text.toLowerCase());
+    const all = `${name} ${kind === "Page" ? address.slice(1) : detail}`.toLowerCase();
+    // A command matches only by the beginnings of its words, so that it seldom comes before the job that the user wants.
+    if (kind === "Action") return beginsWordsOf(all) && !beginsWordsOf(target);
+    return text
+      .toLowerCase()
+      .split(/\s+/)
+      .every((word) => all.includes(word));
   });
 }
 
@@ -117,6 +166,6 @@ export async function lookUp({ text, others, signal, tell }: Lookup): Promise<vo
     throw error;
   });
   add(found);
-  const all: Hit = { kind: "List", name: `All jobs that contain "${text}"`, address: to(["jobs"], { q: text }) };
+  const all: Hit = { kind: "List", name: `All jobs that match "${text}"`, address: to(["jobs"], { q: text }) };
   tell(found.jobs.length > 1 || found.next !== undefined ? [...hits, all] : hits, true);
 }

@@ -71,7 +71,9 @@ export function Namespaces() {
             </td>
             {hasSteps ? <td>{stepsText(space)}</td> : null}
             <td class="fit num">
-              <ActionButton action={limitAction(space)} ids={[space.name]} after={query.again} look="small" />
+              <span class="row-actions">
+                <ActionButton action={limitAction(space)} ids={[space.name]} after={query.again} look="small" />
+              </span>
             </td>
           </tr>
         ))}

@@ -8,7 +8,6 @@ import type { WorkerNode } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
-import { Command } from "../ui/copy-command.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { NodeState } from "./node-status.tsx";
 import { UpdatesButton } from "../runs/run-table.tsx";
@@ -30,15 +29,11 @@ export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[
     "",
     idOf,
   );
+  if (rows.length === 0) return null;
   return (
     <Section title="Workers" note="They run jobs and store no data">
       <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
-      {rows.length === 0 ? null : <Table nodes={rows} gone={gone} again={again} />}
-      <details class="commands">
-        <summary>Add a worker</summary>
-        <Command text="pawl token add pool --grant worker:run@*" />
-        <Command text={`pawl worker --join ${location.origin} --token-file worker.token`} />
-      </details>
+      <Table nodes={rows} gone={gone} again={again} />
     </Section>
   );
 }
@@ -113,7 +108,9 @@ function Row({ node, isGone, again }: RowProps) {
       </td>
       <td class="fit soft later">{versionLabel(version)}</td>
       <td class="fit num">
-        <ActionButton action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+        <span class="row-actions">
+          <ActionButton action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+        </span>
       </td>
     </tr>
   );

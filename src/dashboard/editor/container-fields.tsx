@@ -1,7 +1,7 @@
 // The job form's container fields. Mounts are only editable in the JSON view.
 
 import { isObject, typeable } from "../../base/values.ts";
-import { textIn, formatEnv, parseEnv, withField, withResource, containerArgs, shellSplit, type Fields } from "./draft.ts";
+import { textIn, formatEnv, parseEnv, withResource, containerArgs, shellSplit, type Fields } from "./draft.ts";
 import { NumberField, Text, useFieldText, type Change } from "./text-field.tsx";
 import { MultilineField } from "./multiline-field.tsx";
 
@@ -27,13 +27,6 @@ export function Container({ fields, change }: ContainerProps) {
       put(name, words.length === 0 ? undefined : words);
   return (
     <>
-      <Text
-        label="Image"
-        field="payload.image"
-        hint="ghcr.io/acme/resize:3"
-        value={textIn(payload, "image")}
-        set={(text) => change({ payload: withField(payload, "image", text.trim()) })}
-      />
       <Command isEntrypoint words={entrypoint} set={putWords("entrypoint")} />
       <Command words={containerArgs(payload)} set={putWords("command")} />
       <Text label="Working directory" hint="the image's default" {...optional("cwd")} />

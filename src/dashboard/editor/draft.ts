@@ -19,7 +19,7 @@ export function definitionOf(job: Job): Fields {
   return Object.fromEntries(fields.filter(([name, value]) => value !== undefined && !(name === "queue" && value === job.namespace)));
 }
 
-function isSame(a: unknown, b: unknown): boolean {
+export function isSame(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b)) return a.length === b.length && a.every((each, i) => isSame(each, b[i]));
   if (!isObject(a) || !isObject(b)) return a === b;
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].every((name) => isSame(a[name], b[name]));
@@ -83,6 +83,20 @@ export function toIsoDuration(text: string): string | undefined {
   const date = part(w, "W") + part(d, "D");
   const time = part(h, "H") + part(min, "M") + part(Math.round(s * 1000 + ms) / 1000, "S");
   return time === "" ? `P${date || "T0S"}` : `P${date}T${time}`;
+}
+
+/** Reads "URL or command". The first letters of "https://" count as a URL, so that the type doesn't flicker while one is typed. */
+export function targetOf(text: string): Fields {
+  const start = text.trimStart().toLowerCase();
+  const isUrl = ["http://", "https://"].some((scheme) => scheme.startsWith(start.slice(0, scheme.length)));
+  if (isUrl) return { job_type: "http", payload: { method: "GET", url: text.trimStart().replaceAll("\n", "") } };
+  return { job_type: "shell", payload: { argv: ["sh", "-c", text] } };
+}
+
+/** Reads "Schedule". Words may begin with a number, but never with two cron fields. Only words can list several schedules. */
+export function scheduleOf(text: string): { readonly cron: string } | { readonly when: string } {
+  const isCron = /^\s*(?:(?:CRON_)?TZ=|@(?!reboot)|\*|[\dH*?(),/-]+\s+[\dH*?(),/-]+(?:\s|$))/.test(text) && !/^[^#]*;/.test(text);
+  return isCron ? { cron: text } : { when: text };
 }
 
 export function isJobId(text: string): boolean {

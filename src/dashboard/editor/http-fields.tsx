@@ -2,9 +2,9 @@
 
 import type { ComponentChildren } from "preact";
 import { isObject } from "../../base/values.ts";
-import { formatHeaders, parseHeaders, methodOf, textIn, withField, type Fields } from "./draft.ts";
+import { formatHeaders, parseHeaders, methodOf, withField, type Fields } from "./draft.ts";
 import { Choice } from "./policy-fields.tsx";
-import { TextArea, Text, type Change } from "./text-field.tsx";
+import { TextArea, type Change } from "./text-field.tsx";
 import { MultilineField } from "./multiline-field.tsx";
 
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
@@ -27,7 +27,6 @@ export function Request({ fields, change }: { readonly fields: Fields; readonly 
   const methods = Object.fromEntries([...METHODS, method].map((each) => [each, each]));
   return (
     <>
-      <Text label="URL" field="payload.url" type="url" hint="https://" value={textIn(payload, "url")} set={put("url")} />
       <Choice label="Method" field="payload.method" value={method} words={methods} set={put("method")} />
       <MultilineField
         label="Headers"

@@ -1,26 +1,29 @@
-// The job form: what to run, when to run it, and a JSON view of the whole definition.
+// The job form: a name, what to run and when. All other fields are folded.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
 import { isObject, typeable, orElse } from "../../base/values.ts";
-import { isJobId, shellScriptOf, textIn, shellSplit, type Fields } from "./draft.ts";
+import { isJobId, isSame, targetOf, withField, shellScriptOf, textIn, shellSplit, type Fields } from "./draft.ts";
 import { currentRoute } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import { localZone } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
-import { RetryFields, Choice, PlacementFields } from "./policy-fields.tsx";
+import { RetryFields, Labels, Choice, PlacementFields } from "./policy-fields.tsx";
 import { clearInvalidCodes } from "./exit-code-fields.tsx";
 import { Container } from "./container-fields.tsx";
-import { TextArea, Instant, Text, clearFieldErrors, type Change } from "./text-field.tsx";
+import { Fold, TextArea, Instant, Text, clearFieldErrors, type Change } from "./text-field.tsx";
 import { ErrorText, Section } from "../ui/page-layout.tsx";
 import { MultilineField } from "./multiline-field.tsx";
 import { NextTimes } from "./schedule-preview.tsx";
 import { Request } from "./http-fields.tsx";
-import { ScheduleFields } from "./schedule-fields.tsx";
+import { ScheduleFields, ScheduleOptions } from "./schedule-fields.tsx";
 import { UpstreamList, RunsAfter, type Upstreams } from "./dependency-field.tsx";
 import { InputsField } from "../jobs/upcoming-runs.tsx";
+import { AlertFields } from "../alerts/alert-form.tsx";
+import { describeRecipient } from "../alerts/describe.ts";
 
+type PartProps = { readonly fields: Fields; readonly change: Change };
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
 
 /** The save button is outside the form and refers to it by this id, so pressing Enter in a field still saves. */
@@ -41,39 +44,43 @@ export function JobForm({ fields, set, isNew = false, isChanged }: FormProps & {
   };
   const id = textIn(fields, "job_id");
   const idError = id === "" || isJobId(id) ? undefined : "Use up to 128 letters, digits and . _ : - without spaces";
+  const [isTypeChosen, setTypeChosen] = useState(!isNew);
+  const shared = { fields, change };
   return (
     <form id={FORM_ID} class="editor" data-draft={isChanged ? "" : undefined} onSubmit={(event) => event.preventDefault()}>
-      <FieldColumns key={jsonEdits}>
-        <Section title="What">
-          {isNew ? (
-            <div class="pair">
-              <Text label="ID" hint="generated if empty" odd={idError} {...text("job_id")} />
-              <Text label="Namespace" hint={impliedNamespace()} {...text("namespace")} />
-            </div>
-          ) : null}
-          <PayloadFields fields={fields} change={change} />
-          <InputsField fields={fields} change={change} />
-          <Text label="Description" {...text("description")} set={(description) => change({ description })} />
-          <Text label="Owner" hint="who to contact" {...text("owner")} />
-        </Section>
-        <Section title="When">
-          <TriggerFields fields={fields} change={change} isNew={isNew} />
-        </Section>
-        <RetryFields fields={fields} change={change} />
-        <PlacementFields fields={fields} change={change} />
-      </FieldColumns>
-      <details class="commands">
-        <summary>All fields as JSON</summary>
+      <FieldBoundary key={jsonEdits}>
+        <div class="essentials panel">
+          <div>
+            {isNew ? <Text label="Name" hint="generated if empty" odd={idError} {...text("job_id")} /> : null}
+            <Target {...shared} isTypeChosen={isTypeChosen} />
+            <TriggerFields {...shared} isNew={isNew} />
+          </div>
+          <NextRuns fields={fields} />
+        </div>
+        <TypeOptions {...shared} chosen={() => setTypeChosen(true)} />
+        <TriggerOptions {...shared} isNew={isNew} />
+        <Fold title={isNew ? "Namespace, description, owner and labels" : "Description, owner and labels"}>
+          <div class="fields">
+            {isNew ? <Text label="Namespace" hint={impliedNamespace()} {...text("namespace")} /> : null}
+            <Text label="Description" {...text("description")} set={(description) => change({ description })} />
+            <Text label="Owner" hint="who to contact" {...text("owner")} />
+            <Labels {...shared} />
+          </div>
+        </Fold>
+        <RetryFields {...shared} />
+        <PlacementFields {...shared} />
+      </FieldBoundary>
+      <Fold title="All fields as JSON">
         <Json fields={fields} set={setJson} />
-      </details>
+      </Fold>
     </form>
   );
 }
 
 /** An error boundary, since hand-edited JSON may have a shape that the fields can't render. */
-function FieldColumns({ children }: { readonly children: ComponentChildren }) {
+function FieldBoundary({ children }: { readonly children: ComponentChildren }) {
   const [error] = useErrorBoundary();
-  if (error === undefined || error === null) return <div class="halves">{children}</div>;
+  if (error === undefined || error === null) return <>{children}</>;
   return <ErrorText error="The fields can't show this definition. Correct it under “All fields as JSON”." />;
 }
 
@@ -90,26 +97,61 @@ const PAYLOADS: Readonly<Record<string, unknown>> = {
 };
 const TYPES = ["http", "shell", "container", "noop"];
 
-function PayloadFields({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+const TARGETS = new Map([
+  ["http", { name: "url", label: "URL", hint: "https://" }],
+  ["container", { name: "image", label: "Image", hint: "ghcr.io/acme/resize:3" }],
+  ["email", { name: "to", label: "Email address", hint: "ops@example.com" }],
+]);
+
+/** What the job runs. The text decides the type, until the user sets something that another type would lose. */
+function Target({ fields, change, isTypeChosen }: PartProps & { readonly isTypeChosen: boolean }) {
+  const { job_type: type, payload } = fields;
+  const text = shellScriptOf(payload) ?? textIn(payload, "url");
+  const hasOptions = ["exit_codes", "status_codes", "output_encoding"].some((name) => name in fields);
+  if (!isTypeChosen && !hasOptions && isSame({ job_type: type, payload }, targetOf(text))) {
+    const note = type === "http" ? "Sends a GET request" : "Runs as a shell command. A URL starts with http:// or https://";
+    return (
+      <TextArea
+        label="URL or command"
+        field={type === "http" ? "payload.url" : "payload.argv"}
+        hint="https://example.com/report or bin/backup"
+        value={text}
+        set={(typed) => change(targetOf(typed))}
+        note={text === "" ? undefined : note}
+      />
+    );
+  }
+  if (type === "shell") return <Shell fields={fields} change={change} />;
+  const { name, ...words } = TARGETS.get(String(type)) ?? { label: "", name: "" };
+  if (name === "") return null;
+  const set = (typed: string): void => change({ payload: withField(payload, name, name === "image" ? typed.trim() : typed) });
+  const value = type === "email" ? describeRecipient(type, payload) : textIn(payload, name);
+  return <Text key={name} {...words} field={`payload.${name}`} value={value} set={set} />;
+}
+
+function TypeOptions({ fields, change, chosen }: PartProps & { readonly chosen: () => void }) {
   const type = textIn(fields, "job_type");
   const types = Object.fromEntries([...TYPES, type].map((each) => [each, each]));
   const switchTo = (to: string): void => {
+    chosen();
     const hasOutput = to === "shell" || to === "container";
     change({ job_type: to, payload: PAYLOADS[to], ...clearInvalidCodes(to), ...(!hasOutput && { output_encoding: undefined }) });
   };
   return (
-    <>
-      <Choice label="Type" field="job_type" value={type} words={types} set={switchTo} />
-      {type === "http" ? <Request fields={fields} change={change} /> : null}
-      {type === "container" ? <Container fields={fields} change={change} /> : null}
-      {type === "shell" ? <Shell fields={fields} change={change} /> : null}
-      {type === "shell" || type === "container" ? <Encoding fields={fields} change={change} /> : null}
-    </>
+    <Fold title={type === "http" ? "Type, method, headers and inputs" : "Type, options and inputs"} note={type}>
+      <div class="fields">
+        <Choice label="Type" field="job_type" value={type} words={types} set={switchTo} />
+        {type === "http" ? <Request fields={fields} change={change} /> : null}
+        {type === "container" ? <Container fields={fields} change={change} /> : null}
+        {type === "shell" || type === "container" ? <Encoding fields={fields} change={change} /> : null}
+        <InputsField fields={fields} change={change} />
+      </div>
+    </Fold>
   );
 }
 
 /** A command is either a shell script or an argument list that runs without a shell. */
-function Shell({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+function Shell({ fields, change }: PartProps) {
   const payload = isObject(fields["payload"]) ? fields["payload"] : {};
   const { argv, command } = payload;
   const put = (part: Fields): void => change({ payload: { ...payload, ...part } });
@@ -135,15 +177,14 @@ function Shell({ fields, change }: { readonly fields: Fields; readonly change: C
   );
 }
 
-function Encoding({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+function Encoding({ fields, change }: PartProps) {
   const set = (text: string): void => change({ output_encoding: text || undefined });
   return <Text label="Output encoding" field="output_encoding" hint="UTF-8" value={textIn(fields, "output_encoding")} set={set} />;
 }
 
 type Schedule = NonNullable<Job["schedule"]>;
 const scheduleModes = {
-  words: "In words",
-  cron: "On a cron schedule",
+  cron: "In words or cron",
   every: "At an interval",
   once: "Once",
   after: "After other jobs",
@@ -155,7 +196,6 @@ type ScheduleMode = keyof typeof scheduleModes;
 function modeOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined): ScheduleMode {
   if (upstreams !== undefined) return "after";
   if (schedule === undefined) return "once";
-  if (schedule.when !== undefined) return "words";
   if (schedule.at_boot) return "boot";
   if (schedule.any_of !== undefined) return "several";
   return schedule.every === undefined ? "cron" : "every";
@@ -163,31 +203,22 @@ function modeOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined
 
 type WhenProps = { readonly fields: Fields; readonly change: Change; readonly isNew: boolean };
 
-function TriggerFields({ fields, change, isNew }: WhenProps) {
+function TriggerOptions({ fields, change, isNew }: WhenProps) {
   const schedule = fields["schedule"] as Schedule | undefined;
   const upstreams = fields["depends_on"] as Upstreams | undefined;
-  const id = textIn(fields, "job_id");
   const mode = modeOf(schedule, upstreams);
   const switchTo = (to: ScheduleMode): void => {
     const none = { schedule: undefined, schedule_time: undefined, depends_on: undefined };
     const timezone = schedule?.timezone ?? localZone;
-    if (to === "words") change({ ...none, schedule: { when: "weekdays at 9:00", timezone } });
-    if (to === "cron") change({ ...none, schedule: { cron: "0 * * * *", timezone } });
+    if (to === "cron") change({ ...none, schedule: { when: "every hour", timezone } });
     if (to === "every") change({ ...none, schedule: { every: "PT10M" } });
     if (to === "once") change({ ...none, schedule_time: new Date(Date.now() + 3_600_000).toISOString() });
     if (to === "boot") change({ ...none, schedule: { at_boot: true } });
     if (to === "after") change({ ...none, depends_on: [] });
   };
-  if (fields["alert"] !== undefined) return <p>This job is an alert. Edit its events under “All fields as JSON”.</p>;
-  if (upstreams !== undefined && !isNew)
-    return (
-      <>
-        <p>It runs after these jobs. You can't change them, but you can copy it to a new job.</p>
-        <UpstreamList upstreams={upstreams} />
-      </>
-    );
+  if (fields["alert"] !== undefined || (upstreams !== undefined && !isNew)) return null;
   return (
-    <>
+    <Fold title={isNew ? "Time zone, dependencies and other schedules" : "Time zone and other schedules"} note={schedule?.timezone}>
       <label class="field">
         <span>How often</span>
         <select value={mode} onChange={(event) => switchTo(event.currentTarget.value as ScheduleMode)}>
@@ -196,24 +227,40 @@ function TriggerFields({ fields, change, isNew }: WhenProps) {
             .map(option)}
         </select>
       </label>
-      {schedule === undefined || mode === "boot" ? null : <ScheduleFields schedule={schedule} change={change} />}
-      {upstreams === undefined ? null : <RunsAfter upstreams={upstreams} change={change} />}
-      {mode !== "once" ? null : (
-        <Instant
-          label="At"
-          field="schedule_time"
-          value={textIn(fields, "schedule_time")}
-          set={(instant) => change({ schedule_time: instant })}
-          note="Leave empty to run it immediately"
-        />
-      )}
       {schedule === undefined || mode === "boot" ? null : (
-        <>
-          <h3 class="after">Next runs</h3>
-          <NextTimes schedule={schedule} job={isJobId(id) ? id : currentRoute.value.parts[1]} hasWords />
-        </>
+        <ScheduleOptions schedule={schedule} set={(next) => change({ schedule: next })} />
       )}
-    </>
+    </Fold>
+  );
+}
+
+function TriggerFields({ fields, change, isNew }: WhenProps) {
+  const schedule = fields["schedule"] as Schedule | undefined;
+  const upstreams = fields["depends_on"] as Upstreams | undefined;
+  if (isObject(fields["alert"])) return <AlertFields alert={fields["alert"]} set={(alert) => change({ alert })} />;
+  if (upstreams !== undefined && !isNew)
+    return (
+      <>
+        <p class="note">It runs after these jobs. You can't change them, but you can copy it to a new job.</p>
+        <UpstreamList upstreams={upstreams} />
+      </>
+    );
+  if (upstreams !== undefined) return <RunsAfter upstreams={upstreams} change={change} />;
+  if (schedule?.at_boot) return <p class="note">It runs when a machine boots.</p>;
+  if (schedule !== undefined) return <ScheduleFields schedule={schedule} set={(next) => change({ schedule: next })} />;
+  const set = (instant: string | undefined): void => change({ schedule_time: instant });
+  return (
+    <Instant label="At" field="schedule_time" value={textIn(fields, "schedule_time")} set={set} note="Leave empty to run it immediately" />
+  );
+}
+
+function NextRuns({ fields }: Pick<PartProps, "fields">) {
+  const [schedule, id] = [fields["schedule"] as Schedule | undefined, textIn(fields, "job_id")];
+  if (schedule === undefined || schedule.at_boot) return null;
+  return (
+    <Section title="Next runs">
+      <NextTimes schedule={schedule} job={isJobId(id) ? id : currentRoute.value.parts[1]} hasWords />
+    </Section>
   );
 }
 

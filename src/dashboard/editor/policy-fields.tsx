@@ -6,8 +6,7 @@ import { isObject } from "../../base/values.ts";
 import { toIsoDuration, formatLabels, parseLabels, textIn, type Fields } from "./draft.ts";
 import { formatIsoDuration } from "../format/humanize.ts";
 import { Codes } from "./exit-code-fields.tsx";
-import { Field, NumberField, Text, useFieldText, type Change, type TextProps } from "./text-field.tsx";
-import { Section } from "../ui/page-layout.tsx";
+import { Field, Fold, NumberField, Text, useFieldText, type Change, type TextProps } from "./text-field.tsx";
 
 type PolicyProps = { readonly fields: Fields; readonly change: Change };
 
@@ -22,7 +21,7 @@ export function RetryFields({ fields, change }: PolicyProps) {
     change({ retry: Object.keys(all).length === 0 ? undefined : all });
   };
   return (
-    <Section title="Retries and timeouts">
+    <Fold title="Retries and timeouts">
       <div class="fields">
         <NumberField
           label="Attempts"
@@ -55,9 +54,8 @@ export function RetryFields({ fields, change }: PolicyProps) {
         />
         <Codes fields={fields} change={change} />
         <DurationField label="Keep output for" hint="as long as there is room" {...bound("keep_output")} />
-        <Labels fields={fields} change={change} />
       </div>
-    </Section>
+    </Fold>
   );
 }
 
@@ -69,7 +67,7 @@ export function PlacementFields({ fields, change }: PolicyProps) {
     set: (typed: string) => change({ [field]: typed.trim() || undefined }),
   });
   return (
-    <Section title="Limits and placement">
+    <Fold title="Limits and placement">
       <div class="fields">
         <NumberField
           label="Concurrency limit"
@@ -95,7 +93,7 @@ export function PlacementFields({ fields, change }: PolicyProps) {
           set={(kept) => change({ keep_result: kept !== "" })}
         />
       </div>
-    </Section>
+    </Fold>
   );
 }
 
@@ -140,7 +138,7 @@ export function Choice({ value, words, set, ...others }: ChoiceProps) {
   return <Field {...others} control={control} />;
 }
 
-function Labels({ fields, change }: PolicyProps) {
+export function Labels({ fields, change }: PolicyProps) {
   const [text, setText] = useState(formatLabels(fields["labels"]));
   const put = (typed: string): void => {
     setText(typed);

@@ -1,12 +1,11 @@
 // The form fields for a recurring schedule: one or more cron or interval rules, and the options they share.
 
-import { useState } from "preact/hooks";
 import { useQuery } from "../app/use-query.ts";
-import { toIsoDuration, isZone } from "./draft.ts";
+import { toIsoDuration, isZone, scheduleOf } from "./draft.ts";
 import type { Job, ListedCalendar } from "../app/types.ts";
 import { formatIsoDuration } from "../format/humanize.ts";
 import { Choice, DurationField } from "./policy-fields.tsx";
-import { Instant, NumberField, Text, useFieldText, type Change } from "./text-field.tsx";
+import { Instant, NumberField, Text, useFieldText } from "./text-field.tsx";
 import { CountedFrom } from "../jobs/upcoming-runs.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;
@@ -20,59 +19,55 @@ function fieldPaths(at: number | undefined): (name: string) => string {
   return (name) => (at === undefined ? `schedule.${name}` : `schedule.any_of.${at}.${name}`);
 }
 
-export function ScheduleFields({ schedule, change }: { readonly schedule: Schedule; readonly change: Change }) {
-  const set = (next: Schedule): void => change({ schedule: next });
-  const { any_of: several, cron, every, anchor, timezone, dst, ...forAll } = schedule;
+export function ScheduleFields({ schedule, set }: Part<Schedule>) {
+  const { any_of: several, cron, when, ...others } = schedule;
+  if (schedule.every !== undefined) return <Every schedule={schedule} set={set} />;
+  if (several === undefined)
+    return (
+      <Text
+        label="Schedule"
+        field={when === undefined ? "schedule.cron" : "schedule.when"}
+        value={when ?? cron ?? ""}
+        set={(text) => set({ ...scheduleOf(text), ...others })}
+        note="Words or cron: “weekdays at 9:30”, “in 2 hours”, “*/15 * * * *”"
+      />
+    );
+  const put = (rules: readonly Rule[]): void => set(rules.length === 1 ? { ...rules[0], ...others } : { any_of: rules, ...others });
+  return several.map((rule, at) => (
+    <fieldset key={`${at} of ${several.length}`} class="rule">
+      <legend>Schedule {at + 1}</legend>
+      <RuleFields at={at} schedule={rule} set={(next) => put(several.with(at, next))} />
+      <button type="button" class="after" onClick={() => put(several.toSpliced(at, 1))}>
+        Remove
+      </button>
+    </fieldset>
+  ));
+}
+
+export function ScheduleOptions({ schedule, set }: Part<Schedule>) {
+  const { timezone, ...zoneless } = schedule;
+  const { any_of: several, cron, every, anchor, dst, ...forAll } = zoneless;
   const own = { cron, every, anchor, timezone, dst };
   const first = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined)) as Rule;
   const more: Rule = { cron: "0 12 * * SAT", timezone: several?.[0]?.timezone ?? timezone ?? "UTC" };
-  const put = (rules: readonly Rule[]): void => set(rules.length === 1 ? { ...rules[0], ...forAll } : { any_of: rules, ...forAll });
-  // The section starts open if any of its fields is set, and stays open if they are cleared.
-  const [hasBounds] = useState([...BOUNDS, "calendar" as const].some((name) => schedule[name] !== undefined));
-  if (schedule.when !== undefined) return <Phrase schedule={schedule} set={set} />;
+  const setZone = (text: string): void => set(text === "" ? zoneless : { ...zoneless, timezone: text });
   return (
     <>
-      {several === undefined ? <RuleFields schedule={schedule} set={set} /> : null}
-      <CountedFrom schedule={schedule} set={set} />
-      {several?.map((rule, at) => (
-        <fieldset key={`${at} of ${several.length}`} class="rule">
-          <legend>Schedule {at + 1}</legend>
-          <RuleFields at={at} schedule={rule} set={(next) => put(several.map((each, place) => (place === at ? next : each)))} />
-          <button type="button" class="after" onClick={() => put(several.filter((_, place) => place !== at))}>
-            Remove
-          </button>
-        </fieldset>
-      ))}
-      <button type="button" class="after" onClick={() => put([...(several ?? [first]), more])}>
-        Add another schedule
-      </button>
-      <details class="commands" open={hasBounds}>
-        <summary>Window, number of runs, spread, days off</summary>
+      <div class="fields">
+        {(several ?? every) === undefined ? (
+          <Text label="Time zone" field="schedule.timezone" hint="UTC" list="zones" value={timezone ?? ""} set={setZone} />
+        ) : null}
+        <CountedFrom schedule={schedule} set={set} />
         <Bounds schedule={schedule} set={set} />
-      </details>
-    </>
-  );
-}
-
-function Phrase({ schedule, set }: Part<Schedule>) {
-  const { timezone = "", ...zoneless } = schedule;
-  return (
-    <>
-      <Text
-        label="Schedule in words"
-        field="schedule.when"
-        value={schedule.when ?? ""}
-        set={(when) => set({ ...schedule, when })}
-        note="For example: every Monday at noon, every 15 minutes, in 2 hours"
-      />
-      <Text
-        label="Time zone"
-        field="schedule.timezone"
-        list="zones"
-        value={timezone}
-        set={(text) => set(text === "" ? zoneless : { ...zoneless, timezone: text })}
-      />
+      </div>
       <Zones />
+      {schedule.when === undefined ? (
+        <button type="button" class="after" onClick={() => set({ any_of: [...(several ?? [first]), more], ...forAll })}>
+          Add another schedule
+        </button>
+      ) : (
+        <p class="note soft">To combine schedules, separate them with a semicolon.</p>
+      )}
     </>
   );
 }
@@ -94,7 +89,6 @@ function Cron<T extends Rule>({ schedule, set, at }: RulePart<T>) {
         note="minute, hour, day, month, weekday"
       />
       <Text label="Time zone" field={own("timezone")} list="zones" value={timezone} set={(text) => set({ ...schedule, timezone: text })} />
-      <Zones />
     </>
   );
 }
@@ -149,16 +143,14 @@ function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
           set={(first) => set({ ...schedule, anchor: first.slice(0, 19) })}
         />
       )}
-      <Zones />
     </>
   );
 }
 
-const BOUNDS = ["start_at", "end_at", "jitter", "max_executions"] as const;
 const HOLIDAYS = { skip: "skip the run", next: "run on the next working day", previous: "run on the previous working day" };
 
 function Bounds({ schedule, set }: Part<Schedule>) {
-  const put = (name: (typeof BOUNDS)[number], value: string | number | undefined): void => {
+  const put = (name: keyof Schedule, value: string | number | undefined): void => {
     const { [name]: _, ...others } = schedule;
     set(value === undefined || value === "" ? others : { ...others, [name]: value });
   };

@@ -1,4 +1,4 @@
-// Previews a schedule's next runs and the effect of the next DST change. The server computes the times, so they match real runs.
+// Previews a schedule's next runs and the effect of an imminent DST change. The server computes the times, so they match real runs.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -33,6 +33,7 @@ type Times = {
 
 const SHOWN = 5;
 const AROUND_MS = 86_400_000;
+const DST_NOTICE_MS = 14 * AROUND_MS;
 const DEBOUNCE_MS = 200;
 
 /** `job` is the job id, which determines the jitter offset and the value of H in cron. `hasWords` adds an English description. */
@@ -79,9 +80,11 @@ function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   if (times.refusals !== undefined)
     return (
       <p class="note failed" role="alert">
-        {isAtField ? "None until you correct the schedule above." : times.refusals.map(({ detail }) => detail).join("; ")}
+        {isAtField ? "None until you correct the schedule." : times.refusals.map(({ detail }) => detail).join("; ")}
       </p>
     );
+  if (times.text === "At boot") return <p class="said-so">When a machine boots</p>;
+  if (schedule.when !== undefined && times.next.length === 0 && times.text?.startsWith("Once")) return <p class="said-so">Immediately</p>;
   if (times.next.length === 0) return <p class="note failed">This schedule has no future runs.</p>;
   const hasSeconds = times.next.some((at) => !at.includes(":00.000"));
   const shown = chosen.value;
@@ -114,7 +117,7 @@ async function fetchTimes(
   zone: string,
   signal: AbortSignal,
 ): Promise<Omit<Times, "key">> {
-  const change = nextClockChange(Date.now(), zone);
+  const change = imminentChange(zone);
   const requests = [
     { ...schedule, count: SHOWN },
     ...(change === undefined ? [] : [{ ...schedule, after: new Date(change.atMs - AROUND_MS).toISOString(), count: SHOWN }]),
@@ -122,6 +125,9 @@ async function fetchTimes(
   const { body } = await fetchApi<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: requests }, signal });
   const [first, second] = body.results;
   const { next = [], notes = [], text, error } = first ?? {};
+  // Saving drops the job's DST policy if the new words have no local time, so the preview does too.
+  const { dst, ...rest } = schedule;
+  if (error?.field === "dst" && dst !== undefined && rest.when !== undefined) return fetchTimes(rest, zone, signal);
   const field = [undefined, "schedule"].includes(error?.field) ? "schedule" : `schedule.${error?.field}`;
   const refused = error === undefined ? {} : { refusals: [{ field, detail: error.detail }] };
   return { next, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
@@ -134,9 +140,15 @@ function errorResult(error: unknown): Omit<Times, "key"> {
   return { next: [], around: [], notes: [], refusals };
 }
 
+function imminentChange(zone: string): ReturnType<typeof nextClockChange> {
+  const change = nextClockChange(Date.now(), zone);
+  return change !== undefined && change.atMs - Date.now() < DST_NOTICE_MS ? change : undefined;
+}
+
 function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { readonly zone: string }) {
-  const change = nextClockChange(nowMs.value, zone);
-  if (change === undefined) return null;
+  const change = around.length === 0 ? undefined : imminentChange(zone);
+  const isFrequent = Date.parse(around[SHOWN - 1] ?? "") - Date.parse(around[0] ?? "") < SHOWN * 3_600_000;
+  if (change === undefined || isFrequent) return null;
   const after = around.find((at) => Date.parse(at) >= change.atMs);
   const before = [...next, ...around].findLast((at) => Date.parse(at) < change.atMs);
   const direction = change.minutes > 0 ? "forward" : "back";

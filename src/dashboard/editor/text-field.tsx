@@ -28,7 +28,7 @@ function onScreen(errors: readonly FieldRefusal[]): ReturnType<typeof assignErro
 export function fieldErrorsOf(failure: unknown): readonly FieldRefusal[] {
   const detail = errorMessage(failure);
   if (!(failure instanceof Problem)) return [{ field: "", detail }];
-  if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this ID already exists" }];
+  if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this name already exists" }];
   return failure.errors ?? [{ field: failure.field ?? "", detail }];
 }
 
@@ -61,10 +61,26 @@ export function findInvalidInput(): string | undefined {
   return `Not saved. “${odd.dataset["odd"]}” has an invalid value.`;
 }
 
-function focusField(element: HTMLElement | null): void {
+function unfold(element: HTMLElement | null): void {
   const details = element?.closest("details");
   if (details) details.open = true;
+}
+
+function focusField(element: HTMLElement | null): void {
+  unfold(element);
   element?.focus();
+}
+
+/** Optional fields. They stay in the page while folded, so that a field with an error can open its fold. */
+export function Fold({ title, note, children }: Readonly<{ title: string; note?: string | undefined; children: ComponentChildren }>) {
+  return (
+    <details class="options">
+      <summary>
+        {title} <span class="soft">{note}</span>
+      </summary>
+      {children}
+    </details>
+  );
 }
 
 /** Holds a field's text as typed, and replaces it only if `value` changes elsewhere. `read` returns undefined for invalid text. */
@@ -97,6 +113,9 @@ export function Field({ label, field, note, odd, text, control }: FieldProps) {
   const wrong = isTouched ? odd : undefined;
   const error = wrong ?? (field === undefined ? undefined : (serverErrors.value.get(field) ?? previewErrors.value.get(field)));
   const below = error ?? note;
+  useEffect(() => {
+    if (error !== undefined) unfold(document.getElementById(id));
+  }, [error]);
   const typed = (): void => {
     setTouched(true);
     if (field !== undefined && serverErrors.value.has(field))

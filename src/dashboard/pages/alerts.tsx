@@ -1,4 +1,4 @@
-// The Alerts page: each alert's recipient, events and delivery status, and a form to add one.
+// The Alerts page: each alert's recipient, events and delivery status.
 
 import { useEffect, useState } from "preact/hooks";
 import { alertActions, jobActions } from "../actions/actions.ts";
@@ -9,7 +9,7 @@ import { refreshCount } from "../app/live-stats.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { Head, QueryStatus, JobLink } from "../ui/page-layout.tsx";
+import { Empty, Head, QueryStatus, JobLink } from "../ui/page-layout.tsx";
 import { AddAlertForm } from "../alerts/alert-form.tsx";
 import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
@@ -18,6 +18,10 @@ import { Undelivered } from "../alerts/undelivered.tsx";
 import { describeEvents, describeMatch, alertStatus, describeRecipient } from "../alerts/describe.ts";
 import type { Alert } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
+import { DialogButton } from "../ui/form-dialog.tsx";
+import { Menu } from "../ui/menu.tsx";
+import { to } from "../app/router.ts";
+import { rights } from "../app/session.ts";
 
 const idOf = ({ job_id: id }: Alert): string => id;
 
@@ -33,14 +37,21 @@ export function Alerts() {
     changed();
     result.again();
   };
+  const add = alerts && (
+    <DialogButton label="Add an alert" look="first">
+      {(close) => <AddAlertForm taken={alerts.map(idOf)} after={again} close={close} />}
+    </DialogButton>
+  );
   return (
     <>
-      <Head title="Alerts">{alerts === undefined ? "Loading…" : headline(alerts)}</Head>
+      <Head title="Alerts" actions={add}>
+        {alerts === undefined ? "Alerts" : headline(alerts)}
+      </Head>
       <QueryStatus asked={result} what="Alerts" />
+      {alerts?.length === 0 ? <Empty>An alert notifies you by email, Slack, Teams, Discord, PagerDuty or a webhook.</Empty> : null}
       <Undelivered alerts={alerts ?? []} />
       <UpdatesButton fresh={held.fresh} gone={held.gone.size} show={held.show} />
       {rows.length === 0 ? null : <Table alerts={rows} gone={held.gone} defined={defined} again={again} />}
-      {alerts === undefined ? null : <AddAlertForm taken={alerts.map(idOf)} after={again} />}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text="pawl alert ls" />
@@ -75,31 +86,22 @@ function headline(alerts: readonly Alert[]) {
     .flatMap(({ told_at: at }) => (at === null ? [] : [at]))
     .sort()
     .at(-1);
+  // Alerts in other namespaces may cover this user's jobs.
   if (alerts.length === 0)
-    return (
-      <>
-        Nobody is notified when a job fails. <span>Add your first alert below.</span>
-      </>
-    );
+    return rights.value.may("jobs:read", "*") ? "Nobody is notified when a job fails." : "Your namespaces have no alerts.";
   if (bad > 0)
     return (
       <>
         <b class="failed">{count(bad, "alert")}</b> couldn't be delivered. <span>Nobody has received {bad === 1 ? "it" : "them"}.</span>
       </>
     );
-  if (silent === alerts.length)
-    return (
-      <>
-        Nobody is being notified. <span>{silent === 1 ? "The alert is" : `All ${silent} alerts are`} muted or paused.</span>
-      </>
-    );
+  if (silent === alerts.length) return `${silent === 1 ? "The only alert is" : `All ${silent} alerts are`} muted or paused.`;
   return (
     <>
       {count(alerts.length - silent, "alert")} {alerts.length - silent === 1 ? "is" : "are"} ready.{" "}
       <span>
-        {sentAt === undefined ? (
-          "There has been nothing to send yet."
-        ) : (
+        {silent === 0 ? "" : `${count(silent, "is", "are")} muted or paused. `}
+        {sentAt === undefined ? null : (
           <>
             The last message was sent <Time at={sentAt} relative />.
           </>
@@ -181,9 +183,16 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
         )}
       </td>
       <td class="fit num">
-        <ActionButton action={alertActions.test} {...shared} />{" "}
-        <ActionButton action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />{" "}
-        <ActionButton action={jobActions.delete} {...shared} />
+        <div class="acts">
+          <a class="button small" href={to(["jobs", id, "edit"])}>
+            Edit
+          </a>
+          <ActionButton action={alertActions.test} {...shared} />
+          <Menu label={`More actions for ${id}`}>
+            <ActionButton action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />
+            <ActionButton action={jobActions.delete} {...shared} />
+          </Menu>
+        </div>
       </td>
     </tr>
   );

@@ -1,9 +1,8 @@
 // The Audit page: the audit log, newest first, with filters and a download button.
 
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { askPages, errorMessage } from "../app/api.ts";
-import { useQuery } from "../app/use-query.ts";
-import { BOOKS, auditCommand, auditQuery } from "../access/audit-records.ts";
+import { BOOKS, PAGE, auditCommand, auditQuery, bookQueries, mergeBooks } from "../access/audit-records.ts";
 import { toDateTimeInput, linkedDescription, describeOrigin, describeAction } from "../access/audit-records.ts";
 import { notice } from "../actions/run-action.ts";
 import { useStableList } from "../app/stable-list.ts";
@@ -18,6 +17,7 @@ import { currentRoute, updateQuery, to } from "../app/router.ts";
 import { zone, zoneLabel } from "../app/preferences.ts";
 import type { AuditRecord } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
+import { usePages } from "../app/use-pages.ts";
 
 /** Downloads use the largest page size that the API allows. */
 const DOWNLOAD_PAGE = 1_000;
@@ -25,14 +25,18 @@ const recordKey = ({ number, book }: AuditRecord): string => `${book} ${number}`
 
 export function Audit() {
   const { query } = currentRoute.value;
-  const path = `/audit?${auditQuery(query).toString()}`;
-  const result = useQuery<AuditRecord[]>(path);
-  const held = useStableList(result.body, path, recordKey);
+  const paths = bookQueries(query).map((each) => `/audit?${auditQuery(each).toString()}`);
+  const [first, second] = [usePages<AuditRecord>(paths[0], PAGE), usePages<AuditRecord>(paths[1], PAGE)];
+  const merged = useMemo(() => mergeBooks([first, second].slice(0, paths.length)), [first.body, second.body, paths.length]);
+  const result = { ...(second.error === undefined ? first : second), ...merged };
+  const held = useStableList(result.body, paths.join(), recordKey);
   const { rows } = held;
   const isOld = query.has("cursor");
   return (
     <>
-      <Head title="Audit">{result.status === 403 ? "Who changed what." : rows === undefined ? "Loading…" : headline(rows, isOld)}</Head>
+      <Head small title="Audit" trail="Audit log" actions={result.status === 403 ? undefined : <DownloadButton query={query} />}>
+        {headline(result.body, query)}
+      </Head>
       {result.status === 403 ? null : <Filters query={query} />}
       <QueryStatus asked={result} what="The audit log" />
       {rows?.length === 0 ? <Empty>{query.size === 0 ? "Every change is recorded here." : <None />}</Empty> : null}
@@ -45,7 +49,11 @@ export function Audit() {
       )}
       <details class="commands">
         <summary>CLI commands</summary>
-        <Command text={auditCommand(query)} />
+        {bookQueries(query)
+          .map(auditCommand)
+          .map((text) => (
+            <Command key={text} text={text} />
+          ))}
       </details>
     </>
   );
@@ -59,16 +67,15 @@ function None() {
   );
 }
 
-function headline(records: readonly AuditRecord[], isOld: boolean) {
-  const [newest] = records;
-  if (newest === undefined) return "No changes recorded.";
-  const who = new Set(records.map(({ principal }) => principal)).size;
-  if (isOld) return `${count(records.length, "older change")} by ${count(who, "user")}.`;
+function headline(records: readonly AuditRecord[] | undefined, query: URLSearchParams) {
+  if (query.size > 0) return query.has("cursor") ? "Older changes" : "Matching changes";
+  const newest = records?.find(({ action }) => !action.endsWith(".dry_run"));
+  if (newest === undefined) return records?.length === 0 ? "No changes recorded." : "Audit";
   return (
     <>
-      {newest.principal} made a change <Time at={newest.at} relative />.{" "}
+      {newest.principal} {describeAction(newest).replace(/(?:; now|, wh|, ending).*/, "")}{" "}
       <span>
-        {count(records.length, "change")} by {count(who, "user")} on this page.
+        <Time at={newest.at} relative />.
       </span>
     </>
   );
@@ -91,37 +98,37 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
   return (
     <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
       <SearchFilter id="find" label="User or token" name="who" value={query.get("who") ?? ""} />
-      <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={{ work: BOOKS.work }} any={BOOKS.access} />
+      <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={BOOKS} any="everything" />
       {when("from", "From")}
       {when("to", "To")}
       <span class="soft wide">{zoneLabel.value}</span>
-      <DownloadButton query={query} />
     </form>
   );
 }
 
-/** Downloads all matching records in the format of `pawl audit ls --json`. */
+/** Downloads all matching records in the format of `pawl audit ls --json`. Each log gets a file, so that its chain can be verified. */
 function DownloadButton({ query }: { readonly query: URLSearchParams }) {
   const [done, setDone] = useState<number>();
-  const save = async (): Promise<void> => {
+  const save = async (book: URLSearchParams): Promise<string> => {
     setDone(0);
-    const path = `/audit?${auditQuery(query, "", DOWNLOAD_PAGE).toString()}`;
+    const path = `/audit?${auditQuery(book, "", DOWNLOAD_PAGE).toString()}`;
     const { body: records } = await askPages<AuditRecord>(path, { onProgress: ({ length }) => setDone(length) });
     const link = document.createElement("a");
     link.href = URL.createObjectURL(new Blob([`${JSON.stringify(records, null, 2)}\n`], { type: "application/json" }));
-    link.download = `audit-${query.get("book") ?? "access"}.json`;
+    link.download = `audit-${book.get("book")}.json`;
     link.click();
     URL.revokeObjectURL(link.href);
-    notice.value = { text: `${count(records.length, "record")} saved as ${link.download}.` };
+    return `${count(records.length, "record")} saved as ${link.download}.`;
   };
   const press = (): void => {
     if (done !== undefined) return;
-    save()
+    Promise.all(bookQueries(query).map(save))
+      .then((texts) => (notice.value = { text: texts.join(" ") }))
       .catch((error: unknown) => (notice.value = { text: `Download: ${errorMessage(error)}`, isBad: true }))
       .finally(() => setDone(undefined));
   };
   return (
-    <button type="button" class="end" aria-disabled={done !== undefined} onClick={press}>
+    <button type="button" class="first" aria-disabled={done !== undefined} onClick={press}>
       {done === undefined ? "Download" : `${done.toLocaleString("en")} loaded…`}
     </button>
   );
@@ -145,7 +152,7 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
               <What record={record} />
             </td>
             <td class="fit soft later">{describeOrigin(record)}</td>
-            <td class="fit num soft later">{record.number}</td>
+            <td class="fit num soft later">{recordKey(record)}</td>
           </tr>
         ))}
       </DataTable>

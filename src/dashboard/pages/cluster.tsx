@@ -18,10 +18,10 @@ import { byName } from "../ui/row-order.ts";
 import type { Cluster as Members, WorkerNode } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
 import { BackupPanel } from "../cluster/backup-panel.tsx";
+import { clusterHeadline } from "../cluster/headline.ts";
+import { useRef } from "preact/hooks";
 
 const SKEW_MS = 500;
-/** Mirrors `limits.jobsGrownMax`, which the dashboard can't import. */
-const JOBS_GROWN_MAX = 100_000_000;
 const stateLabels: Readonly<Record<string, string>> = {
   up: "Up",
   catching_up: "Catching up",
@@ -42,12 +42,13 @@ export function Cluster() {
     result.again();
     nodes.again();
   };
+  const [fact, consequence] = body === undefined ? ["Cluster"] : clusterHeadline(members, body.leader_id);
   return (
     <>
-      <Head title="Cluster" below={body === undefined ? null : <PauseButton cluster={body} again={result.again} />}>
-        {body === undefined ? "Loading…" : headline(body)}
+      <Head title="Cluster" actions={body && <Actions cluster={body} again={result.again} />}>
+        <b class={members.every(({ healthy }) => healthy) ? undefined : "failed"}>{fact}</b> <span>{consequence}</span>
       </Head>
-      {nodes.body === undefined ? null : <p class="night">{capacity(nodes.body)}</p>}
+      {nodes.body === undefined || body?.paused ? null : <p class="note soft">{capacity(nodes.body)}</p>}
       <QueryStatus asked={result} what="The cluster" />
       <Problems health={health} />
       {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={refresh} />}
@@ -56,17 +57,32 @@ export function Cluster() {
       <ExpiringCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <UnreachableHelp /> : null}
       {body === undefined ? null : <BackupPanel />}
-      {body === undefined ? null : <JobCapacity cluster={body} />}
-      {body === undefined ? null : <AddMemberHelp />}
     </>
   );
 }
 
-function PauseButton({ cluster: { name, paused }, again }: { readonly cluster: Members; readonly again: () => void }) {
+function Actions({ cluster: { name, paused }, again }: { readonly cluster: Members; readonly again: () => void }) {
+  const dialog = useRef<HTMLDialogElement>(null);
   return (
-    <div class="acts">
+    <>
+      <button type="button" class="first" aria-haspopup="dialog" onClick={() => dialog.current?.showModal()}>
+        Add a node
+      </button>
       <ActionButton action={paused === null ? clusterActions.pause : clusterActions.resume} ids={[name]} after={again} />
-    </div>
+      <dialog ref={dialog} class="instructions" aria-label="Add a node">
+        <h2>Add a member</h2>
+        <p>A member stores data and runs jobs. Start a node with this cluster's name in its settings, then add it:</p>
+        <Command text="pawl start --config node-d.toml --join" />
+        <Command text="pawl cluster add node-d --peer 10.0.0.4:7600 --api https://10.0.0.4:7500" />
+        <h2 class="after">Add a worker</h2>
+        <p>A worker only runs jobs. Create a token, save it on the new machine, and start the worker:</p>
+        <Command text="pawl token add pool --grant 'worker:run@*'" />
+        <Command text={`pawl worker --join ${location.origin} --token-file worker.token`} />
+        <form method="dialog" class="acts">
+          <button>Close</button>
+        </form>
+      </dialog>
+    </>
   );
 }
 
@@ -81,35 +97,6 @@ function Draining({ node: { node_id: id, draining, running } }: { readonly node:
   );
 }
 
-function JobCapacity({ cluster: { jobs, jobs_max: max } }: { readonly cluster: Members }) {
-  if (jobs === undefined || max === undefined) return null;
-  const larger = Math.min(2 * max, JOBS_GROWN_MAX);
-  return (
-    <Section title="Job capacity" note={`${jobs.toLocaleString("en")} of ${max.toLocaleString("en")} in use`}>
-      {larger === max ? (
-        <p class="note soft">This is the most that one cluster can hold.</p>
-      ) : (
-        <>
-          <p class="note soft">
-            To hold more, set <code>storage.job_capacity = {larger}</code> on every member and restart them one at a time. Then run:
-          </p>
-          <Command text={`pawl cluster grow --jobs ${larger}`} />
-        </>
-      )}
-    </Section>
-  );
-}
-
-function AddMemberHelp() {
-  return (
-    <Section title="Add a member">
-      <p class="note soft">On the new machine, start a node with this cluster's name in its settings. Then add it to the cluster:</p>
-      <Command text="pawl start --config node-d.toml --join" />
-      <Command text="pawl cluster add node-d --peer 10.0.0.4:7600 --api https://10.0.0.4:7500" />
-    </Section>
-  );
-}
-
 function UnreachableHelp() {
   return (
     <p class="why">
@@ -119,54 +106,12 @@ function UnreachableHelp() {
   );
 }
 
-function headline({ members, leader_id: leader }: Members) {
-  const voters = members.filter(({ role }) => role !== "learner");
-  const healthy = voters.filter((member) => member.healthy).length;
-  const spare = healthy - (Math.floor(voters.length / 2) + 1);
-  if (leader === null && spare >= 0)
-    return (
-      <>
-        A new leader is being elected.{" "}
-        <span>
-          {healthy} of {count(voters.length, "voter")} {healthy === 1 ? "is" : "are"} reachable, which is a majority.
-        </span>
-      </>
-    );
-  if (spare < 0)
-    return (
-      <>
-        No majority.{" "}
-        <span>
-          {healthy} of {count(voters.length, "voter")} {healthy === 1 ? "is" : "are"} reachable. Nothing can start or change until more are
-          back.
-        </span>
-      </>
-    );
-  const unhealthy = voters.filter((member) => !member.healthy).map(({ id }) => id);
-  const down = unhealthy.length === 0 ? "" : ` ${unhealthy.join(" and ")} ${unhealthy.length === 1 ? "is" : "are"} unhealthy.`;
-  if (spare > 0)
-    return (
-      <>
-        The cluster can survive {count(spare, "more failure")}.{" "}
-        <span>
-          {leader} is the leader.{down}
-        </span>
-      </>
-    );
-  return (
-    <>
-      <b class="retrying">One more failure will stop the cluster.</b>{" "}
-      <span>{voters.length === 1 ? "It has only one voter. With three, it can lose one." : `${leader} is the leader.${down}`}</span>
-    </>
-  );
-}
-
 type TableProps = { readonly cluster: Members; readonly nodes: readonly WorkerNode[]; readonly again: () => void };
 
 function MemberTable({ cluster, nodes, again }: TableProps) {
   const { members, leader_id: leader } = cluster;
   return (
-    <Section title="Members" note={`Term ${cluster.term}, entry ${cluster.commit_index.toLocaleString("en")}, ID ${cluster.cluster_id}`}>
+    <Section title="Members">
       <DataTable
         class="stack"
         ascending="Member"
@@ -204,26 +149,32 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
               <td class="soft">{node?.tags.join(", ")}</td>
               <td class="fit num later">{lag === null ? "" : lag === 0 ? "none" : count(lag, "entry", "entries")}</td>
               <td class={Math.abs(skew ?? 0) > SKEW_MS ? "fit num failed" : "fit num soft later"}>
-                {skew === null ? "" : skew === 0 ? "in sync" : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}
+                {skew === null
+                  ? ""
+                  : Math.abs(skew) <= SKEW_MS
+                    ? "in sync"
+                    : `${duration(Math.abs(skew))} ${skew > 0 ? "ahead" : "behind"}`}
               </td>
               <td class="fit soft later">{version}</td>
               <td class="fit soft later">
                 <code>{api}</code>
               </td>
               <td class="fit num">
-                {node === undefined ? null : (
-                  <ActionButton
-                    action={node.draining === null ? nodeActions.drain : nodeActions.resume}
-                    ids={[id]}
-                    after={again}
-                    look="small"
-                  />
-                )}{" "}
-                {role === "voter" && healthy ? <ActionButton action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
-                {role === "learner" ? <ActionButton action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
-                {members.length > 1 && id !== leader ? (
-                  <ActionButton action={memberActions.remove} ids={[id]} after={again} look="plain" />
-                ) : null}
+                <span class="row-actions">
+                  {node === undefined ? null : (
+                    <ActionButton
+                      action={node.draining === null ? nodeActions.drain : nodeActions.resume}
+                      ids={[id]}
+                      after={again}
+                      look="small"
+                    />
+                  )}{" "}
+                  {role === "voter" && healthy ? <ActionButton action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
+                  {role === "learner" ? <ActionButton action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
+                  {members.length > 1 && id !== leader ? (
+                    <ActionButton action={memberActions.remove} ids={[id]} after={again} look="plain" />
+                  ) : null}
+                </span>
               </td>
             </tr>
           );

@@ -20,7 +20,7 @@ import { count } from "../format/humanize.ts";
 
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
-const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: localZone }, payload: { method: "GET", url: "" } };
+const EMPTY: Fields = { job_type: "http", schedule: { when: "every hour", timezone: localZone }, payload: { method: "GET", url: "" } };
 const needsWrite = { permission: "jobs:write" } as const;
 /** Editing a job's command needs a separate permission, because the command runs with all the privileges of its OS user. */
 const needsShell = { permission: "shell:write" } as const;
@@ -74,7 +74,7 @@ function NewLike({ like }: { readonly like: string | null }) {
   };
   return (
     <>
-      <Head title="New job" trail={<Link path={["jobs"]}>Jobs</Link>}>
+      <Head small title="New job" trail={<Link path={["jobs"]}>Jobs</Link>}>
         New job{like === null ? "" : ` based on ${like}`}
       </Head>
       {fields === undefined ? null : <JobForm fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
@@ -94,6 +94,7 @@ function NewLike({ like }: { readonly like: string | null }) {
 function EditHead({ id }: { readonly id: string }) {
   return (
     <Head
+      small
       title={`Edit ${id}`}
       trail={
         <>
@@ -148,6 +149,7 @@ export function Edit() {
     );
   }, [id]);
   const changes = base === undefined || fields === undefined ? {} : changesOf(base.was, fields);
+  const back = to(base?.was["alert"] === undefined ? ["jobs", id] : ["alerts"]);
   const isChanged = Object.keys(changes).length > 0;
   const save = async (): Promise<void> => {
     const invalid = validate(fields);
@@ -162,7 +164,7 @@ export function Edit() {
         base.etag === undefined ? {} : { "if-match": base.etag },
       );
       notice.value = { text: `${id} was updated.` };
-      navigateAfterSave(to(["jobs", id]));
+      navigateAfterSave(back);
     } catch (failure) {
       if (failure instanceof Problem && failure.status === 412)
         await loadJob(id).then(setTheirs, (next: unknown) => setError(errorMessage(next)));
@@ -187,7 +189,7 @@ export function Edit() {
         error={error}
         label={isChanged ? "Save" : "No changes"}
         save={save}
-        back={to(["jobs", id])}
+        back={back}
         isOff={!isChanged || theirs !== undefined}
         space={base?.namespace}
         isCommand={runsPrograms(textIn(fields, "job_type")) && COMMAND_FIELDS.some((name) => Object.hasOwn(changes, name))}

@@ -18,6 +18,7 @@ import { latestFirst } from "../ui/row-order.ts";
 import { versionLabel } from "../cluster/workers.tsx";
 import type { Execution, WorkerNode } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
+import { leaderStatus } from "../app/live-stats.ts";
 
 const POLL_MS = 2_000;
 const RUNS_MAX = 100;
@@ -36,14 +37,9 @@ export function Node() {
       </>
     );
   const action = node.draining === null ? nodeActions.drain : nodeActions.resume;
-  const acts = (
-    <div class="acts">
-      <ActionButton action={action} ids={[id]} after={result.again} />
-    </div>
-  );
   return (
     <>
-      <Head title={id} trail={trail} below={acts}>
+      <Head title={id} trail={trail} actions={<ActionButton action={action} ids={[id]} after={result.again} look="first" />}>
         {id} <span>{statusText(node)}</span>
       </Head>
       <div class="two">
@@ -58,7 +54,7 @@ export function Node() {
 function statusText({ state, draining }: WorkerNode): ComponentChildren {
   if (state === "down") return "is down.";
   if (state === "leaving") return "is finishing its runs before it leaves.";
-  if (draining === null) return "is accepting runs.";
+  if (draining === null) return leaderStatus.value?.paused ? "is up, but the cluster is paused." : "is accepting runs.";
   return (
     <>
       gets no new runs. It was drained <PauseDetails halt={draining} />.

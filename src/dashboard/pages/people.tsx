@@ -17,31 +17,46 @@ import { whyCannotGrant, describeGrant } from "../access/permissions.ts";
 import { me, rights } from "../app/session.ts";
 import type { AccessToken, User } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
+import { DialogButton } from "../ui/form-dialog.tsx";
 
 export function People() {
   const users = useQuery<User[]>("/users");
   const tokens = useQuery<AccessToken[]>("/tokens");
   const hasOidc = useQuery<{ enabled: boolean }>("/auth/company").body?.enabled === true;
   const canGrant = rights.value.mayAnywhere("access:admin");
+  const actions = (
+    <>
+      {canGrant ? (
+        <DialogButton label="Add a user" look="first">
+          {(close) => <AddUser after={users.again} close={close} />}
+        </DialogButton>
+      ) : null}
+      {canGrant || (me.value?.via === "login" && me.value.company !== true) ? (
+        <DialogButton label="Add a token" look={canGrant ? "" : "first"}>
+          {(close) => <AddToken after={tokens.again} close={close} />}
+        </DialogButton>
+      ) : null}
+    </>
+  );
   return (
     <>
-      <Head title="Users">{headline(users.body, tokens.body, canGrant)}</Head>
+      <Head small title="Users" actions={actions}>
+        {headline(users.body, tokens.body, canGrant)}
+      </Head>
       {canGrant ? (
-        <Section title="Users" note="They can log in to the dashboard and the command line">
+        <Section title="Users">
           <QueryStatus asked={users} what="Users" />
-          {users.body?.length === 0 ? <Empty>No users yet. Only the admin can log in, with the admin token.</Empty> : null}
+          {users.body?.length === 0 ? <Empty>Add a user for each person, so that nobody has to share the admin token.</Empty> : null}
           {users.body === undefined || users.body.length === 0 ? null : <Users users={users.body} again={users.again} />}
         </Section>
       ) : null}
       <Section title="Tokens" note={canGrant ? "For programs and users' own scripts" : "Your own, for scripts and programs"}>
         <QueryStatus asked={tokens} what="Tokens" />
-        {tokens.body?.length === 0 ? <Empty>No tokens yet. Give each program its own, with only the access it needs.</Empty> : null}
+        {tokens.body?.length === 0 ? <Empty>Give each program its own token, with only the access it needs.</Empty> : null}
         {tokens.body === undefined || tokens.body.length === 0 ? null : <Tokens tokens={tokens.body} again={tokens.again} />}
       </Section>
       {canGrant && hasOidc ? <Groups after={users.again} /> : null}
       <Namespaces />
-      {canGrant ? <AddUser after={users.again} /> : null}
-      {canGrant || (me.value?.via === "login" && me.value.company !== true) ? <AddToken after={tokens.again} /> : null}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text="pawl user ls" />
@@ -59,20 +74,17 @@ function headline(users: readonly User[] | undefined, tokens: readonly AccessTok
         <span>You {(me.value?.grants ?? []).map(describeGrant).join("; you ") || "have no permissions yet"}.</span>
       </>
     );
-  if (users === undefined || tokens === undefined) return "Loading…";
-  if (users.length + tokens.length === 0)
-    return (
-      <>
-        Only the admin can log in. <span>Add your first user below.</span>
-      </>
-    );
-  const programs = tokens.filter(({ owner }) => owner === null).length;
+  if (users === undefined || tokens === undefined) return "Users";
+  if (users.length + tokens.length === 0) return "No users or tokens yet.";
+  const expired = tokens.filter((token) => tokenStatus(token, nowMs.value).state === "down").length;
   const waiting = users.filter((user) => !user.has_password && user.company !== true).length;
   return (
     <>
-      {count(users.length, "user")}
-      {programs === 0 ? "" : ` and ${count(programs, "program")}`} can log in.{" "}
-      <span>{waiting === 0 ? "" : `${count(waiting, "user has", "users have")} not logged in yet.`}</span>
+      {count(users.length, "user")} and {count(tokens.length, "token")}.{" "}
+      <span>
+        {waiting === 0 ? "" : `${count(waiting, "user has", "users have")} not logged in yet. `}
+        {expired === 0 ? "" : `${count(expired, "token has", "tokens have")} expired.`}
+      </span>
     </>
   );
 }
@@ -111,12 +123,14 @@ function Users({ users, again }: { readonly users: readonly User[]; readonly aga
               <Time at={user.made_at} /> by {user.made_by}
             </td>
             <td class="fit num">
-              {user.company === true ? null : (
-                <>
-                  <ActionButton action={set} {...shared} /> <ActionButton action={code} {...shared} />{" "}
-                </>
-              )}
-              <ActionButton action={remove} {...shared} />
+              <span class="row-actions">
+                {user.company === true ? null : (
+                  <>
+                    <ActionButton action={set} {...shared} /> <ActionButton action={code} {...shared} />{" "}
+                  </>
+                )}
+                <ActionButton action={remove} {...shared} />
+              </span>
             </td>
           </tr>
         );
@@ -146,13 +160,15 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
             <Time at={token.expires_at} none="never" />
           </td>
           <td class="fit num">
-            <ActionButton
-              action={deleteTokenAction(token, own)}
-              ids={[token.name]}
-              after={again}
-              look="small"
-              over={token.owner === own ? undefined : whyCannotGrant(rights.value, token.owner === null ? token.grants : [])}
-            />
+            <span class="row-actions">
+              <ActionButton
+                action={deleteTokenAction(token, own)}
+                ids={[token.name]}
+                after={again}
+                look="small"
+                over={token.owner === own ? undefined : whyCannotGrant(rights.value, token.owner === null ? token.grants : [])}
+              />
+            </span>
           </td>
         </tr>
       ))}

@@ -5,7 +5,6 @@ import { typeable } from "../../base/values.ts";
 import { secretActions, trimSecret } from "../access/actions.ts";
 import { secretName } from "../access/grants.ts";
 import { change } from "../app/api.ts";
-import { useQuery } from "../app/use-query.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
@@ -13,27 +12,35 @@ import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { Filter } from "../ui/filter.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
-import { CreateForm } from "../access/user-token-forms.tsx";
+import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import type { Secret } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
+import { DialogButton } from "../ui/form-dialog.tsx";
+import { usePages } from "../app/use-pages.ts";
 
 const PAGE = 1000;
+const COUNTED_MAX = 50_000;
 const DEFAULT = "default";
 
 export function Secrets() {
   const space = currentRoute.value.query.get("namespace") ?? "";
   const only = space === "" ? "" : `&namespace=${encodeURIComponent(space)}`;
-  const result = useQuery<Secret[]>(`/secrets?limit=${PAGE}${only}`);
+  const result = usePages<Secret>(`/secrets?limit=${PAGE}${only}`, COUNTED_MAX);
   const { body: secrets } = result;
   const spaces = new Set(secrets?.map(({ namespace }) => namespace));
+  const add = (
+    <DialogButton label="Set a secret" look="first">
+      {(close) => <AddSecret after={result.again} close={close} />}
+    </DialogButton>
+  );
   return (
     <>
-      <Head title="Secrets">
-        {result.status === 403 ? "Secrets." : secrets === undefined ? "Loading…" : headline(secrets, result.next !== undefined)}
+      <Head small title="Secrets" actions={result.status === 403 ? undefined : add}>
+        {secrets === undefined ? "Secrets" : headline(secrets, result.next !== undefined, space && ` in ${space}`)}
       </Head>
       {space === "" && spaces.size < 2 ? null : (
         <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
@@ -42,9 +49,8 @@ export function Secrets() {
       )}
       <QueryStatus asked={result} what="Secrets" />
       {secrets?.length === 0 ? <Empty>Jobs refer to passwords and keys by name, so responses and output never show them.</Empty> : null}
-      {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets} again={result.again} />}
-      {result.next === undefined ? null : <p class="more soft">Showing the first {PAGE}. Choose a namespace to narrow the list.</p>}
-      {result.status === 403 ? null : <AddSecret after={result.again} />}
+      {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets.slice(0, PAGE)} again={result.again} />}
+      {(secrets?.length ?? 0) <= PAGE ? null : <p class="more soft">Showing the first {PAGE}. Choose a namespace to narrow the list.</p>}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text={typeable(["pawl", "secret", "ls", ...(space === "" ? [] : ["--namespace", space])])} />
@@ -53,22 +59,22 @@ export function Secrets() {
   );
 }
 
-function headline(secrets: readonly Secret[], isMore: boolean) {
+function headline(secrets: readonly Secret[], isMore: boolean, where: string) {
+  const counted = (amount: number): string => `${isMore ? "At least " : ""}${count(amount, "secret")}${where}`;
   const lost = secrets.filter(({ readable }) => !readable).length;
   if (lost > 0)
     return (
       <>
-        <b class="failed">{count(lost, "secret")}</b> can't be decrypted.{" "}
+        <b class="failed">{counted(lost)}</b> can't be decrypted.{" "}
         <span>
           The cluster key has changed since {lost === 1 ? "it was" : "they were"} set. Set {lost === 1 ? "it" : "them"} again.
         </span>
       </>
     );
-  if (secrets.length === 0) return "No secrets yet.";
+  if (secrets.length === 0) return `No secrets${where} yet.`;
   return (
     <>
-      {isMore ? `More than ${count(secrets.length, "secret")}` : count(secrets.length, "secret")}.{" "}
-      <span>Nobody can view {secrets.length === 1 ? "its value" : "their values"}.</span>
+      {counted(secrets.length)}. <span>Nobody can view {secrets.length === 1 ? "its value" : "their values"}.</span>
     </>
   );
 }
@@ -106,7 +112,9 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
               </td>
               <td class="fit num later">{revision}</td>
               <td class="fit num">
-                <ActionButton action={replace} {...shared} /> <ActionButton action={remove} {...shared} />
+                <span class="row-actions">
+                  <ActionButton action={replace} {...shared} /> <ActionButton action={remove} {...shared} />
+                </span>
               </td>
             </tr>
           );
@@ -116,7 +124,7 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
   );
 }
 
-function AddSecret({ after }: { readonly after: () => void }) {
+function AddSecret(props: CreateProps) {
   const [own = DEFAULT] = rights.value.where("secrets:write") ?? [];
   const [typed, setForm] = useState({ name: "", namespace: own, value: "" });
   const put = (changes: Partial<typeof typed>): void => setForm((previous) => ({ ...previous, ...changes }));
@@ -126,13 +134,12 @@ function AddSecret({ after }: { readonly after: () => void }) {
     const value = trimSecret(typed.value);
     if (value === "") throw new Error("Value is required");
     await change(`Setting ${name}`, "PUT", `/secrets/${encodeURIComponent(name)}`, { namespace, value });
-    put({ name: "", value: "" });
     return { text: `${name} was saved. To use it in a job, write {"$secret": "${name}"}.` };
   };
   const why = disabledReason({ permission: "secrets:write" }, namespace);
   const command = typeable(["pawl", "secret", "set", name || "stripe", "--namespace", namespace]);
   return (
-    <CreateForm title="Set a secret" id="add" label="Save secret" add={add} after={after} why={why} command={command}>
+    <CreateForm title="Set a secret" label="Save secret" add={add} {...props} why={why} command={command}>
       <Text label="Name" hint="stripe" value={typed.name} set={(text) => put({ name: text })} />
       <Text label="Namespace" hint={DEFAULT} value={typed.namespace} set={(text) => put({ namespace: text })} />
       <Text label="Value" note="It can't be viewed after you save it" value={typed.value} set={(text) => put({ value: text })} isHidden />

@@ -36,8 +36,8 @@ export function Settings() {
   ];
   return (
     <>
-      <Head title="Settings">
-        Settings. <span>They are saved in this browser.</span>
+      <Head small title="Settings">
+        Settings. <span>Your choices are saved in this browser.</span>
       </Head>
       <div class="two">
         <div>
@@ -48,17 +48,19 @@ export function Settings() {
           />
           <Choice<Theme> label="Theme" of={theme} words={{ system: "Same as the system", light: "Light", dark: "Dark" }} />
           <KeyList />
+        </div>
+        <div>
+          <Section title="Connection">
+            <FactList rows={connection} />
+            <div class="acts save">
+              <button type="button" onClick={() => void signOut()}>
+                Log out
+              </button>
+            </div>
+            {session?.via === "login" && session.company !== true ? <PasswordForm /> : null}
+          </Section>
           <Holidays />
         </div>
-        <Section title="Connection">
-          <FactList rows={connection} />
-          <div class="acts save">
-            <button type="button" onClick={() => void signOut()}>
-              Log out
-            </button>
-          </div>
-          {session?.via === "login" && session.company !== true ? <PasswordForm /> : null}
-        </Section>
       </div>
     </>
   );
@@ -94,7 +96,7 @@ const ALWAYS: readonly KeyRow[] = [
 ];
 const SINGLE: readonly KeyRow[] = [
   ["/", "find a job"],
-  ["g, then o j e d q f a c p s", "go to overview, jobs, runs, failures, queues, forecast, alerts, cluster, users, settings"],
+  ["g, then", "o overview, j jobs, e runs, d failures, q queues, f forecast, a alerts, c cluster, p users, s settings"],
   ["j k", "move down or up in a table"],
   ["x", "select a row"],
   ["n", "create a job"],

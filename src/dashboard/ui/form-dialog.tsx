@@ -1,7 +1,7 @@
 // The shared layout of action dialogs: a title, the equivalent command, an error message and two buttons.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Command } from "./copy-command.tsx";
 import { confirmLeaving } from "../app/unsaved-changes.ts";
 import { ErrorText } from "./page-layout.tsx";
@@ -51,5 +51,22 @@ export function FormDialog({ title, children, error, command, label, isReady, su
         </div>
       </form>
     </dialog>
+  );
+}
+
+type DialogButtonProps = Readonly<{ label: string; look?: string; children: (close: () => void) => ComponentChildren }>;
+
+/** A button that opens a dialog. The dialog exists only while it is open, so it never keeps earlier input. */
+export function DialogButton({ label, look, children }: DialogButtonProps) {
+  const button = useRef<HTMLButtonElement>(null);
+  const [isOpen, setOpen] = useState<boolean>();
+  useEffect(() => void (isOpen === false && button.current?.focus()), [isOpen]);
+  return (
+    <>
+      <button ref={button} type="button" class={look} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen ? children(() => setOpen(false)) : null}
+    </>
   );
 }
