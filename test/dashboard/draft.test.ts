@@ -20,6 +20,7 @@ import {
   targetOf,
 } from "../../src/dashboard/editor/draft.ts";
 import { assignErrors } from "../../src/dashboard/editor/field-errors.ts";
+import { mergedChange, type Mergeable } from "../../src/api/job-input/merge-patch.ts";
 
 test("an update has only changed fields, with null for removed ones", () => {
   const was = {
@@ -146,4 +147,14 @@ test("one field takes words or cron, and another a URL or a command", () => {
     assert.deepEqual(scheduleOf(when), { when });
   for (const text of ["", "htt", " HTTPS://a/b\n"]) assert.equal(targetOf(text)["job_type"], "http", text);
   for (const text of ["httpd -t", "http ", "curl https://a"]) assert.equal(shellScriptOf(targetOf(text)["payload"]), text);
+});
+
+test("the node's merge of an update gives what the form shows", () => {
+  const [cron, timezone] = ["0 9 * * *", "Europe/Berlin"];
+  const edits = [
+    [{ schedule: { every: "P1D", timezone } }, { schedule: { cron, timezone } }],
+    [{ schedule: { cron, dst: { gap: "skip" } } }, { schedule: { cron, dst: {} } }],
+    [{ alert: { on: ["failed"], match: { job_id: "a*" } } }, { alert: { on: ["failed"], match: {} } }],
+  ] as const;
+  for (const [before, after] of edits) assert.deepEqual(mergedChange(changesOf(before, after), before as unknown as Mergeable), after);
 });

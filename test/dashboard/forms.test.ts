@@ -117,7 +117,7 @@ const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
 async function errorAt(page: BrowserPage, label: string): Promise<string> {
   const field = fieldOf(page, label).and(page.tab.locator('[aria-invalid="true"]'));
   const text = await field.locator("+ small").innerText();
-  assert.doesNotMatch(await page.text(), /schedules?\.|payload\.|retry\.|placement\.|\b[a-z]+_[a-z]+:/, label);
+  assert.doesNotMatch(await page.text(), /schedules?\.\w|payload\.|retry\.|placement\.|\b[a-z]+_[a-z]+:/, label);
   return text;
 }
 

@@ -10,7 +10,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 const WRITTEN_BY_HAND = ["job_type", "schedule_time", "schedule", "depends_on", "alert", "payload"];
 const NAMES = [...WRITTEN_BY_HAND, ...inputFields.filter(({ fixed }) => !fixed).map(({ name }) => name)] as readonly (keyof Job)[];
 /** These fields are patched key by key, with null removing a key. All other fields are replaced whole. */
-const MERGED = new Set(["schedule", "alert", ...groupNames]);
+const MERGED = new Set(["schedule", "dst", "alert", "match", ...groupNames]);
 
 export function definitionOf(job: Job): Fields {
   const isOnce = job.schedule === null && job.depends_on === undefined && job.alert === undefined;
@@ -32,7 +32,8 @@ export function changesOf(original: Fields, edited: Fields): Fields {
     if (isSame(before, after)) continue;
     changes[name] = MERGED.has(name) && isObject(before) && isObject(after) ? changesOf(before, after) : (after ?? null);
   }
-  return changes;
+  // A schedule of another kind doesn't inherit the time zone, so it is sent whole.
+  return ["cron", "every"].some((kind) => kind in edited && !(kind in original)) ? { ...changes, ...edited } : changes;
 }
 
 const KINDS = ["cron", "every", "any_of", "when", "at_boot"];
