@@ -1,6 +1,6 @@
 // Runs an action: checks that it is allowed, asks for confirmation, and reports the result.
 
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import type { Action, ActionResult } from "./actions.ts";
 import { askPages, errorMessage } from "../app/api.ts";
 import type { ListedJob } from "../app/types.ts";
@@ -8,7 +8,7 @@ import { to } from "../app/url.ts";
 import { lostSinceMs, leaderStatus } from "../app/live-stats.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { ALL_NAMESPACES, missingPermission, type Spaces } from "../access/permissions.ts";
-import { rights } from "../app/session.ts";
+import { me, rights } from "../app/session.ts";
 import { count } from "../format/humanize.ts";
 
 const CONCURRENCY = 4;
@@ -31,6 +31,12 @@ export type Notice = ActionResult & { readonly isBad?: boolean };
 export const pendingAction = signal<PendingAction | undefined>(undefined);
 export const notice = signal<Notice | undefined>(undefined);
 export const progress = signal<{ readonly done: number; readonly of: number } | undefined>(undefined);
+
+// Whoever logs in next must not see the previous user's question, or a new token.
+computed(() => me.value?.name).subscribe(() => {
+  pendingAction.value = undefined;
+  notice.value = undefined;
+});
 
 /** Returns why an action is disabled, or undefined if it is available. `spaces` are the targets' namespaces. */
 export function disabledReason({ permission, isOfAll }: Pick<Action, "permission" | "isOfAll">, spaces?: Spaces): string | undefined {

@@ -1,11 +1,12 @@
 // Fetches a page's data and polls while the tab is visible. Polled data is cached, so that Back shows a page at once. It is kept if a
 // request fails, and is refetched on reconnect.
 
-import { effect } from "@preact/signals";
+import { computed } from "@preact/signals";
 import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Problem, fetchApi, isNetworkError, allowCached, errorMessage, type FetchResult } from "./api.ts";
 import { refreshCount } from "./live-stats.ts";
+import { visit } from "./router.ts";
 import { me } from "./session.ts";
 
 export type QueryResult<T> = {
@@ -26,12 +27,8 @@ export const queryClient = new QueryClient({ defaultOptions: { queries: { networ
 queryClient.mount();
 
 // Never show what was fetched for another user, or with other grants.
-let viewer: string | undefined;
-effect(() => {
-  const current = JSON.stringify([me.value?.name, me.value?.grants]);
-  if (current !== viewer) queryClient.clear();
-  viewer = current;
-});
+const viewer = computed(() => JSON.stringify([me.value?.name, me.value?.grants]));
+viewer.subscribe(() => queryClient.clear());
 
 type QueryState<T> = {
   readonly path: string | undefined;
@@ -43,7 +40,8 @@ type QueryState<T> = {
 export function useQuery<T>(path: string | undefined, pollMs = POLL_MS, keepPrevious = false): QueryResult<T> {
   const [state, setState] = useState<QueryState<T>>({ path });
   const refetch = useRef<() => void>(() => undefined);
-  const queryKey = [path, pollMs];
+  // Only Back finds cached data. A page that you open anew must show the change that you just made.
+  const queryKey = [path, pollMs, visit.peek()];
   useEffect(() => {
     if (path === undefined) return undefined;
     let isPoll = false;
@@ -61,13 +59,13 @@ export function useQuery<T>(path: string | undefined, pollMs = POLL_MS, keepPrev
       isPoll = true;
       setState((previous) => ({ path, answer: data ?? (keepPrevious ? previous.answer : undefined), failure: error ?? undefined }));
     });
-  }, [path, pollMs, refreshCount.value]);
+  }, [path, pollMs, refreshCount.value, viewer.value]);
   const own = state.path === path ? state : undefined;
   const answer = own?.answer ?? queryClient.getQueryData<FetchResult<T>>(queryKey) ?? (keepPrevious ? state.answer : undefined);
   // The connection banner reports network errors, so leave the page as it is.
   const failure = answer !== undefined && isNetworkError(own?.failure) ? undefined : own?.failure;
   const status = failure instanceof Problem ? failure.status : undefined;
-  const { body, next, etag } = answer ?? {};
+  const { body, next, etag } = (status === 403 || status === 404 ? undefined : answer) ?? {};
   return { body, next, etag, error: failure && errorMessage(failure), status, again: () => refetch.current() };
 }
 
