@@ -175,7 +175,7 @@ async function fromNothing(page: BrowserPage, client: Client): Promise<void> {
   assert.deepEqual([payload, schedule?.timezone], [{ method: "POST", url: TARGET, body: '{"month": 11}' }, "Europe/Berlin"]);
   const rows = page.tab.locator("section:has(> header h2:text-is('Definition')) dt:visible");
   await rows.first().waitFor();
-  assert.deepEqual(await rows.allInnerTexts(), ["Schedule", "Runs"]);
+  assert.deepEqual(await rows.allInnerTexts(), ["Type", "Cron", "Time zone"]);
 
   await page.press("Edit");
   await page.write("How often", "once");
