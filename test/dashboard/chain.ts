@@ -13,7 +13,7 @@ export async function awaitRun(page: Page, client: Client): Promise<void> {
   const { execution_id: first } = await client.jobs.trigger("extract");
   await until("summary waits", 30_000, async () => (await client.jobs.get("summary")).awaited_run?.execution_id === first);
   await page.open("/jobs/summary");
-  await page.sees(/It runs when slow has finished for ?this run of extract/);
+  await page.sees(/It runs when slow has succeeded for ?this run of extract/);
   await client.jobs.resume("slow");
   const run = await until("summary runs", 30_000, async () => (await client.jobs.get("summary")).execution_id ?? undefined);
   await page.open(`/executions/${run}`);

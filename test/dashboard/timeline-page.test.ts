@@ -77,10 +77,11 @@ async function checkFirstScreen(page: BrowserPage, client: Client): Promise<void
   await page.press("Skip");
   await page.sees(/Runs that will be skipped/);
 
+  await client.jobs.update("prices", { owner: "ben" });
   await client.deadLetters.putAside("prices", "known");
   await failOften();
   await Promise.all([tab.waitForResponse(/executions\?to=.*limit=100/), tab.reload()]);
-  await page.sees(/Failing since .{1,30} or earlier, after admin/);
+  await page.sees(/Failing since .{1,30} or earlier, after admin.*It has had 1 more change since/);
 
   await tab.locator(".since button").click();
   await page.sees(/Roll prices back to revision 1/);

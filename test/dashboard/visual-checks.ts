@@ -50,11 +50,6 @@ export async function findingsOn(page: BrowserPage): Promise<readonly string[]> 
   return found;
 }
 
-/** Returns the top coordinate of each element that matches the selector. */
-export function topsOf({ tab }: BrowserPage, selector: string): Promise<number[]> {
-  return tab.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map((each) => each.getBoundingClientRect().top)`);
-}
-
 /**
  * Checks the overview for accessibility and layout problems while the next run is due tomorrow. That is when the overview's rows are
  * longest.

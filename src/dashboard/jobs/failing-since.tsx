@@ -22,10 +22,10 @@ async function findRun(job: Job, query: Readonly<Record<string, string>>): Promi
   return lastDecisiveRun(body);
 }
 
-/** The failures since the last success. Unless `isExact`, there may be earlier ones. */
+/** The failures since the last success. History expires, so they are only exact if that success was found. */
 type Streak = { readonly since: string | null | undefined; readonly failures: number; readonly isExact: boolean };
 
-function useStreak(job: Job, { body: runs = [], next }: HistoryProps["history"]): Streak {
+function useStreak(job: Job, runs: readonly Execution[]): Streak {
   const good = runs.findIndex(({ status }) => status === "completed");
   const loaded = (good < 0 ? runs : runs.slice(0, good)).filter(isBad);
   // The failures may go back further than the loaded runs. The job's dead letter has counted them.
@@ -35,16 +35,16 @@ function useStreak(job: Job, { body: runs = [], next }: HistoryProps["history"])
   // That count starts over when someone handles a failure, so check how the run before it ended.
   const earlier = useQuery<Execution[]>(letter && `${jobPath(job)}/executions?to=${letter.failing_since}&limit=100`, 0);
   if (letter === undefined || earlier.body === undefined)
-    return { since: loaded.at(-1)?.end_time, failures: loaded.length, isExact: !isCut || next === undefined };
+    return { since: loaded.at(-1)?.end_time, failures: loaded.length, isExact: !isCut };
   const { failing_since: since, failures } = letter;
   const before = lastDecisiveRun(earlier.body.filter(({ end_time: end }) => (end ?? since) < since));
-  return { since, failures, isExact: before === undefined ? earlier.next === undefined : !isBad(before) };
+  return { since, failures, isExact: before !== undefined && !isBad(before) };
 }
 
-export function FailingSince({ job, history, revisions: { body }, rollBack }: HistoryProps): ComponentChildren {
-  const newest = lastDecisiveRun(history.body ?? []);
+export function FailingSince({ job, recent, revisions: { body }, rollBack }: HistoryProps): ComponentChildren {
+  const newest = lastDecisiveRun(recent);
   const failed = newest?.status === "failed" ? newest : undefined;
-  const { since, failures, isExact } = useStreak(job, history);
+  const { since, failures, isExact } = useStreak(job, recent);
   const [[first, ...later], setSuspects] = useState<readonly Revision[]>([]);
   useEffect(() => {
     let isWanted = true;
@@ -53,7 +53,9 @@ export function FailingSince({ job, history, revisions: { body }, rollBack }: Hi
     else suspectChanges(body.revisions, failed, (query) => findRun(job, query)).then(show, () => show([]));
     return () => void (isWanted = false);
   }, [failed?.execution_id, body?.revision]);
-  if (failed === undefined || history.body?.length === 1) return null;
+  if (failed === undefined || recent.length === 1) return null;
+  const edits =
+    body?.revisions.filter(({ revision, changes }) => changes.length > 0 && (revision ?? 0) > (first?.revision ?? Infinity)) ?? [];
   const isUntried = (later.at(-1)?.at ?? "") > timeOf(failed);
   return (
     <div class="since">
@@ -68,7 +70,7 @@ export function FailingSince({ job, history, revisions: { body }, rollBack }: Hi
               , after {describeAuthor(first)} changed {describeFields(first)} <Time at={first.at} worded />
             </>
           )}
-          .{later.length === 0 ? "" : ` It has had ${count(later.length, "more change")} since.`}
+          .{edits.length === 0 ? "" : ` It has had ${count(edits.length, "more change")} since.`}
           {isUntried ? " No run has finished with the latest one." : ""}
         </p>
         {first && <Changes {...first} />}

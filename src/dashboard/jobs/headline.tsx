@@ -6,7 +6,7 @@ import { nowMs } from "../app/live-stats.ts";
 import { zone } from "../app/preferences.ts";
 import { to } from "../app/router.ts";
 import type { Execution, Graph, Job, Why } from "../app/types.ts";
-import { useQuery } from "../app/use-query.ts";
+import { useQuery, type QueryResult } from "../app/use-query.ts";
 import { fromNow } from "../format/humanize.ts";
 import { atMoment } from "../format/timestamps.ts";
 import { waitText } from "../format/wait-reason.ts";
@@ -23,7 +23,7 @@ const OUTCOMES: Readonly<Record<string, string>> = {
   warned: "completed with a warning",
   unknown: "ended with an unknown outcome",
 };
-const CONDITIONS = { success: "finished", completion: "finished", failure: "failed" } as const;
+const CONDITIONS = { success: "succeeded", completion: "finished", failure: "failed" } as const;
 
 export function JobHeadline(facts: Facts): ComponentChildren {
   const { job } = facts;
@@ -32,7 +32,7 @@ export function JobHeadline(facts: Facts): ComponentChildren {
     <>
       {job.job_id}
       {job.copies === undefined ? <> {describeState(facts)}</> : `: ${job.copies.text.replace(/^\d+ of \d+/, "$& completed")}`}.{" "}
-      <span>{describeNext(facts, why.body?.blocked_by?.[0])}</span>
+      <span>{describeNext(facts, why)}</span>
     </>
   );
 }
@@ -65,7 +65,7 @@ function describeState({ job, runs, graph }: Facts): ComponentChildren {
   return link(state === "completed" ? "" : state, `${OUTCOMES[state] ?? `was ${state}`} ${when}`, newest.execution_id);
 }
 
-function describeNext({ job, runs, graph }: Facts, blocker: { readonly text: string } | undefined): ComponentChildren {
+function describeNext({ job, runs, graph }: Facts, why: QueryResult<Why>): ComponentChildren {
   const { waiting_for: wait, alert, next_run: next } = job;
   if (wait !== undefined && wait.reason !== "upstream")
     return `${runs.some(({ status }) => status === "running") ? "The next run is due. " : ""}${waitText(wait)}.`;
@@ -80,9 +80,11 @@ function describeNext({ job, runs, graph }: Facts, blocker: { readonly text: str
   if (job.depends_on !== undefined) return describeUpstreams(job, graph);
   if (next !== null) {
     const when = fromNow(Math.max(nowMs.value, Date.parse(next)), nowMs.value);
+    if ((why.body ?? why.error) === undefined) return "";
+    const blocker = why.body?.blocked_by?.[0];
     if (blocker !== undefined) return `It is due ${when}, but can't start. ${waitText(blocker)}.`;
     // The overlap policy may skip or delay the next run.
-    return `It ${job.running > 0 ? "is due" : "runs"} ${runs.length === 0 ? "" : "again "}${when}.`;
+    return `It ${job.running > 0 || why.body === undefined ? "is due" : "runs"} ${runs.length === 0 ? "" : "again "}${when}.`;
   }
   if (job.schedule?.at_boot) return "It runs at the next boot.";
   if (job.detail === "sleeping") return "Its run continues when the sleep ends.";
@@ -113,9 +115,11 @@ function describeUpstreams(
     );
   }
   if (open[0] === undefined) return "Its next run is due.";
+  const { job_id: first, on: condition } = open[0];
+  if (open.some(({ on }) => on !== condition)) return `It is waiting for ${open.length} other jobs.`;
   return (
     <>
-      It runs when {open.length === 1 ? `${open[0].job_id} has ${CONDITIONS[open[0].on]}` : `${open.length} other jobs have finished`}
+      It runs when {open.length === 1 ? `${first} has` : `${open.length} other jobs have`} {CONDITIONS[condition]}
       {awaited && (
         <>
           {" "}

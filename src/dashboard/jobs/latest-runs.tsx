@@ -29,8 +29,8 @@ type PageProps = { readonly again: () => void; readonly children: ComponentChild
 
 /** `children` go between the run and the history. */
 export function LatestRuns({ again, children, ...props }: Omit<HistoryProps, "times" | "rollBack"> & PageProps): ComponentChildren {
-  const { job, history } = props;
-  const runs = job.copies === undefined ? (history.body ?? []) : [];
+  const { job, history, recent } = props;
+  const runs = job.copies === undefined ? recent : [];
   const [pinned, pin] = useState<string>();
   const [target, rollBack] = useState<number>();
   const shared = { ...props, times: useRunTimes(job.job_id), rollBack };

@@ -24,6 +24,8 @@ import { describeAuthor, timeOf, timelineEntries, type Revision, type Revisions,
 export type HistoryProps = {
   readonly job: Job;
   readonly history: QueryResult<Execution[]>;
+  /** Like `history`, but always with the last run that started. */
+  readonly recent: readonly Execution[];
   readonly revisions: QueryResult<Revisions>;
   readonly times: readonly TimedRun[] | undefined;
   readonly rollBack: (to: number) => void;

@@ -34,6 +34,7 @@ export function Job() {
   const { body: graph } = chain;
   const { body: job } = result;
   const revisions = useRevisions(path, job);
+  const recent = useRecentRuns(job, history);
   useJobZone(job);
   const trail = <Link path={["jobs"]}>Jobs</Link>;
   if (job === undefined || (graph ?? chain.error) === undefined) {
@@ -55,13 +56,13 @@ export function Job() {
   return (
     <>
       <Head title={id} trail={trail} actions={<Buttons job={job} again={again} />}>
-        {history.body === undefined ? id : <JobHeadline job={job} runs={history.body} graph={graph} />}
+        {history.body === undefined ? id : <JobHeadline job={job} runs={recent} graph={graph} />}
       </Head>
       <JobSummary job={job} />
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
       <div key={id} class="job-page">
         <div>
-          <LatestRuns job={job} history={history} revisions={revisions} again={again}>
+          <LatestRuns job={job} history={history} recent={recent} revisions={revisions} again={again}>
             {job.copies === undefined ? null : <CopyList copies={job.copies} />}
             {graph?.edges[0] && <DependencyGraph graph={graph} id={id} />}
             {hasRun && hasTimes(job) && job.copies === undefined ? <DurationChart id={id} /> : null}
@@ -78,6 +79,13 @@ export function Job() {
       </div>
     </>
   );
+}
+
+/** The loaded runs, plus the last one that started if skipped runs have pushed it off the page. */
+function useRecentRuns(job: Definition | undefined, { body: runs = [], next }: QueryResult<Execution[]>): readonly Execution[] {
+  const id = next !== undefined && runs.every(({ execution_id: own }) => own === null) ? job?.execution_id : undefined;
+  const { body: last } = useQuery<Execution>(id ? `/executions/${encodeURIComponent(id)}` : undefined);
+  return last === undefined ? runs : [...runs, last];
 }
 
 /** Refetches immediately when the job's revision or status changes. */
