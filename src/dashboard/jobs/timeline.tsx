@@ -49,7 +49,9 @@ export function Timeline({
   const { revisions = [] } = result.body ?? {};
   const lines = timelineEntries(revisions, runs, LINES_UNFOLDED);
   const shown = isExpanded ? lines : lines.slice(0, LINES_SHOWN);
-  const cut = history.next === undefined ? undefined : lines.findLast((line) => "newest" in line);
+  // Runs are paged in the order in which they ended, so a long run can lie below the cut.
+  const last = history.next === undefined ? undefined : runs.at(-1);
+  const cut = last && lines.findLast((line) => "newest" in line && timeOf(line.newest) >= timeOf(last));
   const numbers = revisions.flatMap(({ revision }) => revision ?? []);
   // Find the last revision that changed a field. The job has been the same since then, so only earlier revisions get a rollback button.
   const changedIn = revisions.find(({ changes }) => changes.length > 0)?.revision ?? 0;
@@ -64,7 +66,7 @@ export function Timeline({
     const text = explainRun(line.newest, runs);
     const why = text === said ? `same ${/^exit code \d+$/.test(text) ? "exit code" : "error"} as above` : text;
     if (text === line.newest.error || line.newest.status === "missed") said = line.newest.error;
-    return <RunLine key={runId(line.newest)} row={line} why={why} times={times} isCut={line === cut} />;
+    return <RunLine key={runId(line.newest)} row={line} why={text === line.newest.status ? "" : why} times={times} isCut={line === cut} />;
   });
   return (
     <Section
@@ -111,7 +113,10 @@ function RunLine({ row: { newest: run, oldest, count: many }, why, times, isCut 
           </a>
         </td>
         <td class="fit">
-          <State state={run.detail ?? status} {...(many > 1 && { word: `${count(many, "run")} ${run.detail ?? status}` })} />
+          <State
+            state={run.detail ?? status}
+            {...(many > 1 && { word: `${isCut ? "At least " : ""}${count(many, "run")} ${run.detail ?? status}` })}
+          />
         </td>
         <td class="cut soft" title={why}>
           {isOne ? <SlowBadge run={run} times={times} /> : null}
