@@ -342,6 +342,7 @@ const ofDeadLetters = {
   job_type: optional(jobType),
   paused: optional(Type.Boolean({ description: "Only those whose job is paused, or only the others" })),
   error: optional(Type.String({ minLength: 1, maxLength: 256, description: ERROR })),
+  error_like: optional(Type.String({ minLength: 1, description: "A whole error. Selects its group in /dead-letters/errors" })),
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
 };
 export const deadLettersQuery = input({ ...page, ...ofDeadLetters });

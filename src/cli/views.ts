@@ -175,8 +175,7 @@ function skewText(skewMs: number | null | undefined): string {
 export function deadLetterTable(letters: readonly DeadLetter[], { time }: Display): TableView {
   const hasSteps = letters.some(({ steps }) => steps);
   const rows = letters.map(({ job_id: id, ended_at: at, failures, attempts, error, steps, paused }) => [
-    plain(paused ? `${id} (paused)` : id),
-    time(at), plain(failures), plain(attempts), ...(hasSteps ? [plain(steps)] : []), plain(error),
+    plain(id), time(at), plain(failures), plain(attempts), ...(hasSteps ? [plain(steps)] : []), plain(paused ? `(paused) ${error}` : error),
   ]);
   return { head: ["JOB", "FAILED", "IN A ROW", "ATTEMPTS", ...(hasSteps ? ["STEPS"] : []), "ERROR"], rows };
 }

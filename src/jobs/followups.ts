@@ -7,6 +7,8 @@ import type { ByJob } from "./views/filters.ts";
 
 /** A dead letter must match every filter that is set. The `error` filter is a substring search. */
 export type DeadLetterQuery = ByJob & {
+  /** An error of the wanted group. */
+  readonly errorLike?: string | undefined;
   readonly jobType?: string | undefined;
   readonly isPaused?: boolean | undefined;
   readonly namespace?: string | undefined;

@@ -28,8 +28,9 @@ test("jobs are selected by filter, and the summary lists any that were rejected"
 });
 
 test("a bulk trigger or redrive says that it includes paused jobs, and a dry run names some jobs", async (t) => {
-  const operations = { "POST /api/v1/operations": { body: { ...begun, status: "done", done: 3 } } };
-  const body = { total: 3, refused: 0, paused: 2, managed: 0, sample: ["a", "b"], complete: true };
+  const ended = { body: { ...begun, status: "done", done: 4 } };
+  const operations = { "POST /api/v1/operations": ended, "GET /api/v1/operations/7": ended };
+  const body = { total: 3, refused: 1, paused: 2, managed: 0, sample: ["a", "b"], complete: true };
   const current = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { body } });
   const older = await fakeServer(t, operations);
   for (const [{ env }, line, expected] of [
@@ -37,7 +38,7 @@ test("a bulk trigger or redrive says that it includes paused jobs, and a dry run
     [current, "redrive --all", /^this includes 2 paused jobs; .* --skip-paused/],
     [current, "trigger --status paused", /^$/],
     [current, "trigger --all --json", /^$/],
-    [current, "rm --all --dry-run", /^a, b and 1 more\n$/],
+    [current, "rm --all --dry-run", /^except for 1 job that others run after.*\na, b and 1 more\n$/],
     [older, "trigger --all --dry-run", /^this includes paused jobs, if any match\n$/],
   ] as const) {
     const { code, stderr } = await ranWith(["job", ...line.split(" ")], { env });

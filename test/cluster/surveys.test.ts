@@ -12,6 +12,7 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { createClient } from "../../src/client/index.ts";
 import { ask, face, TOKEN } from "../api/harness.ts";
 import { ranWith } from "../cli/helpers.ts";
+import { after as following } from "../jobs/chainplay.ts";
 import { everywhere, Play } from "../jobs/copyplay.ts";
 import { at, HOUR, hourly, Machine, NOON, spec } from "../jobs/machine.ts";
 import { sized } from "../support/depth.ts";
@@ -82,7 +83,8 @@ class Cluster {
       results.addNamed(machine.state.live.sequence[slot] ?? 0, machine.state.live.token[slot] ?? 0, NOON, NOON, jobId);
       machine.entry([{ kind: "results", items: results.take() }]);
     } else if (run === "completed" || run === "failed") machine.result(slot, run);
-    if (change !== "none" && machine.job(jobId) !== 0) machine.entry(this.play.commands({ kind: change, jobId, running: "leave" }));
+    if (change === "none" || machine.job(jobId) === 0) return;
+    machine.entry(this.play.commands(change === "pause" ? { kind: change, jobId } : { kind: change, jobId, running: "leave" }));
   }
 
   /** Follows the cursors, and returns all answers. */
@@ -238,6 +240,9 @@ test("nothing is revealed about jobs that the caller may not read", async () => 
   assert.equal(summed(await cluster.ask({ kind: "job_counts", filter: {}, reader: ONLY_A }))["total"], 1);
   const parts = await cluster.ask({ kind: "operation_preview", action: "pause", select: {}, reader: ONLY_A });
   assert.deepEqual(summed(parts), { total: 0, refused: 1, paused: 0, managed: 0 });
+  const token = { index: 1, kind: "token", madeAtMs: 0, madeBy: "admin" } as const;
+  cluster.machine.state.principals.put({ ...token, name: "jobs", number: 3, grants: ["jobs:read@*"] });
+  assert.equal(summed(await cluster.ask({ kind: "operation_preview", action: "redrive", select: {}, reader: 3 }))["refused"], 0);
 });
 
 test("a deletion's preview searches for one literal text, as the deletion does", async () => {
@@ -245,6 +250,33 @@ test("a deletion's preview searches for one literal text, as the deletion does",
   const select = { search: "backup db" };
   assert.equal(summed(await cluster.ask({ kind: "operation_preview", action: "pause", select }))["total"], 1);
   assert.equal(summed(await cluster.ask({ kind: "operation_preview", action: "cancel", select }))["total"], 0);
+});
+
+test("a deletion's preview refuses a job that others will still run after", async () => {
+  const { machine, play } = new Cluster([{ ...plain, run: "none" }, plain]);
+  const counted = async (dependants?: "cancel"): Promise<unknown> => {
+    const answer = await queriesOf(machine).answer({ kind: "operation_preview", action: "cancel", select: { prefix: "R" }, dependants });
+    return "sample" in answer && [answer.sample, answer.counts.refused];
+  };
+  play.add("Root", spec(hourly));
+  play.ask({ kind: "cancel", jobId: "Report-0", running: "leave" });
+  // This takes the freed row, so it is deleted before its upstream job.
+  play.add("R-early", following("Root"));
+  assert.deepEqual(await counted(), [["R-early", "Report-1", "Root"], 0]);
+  play.add("R-late", following("R-early"));
+  assert.deepEqual(await counted(), [["Report-1", "R-late"], 2]);
+  assert.deepEqual(await counted("cancel"), [["R-early", "Report-1", "Root", "R-late"], 0]);
+});
+
+test("an error selects exactly its group", async () => {
+  const errors = ["exit code 1", "exit code 127", "took 5 s", "took 61 s\n", ""];
+  const cluster = new Cluster(errors.map(() => ({ ...plain, run: "running" })));
+  errors.forEach((error, number) => cluster.machine.result(cluster.machine.liveOf(`Report-${number}`)[0] ?? 0, "failed", 0, error));
+  const [summary] = await cluster.ask({ kind: "failures", filter: {} });
+  assert.equal(summary?.failures.length, 4);
+  for (const { error, jobs } of summary.failures) {
+    assert.deepEqual(idsOf(await cluster.list({ kind: "dead_letters", filter: { errorLike: error || " " }, limit: 9 })), jobs);
+  }
 });
 
 test("a run that ends after it was counted isn't counted again", async () => {
@@ -284,7 +316,8 @@ test("the client and the CLI follow scans that take several requests", async (t)
     ["job ls --count --label customer=oslo", /^20\n$/],
     ["job ls --sort -name --prefix R --limit 2", /\nReport-9 .*\nReport-8 /],
     ["execution ls --count --ran-on n1 --namespace b --search report", /^20\n$/],
-    ["dead-letter ls --label customer=rome-1", /^JOB.*\nReport-20 \(paused\).*\n$/],
+    ["dead-letter ls --label customer=rome-1", /^JOB.*\nReport-20 .* \(paused\).*\n$/],
+    ["dead-letter ls --error-like other", /^none\n$/],
     ["dead-letter ls --type http", /^none\n$/],
     ["dead-letter redrive --all --dry-run", /21 jobs would run again\nthis includes 1 paused job;/],
     ["dead-letter redrive --all --dry-run --skip-paused", /20 jobs would run again\n$/],

@@ -111,7 +111,8 @@ function stepsIn({ steps }: Pick<RedrivesBody, "steps">): Pick<RedrivesBody, "st
 }
 
 function filterOf({ namespace, error, prefix, job_type: jobType, paused, ...others }: DeadLettersQuery): DeadLetterQuery {
-  return { namespace, error, prefix, ...byJob(others), ...(jobType && { jobType }), ...(paused !== undefined && { isPaused: paused }) };
+  const ofJob = { ...byJob(others), ...(jobType && { jobType }), ...(paused !== undefined && { isPaused: paused }) };
+  return { namespace, error, prefix, ...ofJob, ...(others.error_like && { errorLike: others.error_like }) };
 }
 
 function presentLetter(letter: DeadLetterView): Json {

@@ -18,7 +18,7 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
     route({
       ...reads("GET", `${PREFIX}/counts/jobs`, "jobs:read", "list"),
       isShared: true,
-      summary: "Counts the jobs that match, and those that are finished or paused, or whose last result is failed or unknown",
+      summary: "Counts the jobs that match, the finished and paused ones, and the unfinished ones whose last result is failed or unknown",
       query: schemas.jobCountsQuery,
       answers: { 200: schemas.jobCounts },
       handle: ({ query, origin }) => count(backend, origin, { kind: "job_counts", filter: jobFilterOf(query) }, query),
@@ -52,7 +52,12 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
       body: schemas.previewedOperation,
       answers: { 200: schemas.operationPreview },
       handle: ({ body, origin }) =>
-        count(backend, origin, { kind: "operation_preview", action: body.action, select: selectionOf(body), steps: body.steps }, body),
+        count(
+          backend,
+          origin,
+          { kind: "operation_preview", action: body.action, select: selectionOf(body), steps: body.steps, dependants: body.dependants },
+          body,
+        ),
     }),
   ];
 }

@@ -22,6 +22,7 @@ type FilterOptions = GlobalOptions &
     readonly type?: string;
     readonly skipPaused?: boolean;
     readonly error?: string;
+    readonly errorLike?: string;
     readonly namespace?: string;
     readonly prefix?: string;
   };
@@ -68,13 +69,20 @@ function addFilter(command: Command): Command {
     .option("--type <type>", "only jobs of this type")
     .option("--skip-paused", "leave out paused jobs")
     .option("--error <text>", "only jobs whose error contains this")
+    .option("--error-like <text>", "only jobs with this whole error, as --by-error groups them")
     .option("--namespace <name>", "only jobs in this namespace")
     .option("--prefix <text>", "only jobs whose id starts with this");
 }
 
-function filterOf({ error, namespace, prefix, type, skipPaused, ...others }: FilterOptions): DeadLetterFilter {
+function filterOf({ error, errorLike, namespace, prefix, type, skipPaused, ...others }: FilterOptions): DeadLetterFilter {
   const ofJob = { ...jobFilterOf(others), ...(type !== undefined && { job_type: type }), ...(skipPaused && { paused: false }) };
-  return { ...ofJob, ...(error && { error }), ...(namespace && { namespace }), ...(prefix && { prefix }) };
+  return {
+    ...ofJob,
+    ...(errorLike !== undefined && { error_like: errorLike }),
+    ...(error && { error }),
+    ...(namespace && { namespace }),
+    ...(prefix && { prefix }),
+  };
 }
 
 async function byError(options: ListOptions, { connect, out }: Context): Promise<void> {

@@ -97,20 +97,28 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
   const startsRuns = action === "trigger" || action === "redrive";
   const hasPreview = !options.json && (dryRun === true || startsRuns);
   // Older nodes have no previews. If the request is wrong, the operation's own refusal explains why.
-  const refusals = ignoreErrors("not_found", "invalid", "forbidden");
+  const refusals = ignoreErrors("not_found", "invalid", "forbidden", "overloaded");
   const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
+  if (startsRuns && preview !== undefined) notePaused(action, preview, options, context);
   const started = await client.operations.begin(request);
-  if (hasPreview && startsRuns) notePaused(action, preview, options, context);
+  if (startsRuns && hasPreview && preview === undefined) notePaused(action, preview, options, context);
   await follow(started, client, options, context);
-  if (!dryRun || preview === undefined || preview.total === 0) return;
+  if (!dryRun || preview === undefined) return;
   const { sample, total } = preview;
-  context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);
+  // Only the preview checks for dependent jobs.
+  const kept = action === "cancel" && preview.refused > 0 ? (await client.operations.get(started.operation_id)).done - total : 0;
+  if (kept > 0) context.io.stderr.write(`except for ${counted(kept, "job")} that others run after; --dependants deletes those too\n`);
+  if (total > 0)
+    context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);
 }
 
 function notePaused(action: BulkAction, preview: OperationPreview | undefined, { status }: BulkFlags, { io }: Context): void {
   if (preview?.paused === 0 || ["paused", "scheduled", "waiting"].includes(status ?? "")) return;
   if (preview === undefined) return void io.stderr.write("this includes paused jobs, if any match\n");
-  const instead = action === "trigger" ? "--status scheduled" : "`pawl dead-letter redrive --all --skip-paused`";
+  const instead =
+    action === "trigger"
+      ? "--status scheduled or --status waiting"
+      : "`pawl dead-letter redrive --all --skip-paused` with the same filters";
   io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; ${instead} leaves paused jobs out\n`);
 }
 

@@ -123,10 +123,11 @@ export class FollowUps {
     filter: DeadLetterQuery,
     matches: ReturnType<typeof specMatcher>,
   ): DeadLetterView | undefined {
-    const { error: part, namespace, jobType } = filter;
+    const { error: part, errorLike, namespace, jobType } = filter;
     const row = decodeDeadLetter(value);
     const { sequence, ending, steps, fingerprint: _, ...letter } = row;
     if (part !== undefined && !letter.error.toLowerCase().includes(part.toLowerCase())) return undefined;
+    if (errorLike !== undefined && normalizeError(letter.error) !== normalizeError(errorLike)) return undefined;
     if (jobType !== undefined && letter.jobType !== jobType) return undefined;
     const spec = findSpec(this.state, jobId);
     if (spec === undefined || (namespace !== undefined && spec.namespace !== namespace)) return undefined;
@@ -169,5 +170,5 @@ export class FollowUps {
 
 /** Masks numbers and ids so that similar errors group together. HTTP statuses and exit codes are kept. */
 export function normalizeError(error: string): string {
-  return error.replace(/\b((?:HTTP|exit code) \d+)|[0-9a-f]{8,}|\d+/gi, (_, cause?: string) => cause ?? "#");
+  return error.trim().replace(/\b((?:HTTP|exit code) \d+)|[0-9a-f]{8,}|\d+/gi, (_, cause?: string) => cause ?? "#");
 }

@@ -188,6 +188,7 @@ export class JobList {
 
   private addIfFits(ended: Ended, filter: JobFilter, sink: JobSink): void {
     if (!mayFit(ended, filter)) return;
+    if (filter.namespaces !== undefined && !isIn({ spec: specOf(decodeDefinition(ended.definition)) }, filter)) return;
     const view = sink.room === undefined ? showEnded(this.state, ended, undefined) : this.showEnded(ended);
     if (endedFits(view, filter)) sink.ended?.(view);
   }

@@ -378,7 +378,7 @@ class DeadLettersRoutes:
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
             namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None, job_type: Optional[str] = None,
-            paused: Optional[bool] = None, error: Optional[str] = None, prefix: Optional[str] = None,
+            paused: Optional[bool] = None, error: Optional[str] = None, error_like: Optional[str] = None, prefix: Optional[str] = None,
             cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
@@ -386,20 +386,20 @@ class DeadLettersRoutes:
         or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
-                "label": label, "search": search, "job_type": job_type, "paused": paused, "error": error, "prefix": prefix},
-                headers={"Cache-Control": cache_control})
+                "label": label, "search": search, "job_type": job_type, "paused": paused, "error": error, "error_like": error_like,
+                "prefix": prefix}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def errors(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, namespace: Optional[str] = None,
             label: Optional[str] = None, search: Optional[str] = None, job_type: Optional[str] = None, paused: Optional[bool] = None,
-            error: Optional[str] = None, prefix: Optional[str] = None,
+            error: Optional[str] = None, error_like: Optional[str] = None, prefix: Optional[str] = None,
             cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
         """GET /api/v1/dead-letters/errors
 
         Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together
         """
         call = Call("GET", "/api/v1/dead-letters/errors", query={"consistency": consistency, "namespace": namespace, "label": label,
-                "search": search, "job_type": job_type, "paused": paused, "error": error, "prefix": prefix},
+                "search": search, "job_type": job_type, "paused": paused, "error": error, "error_like": error_like, "prefix": prefix},
                 headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
@@ -823,13 +823,14 @@ class OperationsRoutes:
         return self._caller.json(call)
 
     def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive"], select: types.OperationsStartSelect,
-            steps: Optional[Literal["resume", "fresh"]] = None, cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
+            steps: Optional[Literal["resume", "fresh"]] = None, dependants: Optional[Literal["cancel"]] = None,
+            cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
         Counts the jobs that an operation would change, and names some of them
         """
         call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
-                "cursor": cursor}))
+                "dependants": dependants, "cursor": cursor}))
         return self._caller.json(call)
 
 
@@ -846,7 +847,7 @@ class CountsRoutes:
             cache_control: Optional[str] = None) -> types.CountsJobsResponse:
         """GET /api/v1/counts/jobs
 
-        Counts the jobs that match, and those that are finished or paused, or whose last result is failed or unknown
+        Counts the jobs that match, the finished and paused ones, and the unfinished ones whose last result is failed or unknown
         """
         call = Call("GET", "/api/v1/counts/jobs", query={"consistency": consistency, "cursor": cursor, "status": status,
                 "last_status": last_status, "job_type": job_type, "queue": queue, "namespace": namespace, "prefix": prefix, "label": label,

@@ -1,6 +1,6 @@
 // Counts and names the jobs that a bulk operation would change. Unlike a dry run, it writes nothing to the log.
 
-import { everything } from "../../../jobs/access.ts";
+import { everything, type Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { stepsRefusal } from "../../../jobs/apply/applyoperations.ts";
 import { copiesReached, copyRefusal } from "../../../jobs/apply/operationcopies.ts";
@@ -16,7 +16,7 @@ import { limits } from "../../../limits.ts";
 import { selectsByWords } from "../../../planner/operations.ts";
 import { cursorOf } from "../cursor.ts";
 import type { JobList } from "../joblist.ts";
-import { findDefinition, rightsOf } from "../namespaces/visibility.ts";
+import { findDefinition, namespaceOf, rightsOf } from "../namespaces/visibility.ts";
 import type { Read } from "../slices.ts";
 import type { ColdPages } from "../stores.ts";
 import { JobSelector } from "./jobselector.ts";
@@ -25,6 +25,7 @@ export type PreviewSources = { readonly state: State; readonly jobs: JobList; re
 type PreviewQuery = Extract<Query, { kind: "operation_preview" }>;
 type Preview = {
   readonly query: PreviewQuery;
+  readonly rights: Rights;
   readonly counts: Record<"total" | "refused" | "paused" | "managed", number>;
   readonly selector: () => JobSelector;
   /** Adds a job to the sample and to the managed jobs, where it belongs there. */
@@ -43,6 +44,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
   let [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
   const cursor = await (action === "redrive" ? scanLetters : scanJobs)(sources, read, {
     query,
+    rights,
     counts,
     selector: () => {
       // A selector caches definitions, which any entry can change.
@@ -61,17 +63,34 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
 function scanJobs({ state, jobs }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
   const { query, counts, selector } = preview;
   const { action } = query;
+  const isKept = action === "cancel" && query.dependants !== "cancel" ? keptForFollowers(state, query.cursor) : undefined;
   return jobs.scan(read, selector().filter, query.cursor, {
     active: (job, table) => {
-      if (!selector().fits(job)) return;
-      if (!selector().mayChange(job) || copyRefusal(state, job, action) !== undefined) return void counts.refused++;
+      if (!selector().fits(job)) return undefined;
+      if (!selector().mayChange(job) || copyRefusal(state, job, action) !== undefined || isKept?.(job)) return void counts.refused++;
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
-      if (!preview.needsNames()) return;
+      // The selector reads the definition of a job in a reused row.
+      if (!preview.needsNames()) return state.jobs.generation[job] === 1 && !state.everyNode.isParent(job) ? "quick" : undefined;
       const { jobId, uid } = table.definitionOf(job);
-      preview.name(jobId, uid);
+      return void preview.name(jobId, uid);
     },
   });
+}
+
+/**
+ * A deletion goes by row, and refuses a job that others still run after. Call the result with the selected jobs in that order.
+ * Rows that an earlier request scanned are taken as deleted, so the total is never too low.
+ */
+function keptForFollowers({ jobs, links }: State, cursor: string | undefined): (job: number) => boolean {
+  const scanned = Number(cursorOf(cursor, "n")[1] ?? 0);
+  const deleted = new Set<number>();
+  return (job) => {
+    const followers = jobs.has(job, jobFlags.followed) ? links.followersOf(job).first(limits.pageMax) : [];
+    if (followers.some((each) => each > scanned && !deleted.has(each))) return true;
+    if (jobs.has(job, jobFlags.follows)) deleted.add(job);
+    return false;
+  };
 }
 
 /** How many paused jobs the action reaches through this one. Only a deletion reaches the paused copies of a job that isn't paused. */
@@ -97,9 +116,9 @@ async function scanLetters({ state, cold }: PreviewSources, read: Read, preview:
   return `e:${after}`;
 }
 
-function addLetter(state: State, jobId: string, stored: Uint8Array, { query, counts, selector, name }: Preview): void {
+function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rights, counts, selector, name }: Preview): void {
   const item = selector().letter(jobId, decodeDeadLetter(stored));
-  if (item === undefined) return;
+  if (item === undefined || (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? ""))) return;
   if (item.isForbidden || stepsRefusal(state, jobId, query.steps) !== undefined) return void counts.refused++;
   counts.total++;
   if (state.jobs.has(findJob(state, jobId), jobFlags.paused)) counts.paused++;
