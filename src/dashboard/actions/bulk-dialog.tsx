@@ -124,5 +124,6 @@ const NONE: Readonly<Record<BulkVerb, string>> = {
 
 function countedText(what: BulkVerb, done: number, refused: number): string {
   const others = refused === 0 ? "" : ` ${count(refused, "other")} would be rejected: you lack permission, or they are copies of a job.`;
-  return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${done === 1 ? "matches" : "match"}.${others}`;
+  const verb = what === "trigger" ? "will run" : done === 1 ? "matches" : "match";
+  return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${verb}.${others}`;
 }

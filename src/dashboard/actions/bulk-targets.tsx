@@ -5,7 +5,8 @@ const NAMED_MAX = 8;
 export function Targets({ ids, total = ids.length }: { readonly ids: readonly string[]; readonly total?: number }) {
   const named = ids.slice(0, NAMED_MAX);
   const more = total > named.length ? ` and ${(total - named.length).toLocaleString("en")} more` : "";
-  return named.length === 0 ? null : <p class="targets">{named.join(", ") + more}</p>;
+  const names = named.flatMap((id, i) => [i === 0 ? "" : ", ", <span key={id}>{id}</span>]);
+  return named.length === 0 ? null : <p class="targets">{names}{more}</p>;
 }
 
 type PausedProps = Readonly<{ paused: number; total: number; isIncluded: boolean; include: (isIncluded: boolean) => void }>;
@@ -15,7 +16,7 @@ export function PausedQuestion({ paused, total, isIncluded, include }: PausedPro
   if (paused === total)
     return <p>{total === 1 ? "This job is paused. It" : "All of these jobs are paused. Each"} will run once, and stay paused.</p>;
   return (
-    <label class="field">
+    <label class="include">
       <input type="checkbox" checked={isIncluded} onChange={() => include(!isIncluded)} /> {paused.toLocaleString("en")} of the{" "}
       {total.toLocaleString("en")} selected jobs {paused === 1 ? "is paused. Include it?" : "are paused. Include them?"}
     </label>

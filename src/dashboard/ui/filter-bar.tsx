@@ -94,6 +94,7 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
   };
   return (
     <div class="filter-bar" role="search">
+<button type="button" class="add" onClick={add}>Add filter</button>
       {chips.map((each) => (
         <Chip key={each.name} facet={each} remove={() => choose({ facet: each, value: "" })} />
       ))}
@@ -117,9 +118,6 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
         />
         <Choices choices={choices} at={at} areHints={!facet && text.trim() !== ""} choose={choose} />
       </div>
-      <button type="button" class="plain" onClick={add}>
-        Add filter
-      </button>
     </div>
   );
 }
