@@ -25,7 +25,7 @@ type Poll = { readonly path: () => string; readonly everyMs: number };
 
 const HOUR_MS = 3_600_000;
 const STEP_MS = 300_000;
-const LIST_POLL_MS = 5_000;
+const LIST_POLL_MS = 10_000;
 const SETTLE_SHARE = 0.1;
 
 /** Returns the time `hours` from now. The time is rounded, as it is in the dashboard, so that all viewers send identical queries. */

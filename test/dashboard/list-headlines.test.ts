@@ -30,17 +30,22 @@ function where(rows: readonly Row[], filters: Row): readonly Row[] {
   return rows.filter((row) => Object.entries(filters).every(([name, value]) => row[name] === value));
 }
 
+const active = (rows: readonly Row[]): readonly Row[] => rows.filter((row) => row["status"] !== "completed");
+
 function assertTrue({ text, notes }: ListHeadline, all: readonly Row[], filters: Row): void {
   const status = /\d (\w+) runs?/.exec(text)?.[1];
   // Unless the sentence mentions the search, it speaks of the whole cluster.
   const meant = where(all, /found|matching/.test(text) ? filters : status ? { status } : {});
   const said = text.startsWith("No ") ? 0 : Number(/\d+/.exec(text));
   assert.ok(text.startsWith("At least") ? said > 0 && said <= meant.length : said === meant.length, `${text} There are ${meant.length}.`);
-  for (const note of notes) {
+  const isOfActive = notes[0]?.text === `Of the ${active(meant).length} active`;
+  const scope = isOfActive ? active(all) : all;
+  for (const note of notes.slice(Number(isOfActive))) {
     const [number, meaning] = [Number.parseInt(note.text, 10), MEANINGS[note.text.replace(/^\d+ /, "")]];
     assert.ok(meaning !== undefined && number > 0, note.text);
-    assert.equal(number, where(meant, meaning).length, note.text);
-    if (note.filter) assert.equal(where(all, { ...filters, [note.filter[0]]: note.filter[1] }).length, number, `the link of ${note.text}`);
+    assert.equal(number, where(isOfActive ? active(meant) : meant, meaning).length, note.text);
+    if (note.filter)
+      assert.equal(where(scope, { ...filters, [note.filter[0]]: note.filter[1] }).length, number, `the link of ${note.text}`);
   }
 }
 
@@ -50,7 +55,7 @@ test("the headlines of jobs and runs are true, however far the node has counted,
       const seen = where(all.slice(0, scanned), filters);
       const n = (filter: Row): number => where(seen, filter).length;
       const totals = { total: seen.length, complete: scanned >= all.length };
-      const [failed, unknown] = [n({ last: "failed" }), n({ last: "unknown" })];
+      const [failed, unknown] = [where(active(seen), { last: "failed" }).length, where(active(seen), { last: "unknown" }).length];
       const [paused, finished] = [n({ status: "paused" }), n({ status: "completed" })];
       const jobs = jobsHeadline({ ...totals, failed, unknown, paused, finished }, filters);
       for (const headline of [jobs, runsHeadline({ ...totals, failed: n({ status: "failed" }) }, filters)]) {

@@ -118,7 +118,7 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
 
   await until("all six have failed", WITHIN_MS, async () => (await countOf(client.jobs.list({ last_status: "failed" }))) === 6);
   await selectAll(page, "last=failed", "Run now");
-  await page.sees(/6 jobs will run/);
+  await page.sees(/6 jobs will run.*--status scheduled/);
   assert.equal(await page.count("dialog input"), 0);
   const nextHour = [0, 3_600_000].map((ms) => new Date(Date.now() + ms).toISOString()).join("/");
   for (const select of [{ owner: "anna" }, { search: "odd-", start_time: nextHour }]) {
@@ -133,8 +133,11 @@ async function pausedJobs({ page, client }: Scene): Promise<void> {
   const runsOf = (id: string): Promise<number> => countOf(client.executions.list({ job_id: id }));
   await page.open("/failures");
   await page.tab.getByLabel("Select all shown").check();
-  await client.jobs.pause("broken-0");
   await page.tab.getByRole("region", { name: "Selected failures" }).getByRole("button", { name: "Run again" }).click();
+  await page.sees(/Run 6 jobs again/);
+  assert.equal(await page.count("dialog input"), 0);
+  await client.jobs.pause("broken-0");
+  await page.press("Run again");
   await page.sees(/Run 5 jobs again\?.* now\. broken-1, broken-2.*1 of the 6 selected jobs is paused\. Include it\?/);
   await page.press("Run again");
   await page.sees(/broken-0 Paused.*done for 5 jobs/);
@@ -175,6 +178,8 @@ async function filterBar({ page }: Scene): Promise<void> {
     await page.tab.getByRole("option", { name: "customer=rome-10" }).waitFor();
     await field.press("Enter");
     await page.tab.waitForURL(/q=4\+brok&label=customer%3Drome-10$/);
+    await field.fill("team=a");
+    await page.sees(/team=a also finds longer values/);
     await field.fill("");
     await shows("broken-2", "broken-3", "broken-4", "broken-5");
     await page.sees(/4 (jobs found|runs found|matching jobs need you)/);

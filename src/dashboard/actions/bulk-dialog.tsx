@@ -42,10 +42,13 @@ function usePreview(action: BulkVerb, select: Selection, isWanted = true): Previ
 /** Plans the operations to start. A selection can't exclude a state, so leaving out paused jobs takes one operation per other state. */
 function usePlan(what: BulkVerb, select: Selection, withPaused: boolean): { readonly all: Preview; readonly parts: readonly Preview[] } {
   const all = usePreview(what, select);
-  const isSplit = what === "trigger" && !withPaused && select.status === undefined && all.paused > 0 && all.paused < all.total;
-  const scheduled = usePreview(what, { ...select, status: "scheduled" }, isSplit);
-  const waiting = usePreview(what, { ...select, status: "waiting" }, isSplit);
-  return { all, parts: isSplit ? [scheduled, waiting].filter(({ total, complete }) => total > 0 || !complete) : [all] };
+  const maySplit = what === "trigger" && !withPaused && select.status === undefined && all.paused < all.total;
+  const scheduled = usePreview(what, { ...select, status: "scheduled" }, maySplit);
+  const waiting = usePreview(what, { ...select, status: "waiting" }, maySplit);
+  const parts = [scheduled, waiting].filter(({ total, complete }) => total > 0 || !complete);
+  // Someone may pause a job after this count, so split anyway, unless that would only drop one-off jobs in other states.
+  const onlyDrops = all.paused === 0 && scheduled.complete && waiting.complete && scheduled.total + waiting.total < all.total;
+  return { all, parts: maySplit && !onlyDrops ? parts : [all] };
 }
 
 export function BulkDialog({ what, action, select, close, after }: BulkDialogProps) {
@@ -123,7 +126,10 @@ const NONE: Readonly<Record<BulkVerb, string>> = {
 };
 
 function countedText(what: BulkVerb, done: number, refused: number): string {
-  const others = refused === 0 ? "" : ` ${count(refused, "other")} would be rejected: you lack permission, or they are copies of a job.`;
+  const others =
+    refused === 0
+      ? ""
+      : ` ${count(refused, "other")} would be rejected: you lack permission, ${what === "cancel" ? "other jobs depend on them, " : ""}or they are copies of a job.`;
   const verb = what === "trigger" ? "will run" : done === 1 ? "matches" : "match";
   return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${verb}.${others}`;
 }

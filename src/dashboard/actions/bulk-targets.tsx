@@ -6,7 +6,12 @@ export function Targets({ ids, total = ids.length }: { readonly ids: readonly st
   const named = ids.slice(0, NAMED_MAX);
   const more = total > named.length ? ` and ${(total - named.length).toLocaleString("en")} more` : "";
   const names = named.flatMap((id, i) => [i === 0 ? "" : ", ", <span key={id}>{id}</span>]);
-  return named.length === 0 ? null : <p class="targets">{names}{more}</p>;
+  return named.length === 0 ? null : (
+    <p class="targets">
+      {names}
+      {more}
+    </p>
+  );
 }
 
 type PausedProps = Readonly<{ paused: number; total: number; isIncluded: boolean; include: (isIncluded: boolean) => void }>;

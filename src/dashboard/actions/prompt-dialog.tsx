@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { commandText } from "./actions.ts";
-import { pendingAction, run, submit, type PendingAction } from "./run-action.ts";
+import { pendingAction, run, stillHolds, submit, type PendingAction } from "./run-action.ts";
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
 import { needsTyping } from "./confirmation-level.ts";
 import type { DialogValues } from "../cluster/queues.ts";
@@ -14,8 +14,8 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const { action } = asked;
   const { asks = [], about, label, warning } = action;
   const paused = new Set(asked.paused === "unknown" ? [] : asked.paused);
-  const [withPaused, include] = useState(paused.size === asked.ids.length);
-  const ids = asked.ids.filter((each) => withPaused || !paused.has(each));
+  const [withPaused, include] = useState(false);
+  const ids = asked.ids.filter((each) => withPaused || paused.size === asked.ids.length || !paused.has(each));
   const [id = ""] = ids;
   const [target, expected] = ids.length === 1 ? [id, id] : [count(ids.length, "job"), String(ids.length)];
   const [typed, setTyped] = useState("");
@@ -26,8 +26,9 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
   const send = async (): Promise<void> => {
-    if (action.asks === undefined || ids.length < asked.ids.length) return run({ ...asked, ids }, values);
     setBusy(true);
+    if (!(await stillHolds(asked))) return setBusy(false);
+    if (action.asks === undefined || ids.length < asked.ids.length) return run({ ...asked, ids }, values);
     setError(await submit(asked, values));
     setBusy(false);
   };

@@ -68,6 +68,16 @@ export function start(action: Action, ids: readonly string[], after: () => void 
   pausedAmong(ids).then(proceed, () => proceed("unknown"));
 }
 
+/** Returns false, and updates the question, if a job was paused while the dialog was open. */
+export async function stillHolds(asked: PendingAction): Promise<boolean> {
+  if (!STARTS_RUN.includes(asked.action.name) || asked.paused === "unknown") return true;
+  const known = new Set(asked.paused);
+  const paused = await pausedAmong(asked.ids).catch(() => "unknown" as const);
+  if (pendingAction.value !== asked) return false;
+  if (paused === "unknown" || paused.some((id) => !known.has(id))) pendingAction.value = { ...asked, paused };
+  return pendingAction.value === asked;
+}
+
 /** Asks the node, because someone may have paused a job since the page loaded. */
 async function pausedAmong(ids: readonly string[]): Promise<readonly string[]> {
   const paused: string[] = [];

@@ -15,6 +15,7 @@ const PAGE = 100;
 const POLLED_REQUESTS_MAX = 3;
 const KEPT_MS = 30 * 60_000;
 const POLL_MS = 5_000;
+export const SLOW_POLL_MS = 10_000;
 /** Polling waits this many times as long as the last fetch took, so that a slow search can't keep the node busy. */
 const REST_RATIO = 20;
 
@@ -22,27 +23,33 @@ const REST_RATIO = 20;
 type Part = { readonly cursor?: string | undefined; readonly complete?: boolean };
 type Load<P> = (options: Part & { readonly signal: AbortSignal }) => Promise<P>;
 type Parts<P> = Pick<QueryResult<readonly P[]>, "body" | "error" | "status"> & {
+  /** When the parts were fetched, if they are too costly to poll. */
+  readonly asOfMs: number | undefined;
   readonly isLoading: boolean;
   readonly more: () => void;
   readonly again: () => Promise<unknown>;
 };
 
-function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, isPolled: boolean) {
+function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, pollMs: number) {
   let [tookMs, endedMs] = [0, Infinity];
   const observer = new InfiniteQueryObserver(queryClient, {
     queryKey,
-    gcTime: isPolled ? KEPT_MS : POLL_MS,
+    gcTime: pollMs > 0 ? KEPT_MS : POLL_MS,
     initialPageParam: "",
     queryFn: async ({ pageParam, signal }): Promise<P> => {
       const startMs = Date.now();
-      const part = await load({ cursor: pageParam || undefined, signal, ...(startMs - endedMs >= POLL_MS && allowCached(4)) });
+      const part = await load({
+        cursor: pageParam || undefined,
+        signal,
+        ...(pollMs > 0 && startMs - endedMs >= pollMs && allowCached(pollMs / 1_000 - 1)),
+      });
       endedMs = Date.now();
       tookMs = endedMs - startMs;
       return part;
     },
     getNextPageParam: (part: P) => part.cursor,
     refetchInterval: ({ state }) =>
-      isPolled && state.data?.pages[0]?.complete !== false && Math.max(POLL_MS, REST_RATIO * tookMs) * (state.data?.pages.length ?? 1),
+      pollMs > 0 && state.data?.pages[0]?.complete !== false && Math.max(pollMs, REST_RATIO * tookMs) * (state.data?.pages.length ?? 1),
   });
   const again = (): Promise<unknown> => {
     endedMs = Infinity;
@@ -52,9 +59,9 @@ function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, is
 }
 
 /** Fetches up to `partsMax` parts, and more on request. `key` identifies what `load` fetches. If it's undefined, nothing is fetched. */
-export function useParts<P extends Part>(key: string | undefined, load: Load<P>, partsMax: number, isPolled = false): Parts<P> {
+export function useParts<P extends Part>(key: string | undefined, load: Load<P>, partsMax: number, pollMs = 0): Parts<P> {
   const queryKey = [me.value?.name, visit.value, key];
-  const { observer, again } = useMemo(() => observe(queryKey, load, isPolled), queryKey);
+  const { observer, again } = useMemo(() => observe(queryKey, load, pollMs), queryKey);
   const [, redraw] = useState<unknown>();
   const previous = useRef<typeof queryKey | undefined>(undefined);
   useEffect(() => {
@@ -67,7 +74,7 @@ export function useParts<P extends Part>(key: string | undefined, load: Load<P>,
     return () => stop();
   }, [observer]);
   useEffect(() => void (observer.hasListeners() && again()), [refreshCount.value]);
-  const { data, error, hasNextPage, isFetching, isFetchingNextPage, isPending } = observer.getCurrentResult();
+  const { data, dataUpdatedAt, error, hasNextPage, isFetching, isFetchingNextPage, isPending } = observer.getCurrentResult();
   const more = (): void => void observer.fetchNextPage();
   const wantsMore = hasNextPage && error === null && (data?.pages.length ?? 0) < partsMax;
   useEffect(() => void (wantsMore && !isFetching && more()), [wantsMore, isFetching, data]);
@@ -76,6 +83,7 @@ export function useParts<P extends Part>(key: string | undefined, load: Load<P>,
     // The connection banner reports network errors.
     error: error === null || (data !== undefined && isNetworkError(error)) ? undefined : errorMessage(error),
     status: error instanceof Problem ? error.status : undefined,
+    asOfMs: data?.pages[0]?.complete === false && !wantsMore ? dataUpdatedAt : undefined,
     isLoading: key !== undefined && (isPending || isFetchingNextPage || wantsMore),
     more,
     again,
@@ -99,12 +107,13 @@ export type List<T> = StableList<T> &
     readonly again: (isReset?: boolean) => void;
   };
 
-type Order<T> = (rows: readonly T[]) => readonly T[] | undefined;
+type Options<T> = Readonly<{ firstCursor?: string | undefined; order?: (rows: readonly T[]) => readonly T[] | undefined; pollMs?: number }>;
 
-export function useList<T>(key: string, path: Path, idOf: (row: T) => string, firstCursor?: string, order?: Order<T>): List<T> {
+export function useList<T>(key: string, path: Path, idOf: (row: T) => string, options: Options<T> = {}): List<T> {
+  const { firstCursor, order, pollMs = POLL_MS } = options;
   const [early, setEarly] = useState<{ readonly key: string; readonly rows: readonly T[] }>();
   const [resets, setResets] = useState(0);
-  const load: Load<Part & { readonly rows: readonly T[] }> = async ({ cursor = firstCursor, ...options }) => {
+  const load: Load<Part & { readonly rows: readonly T[] }> = async ({ cursor = firstCursor, ...request }) => {
     const onProgress = (rows: readonly T[]): void => setEarly({ key, rows });
     const address = path({ limit: PAGE });
     let complete = true;
@@ -112,10 +121,10 @@ export function useList<T>(key: string, path: Path, idOf: (row: T) => string, fi
       complete = page < POLLED_REQUESTS_MAX;
       return address;
     };
-    const { body, next } = await askPages<T>(pathOf, { ...options, cursor, most: PAGE, pagesMax: PAGES_MAX, onProgress });
+    const { body, next } = await askPages<T>(pathOf, { ...request, cursor, most: PAGE, pagesMax: PAGES_MAX, onProgress });
     return { rows: order?.(body) ?? body, cursor: next, complete };
   };
-  const parts = useParts(key, load, 1, true);
+  const parts = useParts(key, load, 1, pollMs);
   const { body, error } = parts;
   // A row whose sort value changes between two pages comes twice.
   const items = useMemo(() => body && [...new Map(body.flatMap(({ rows }) => rows).map((row) => [idOf(row), row])).values()], [body]);

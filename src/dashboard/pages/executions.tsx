@@ -1,7 +1,7 @@
 // The Runs page: executions of all jobs, unfinished ones first.
 
 import type { ExecutionCounts } from "../../client/index.ts";
-import { partsAt, useList, useParts } from "../app/use-list.ts";
+import { partsAt, SLOW_POLL_MS, useList, useParts } from "../app/use-list.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { SHARED, sharedFilters, valuesOf, type Facet } from "../ui/facets.ts";
@@ -44,16 +44,20 @@ function apiQuery(query: URLSearchParams): Query {
 export function Executions() {
   const { query } = currentRoute.value;
   const { cursor, ...filters } = Object.fromEntries(query);
-  const list = useList(query.toString(), (paging) => to(["executions"], { ...apiQuery(query), ...paging }), runId, cursor, latestFirst);
+  const list = useList(query.toString(), (paging) => to(["executions"], { ...apiQuery(query), ...paging }), runId, {
+    firstCursor: cursor,
+    order: latestFirst,
+  });
   const load = partsAt<ExecutionCounts>((paging) => to(["counts", "executions"], { ...apiQuery(query), ...paging }));
-  const counts = useParts(to(["counts"], filters), load, COUNT_PARTS_MAX, true).body?.at(-1);
+  const counts = useParts(to(["counts"], filters), load, COUNT_PARTS_MAX, SLOW_POLL_MS);
+  const totals = counts.error ? undefined : counts.body?.at(-1);
   const long = list.rows?.filter((run) => (tookMs(run, nowMs.value) ?? 0) > SLOWER_BY_MS) ?? [];
   const jobs = useTimedJobs([...new Set(long.map(({ job_id: id }) => id))].sort());
   const by = ["queued", "running", "retrying", "sleeping"].includes(filters["status"] ?? "") ? "Due" : "Ended";
   const none = query.size === 0 ? <Empty>Nothing has run yet. Runs of all your jobs will appear here.</Empty> : <NoMatch what="runs" />;
   return (
     <div class="list" aria-busy={list.isStale && list.isLoading}>
-      <ListHead title="Runs" says={counts && runsHeadline(counts, filters)} />
+      <ListHead title="Runs" says={totals && runsHeadline(totals, filters)} asOfMs={counts.asOfMs ?? list.asOfMs} />
       <FilterBar facets={FACETS} isStale={list.isStale} />
       <QueryStatus asked={list} what="Runs" />
       {list.isEmpty ? none : null}

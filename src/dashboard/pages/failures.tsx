@@ -12,7 +12,7 @@ import { useList } from "../app/use-list.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Errors } from "../runs/error-groups.tsx";
-import { Empty, Section, QueryStatus, JobLink } from "../ui/page-layout.tsx";
+import { Empty, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { DeadLetterDetails } from "../runs/dead-letter-details.tsx";
 import { UpdatesButton } from "../runs/run-table.tsx";
@@ -25,7 +25,7 @@ import { SelectAllHeader } from "../ui/data-table.tsx";
 import { SHARED, sharedFilters, type Facet } from "../ui/facets.ts";
 import { FilterBar } from "../ui/filter-bar.tsx";
 import { failuresHeadline, hasFilters } from "../ui/list-headlines.ts";
-import { ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
+import { JobName, ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
 
 const FACETS: readonly Facet[] = [{ name: "error", label: "Error contains" }, ...SHARED];
 const SHOWN_ERRORS = 5;
@@ -50,6 +50,10 @@ export function Failures() {
     errors.again();
     list.again(isReset);
   };
+  const show = (): void => {
+    pick((was) => new Map([...was].filter(([id]) => !list.gone.has(id))));
+    list.show();
+  };
   const groups = errors.body;
   const all = groups?.matching ?? 0;
   const isGrouped = groups !== undefined && groups.errors.length > 1 && groups.errors.some((group) => group.count > 1);
@@ -59,7 +63,7 @@ export function Failures() {
       <FilterBar facets={FACETS} isStale={list.isStale} />
       <QueryStatus asked={list} what="Failures" />
       {isGrouped ? <ByError errors={groups} /> : null}
-      <UpdatesButton fresh={list.fresh} gone={list.gone.size} show={list.show} />
+      <UpdatesButton fresh={list.fresh} gone={list.gone.size} show={show} />
       {list.isEmpty ? <None isFiltered={hasFilters(filters)} /> : null}
       {isGrouped ? <h2 class="after">By job</h2> : null}
       {rows.length === 0 ? null : <Table letters={rows} gone={list.gone} picked={picked} pick={pick} again={again} />}
@@ -113,7 +117,7 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
           <SelectAllHeader isAll={isAll} toggle={() => pick(new Map(isAll ? [] : letters.map((each) => [each.job_id, each])))} />
           <th aria-sort="ascending">Job</th>
           <th>What happened</th>
-          <th class="num">In a row</th>
+          <th class="num">Unhandled</th>
           <th>Since</th>
           <th>
             <span class="unseen">Actions</span>
@@ -160,7 +164,7 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
         <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={toggle} />
       </td>
       <td class="name">
-        <JobLink id={id} /> {status === "failed" ? null : <State state={status} />} {letter.paused ? <State state="paused" /> : null}
+        <JobName {...letter} /> {status === "failed" ? null : <State state={status} />} {letter.paused ? <State state="paused" /> : null}
       </td>
       <td class="cut" title={error}>
         <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => updateQuery({ job: isOpen ? undefined : id })}>
@@ -198,7 +202,9 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
   const more = async (): Promise<void> => {
     setLoading(true);
     try {
-      pick(new Map((await fetchDeadLetters(filters)).map((each) => [each.job_id, each])));
+      const found = new Map((await fetchDeadLetters(filters)).map((each) => [each.job_id, each]));
+      // The user may have changed the filters or the selection meanwhile.
+      pick((now) => (now === picked ? found : now));
     } catch (error) {
       notice.value = { text: errorMessage(error), isBad: true };
     }

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { JobCounts } from "../../client/index.ts";
-import { partsAt, useList, useParts } from "../app/use-list.ts";
+import { partsAt, SLOW_POLL_MS, useList, useParts } from "../app/use-list.ts";
 import { isHeldUp, lastRun } from "../jobs/last-run.ts";
 import { badgesOf } from "../jobs/badges.ts";
 import { namedFilters, type Filters } from "../actions/bulk-operations.ts";
@@ -10,7 +10,7 @@ import { BulkBar, type SelectionState } from "../actions/bulk-bar.tsx";
 import { searchIn, SHARED, valuesOf, type Facet } from "../ui/facets.ts";
 import { FilterBar } from "../ui/filter-bar.tsx";
 import { hasFilters, jobsHeadline } from "../ui/list-headlines.ts";
-import { ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
+import { JobName, ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
 import { Empty, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { Operations, useOperations } from "../actions/bulk-progress.tsx";
@@ -47,7 +47,7 @@ const FACETS: readonly Facet[] = [
 const SORTS = new Map(Object.entries({ job: "name", next: "next_run" }));
 const RUNS = 24;
 /** After this many requests, the headline settles for a lower bound. */
-const COUNT_PARTS_MAX = 100;
+const COUNT_PARTS_MAX = 25;
 const idOf = ({ job_id: id }: ListedJob): string => id;
 
 function filtersIn(query: URLSearchParams): Filters {
@@ -65,17 +65,21 @@ export function Jobs() {
     `${key} ${sort}`,
     (paging) => to(["jobs"], { ...namedFilters(filters, Date.now()), sort, recent: RUNS, ...paging }),
     idOf,
+    { pollMs: SLOW_POLL_MS },
   );
   const { rows = [], isStale, gone } = list;
   const load = partsAt<JobCounts>((paging) => to(["counts", "jobs"], { ...namedFilters(filters, Date.now()), ...paging }));
-  const counts = useParts(key, load, COUNT_PARTS_MAX, true);
+  const counts = useParts(key, load, COUNT_PARTS_MAX, SLOW_POLL_MS);
   const again = (isReset = true): void => {
     list.again(isReset);
     void counts.again();
   };
   const [picked, pick] = useState<ReadonlySet<string>>(new Set());
   useEffect(() => pick(new Set()), [key, isStale]);
-  const totals = counts.body?.at(-1);
+  // A job whose row has gone must not stay selected.
+  const isOrphaned = rows.filter((job) => picked.has(idOf(job))).length < picked.size;
+  useEffect(() => void (isOrphaned && pick(new Set())), [isOrphaned]);
+  const totals = counts.error ? undefined : counts.body?.at(-1);
   const operations = useOperations(() => again(false));
   const create = (
     <a class="button first" href={to(["new"])} title="Shortcut: n">
@@ -84,7 +88,7 @@ export function Jobs() {
   );
   return (
     <div class="list joblist" aria-busy={isStale && list.isLoading} onPointerMove={operations.moved} onPointerDown={operations.moved}>
-      <ListHead title="Jobs" says={totals && jobsHeadline(totals, filters)} actions={create} />
+      <ListHead title="Jobs" says={totals && jobsHeadline(totals, filters)} asOfMs={counts.asOfMs ?? list.asOfMs} actions={create} />
       <FilterBar facets={FACETS} isStale={isStale} />
       <Operations {...operations} />
       <QueryStatus asked={list} what="Jobs" />
@@ -183,10 +187,8 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
       <td class="fit pick">
         <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={toggle} />
       </td>
-      <td class="title" title={description}>
-        <a class="job" href={to(["jobs", id])}>
-          {id}
-        </a>
+      <td class="title">
+        <JobName {...job} />
         {badgesOf(job).map(({ word, detail }) => (
           <span key={word} class="mark" title={detail}>
             {word}

@@ -41,7 +41,7 @@ export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
           <p class="soft">{run.error ?? (execution === null ? "It is unknown whether it ran." : "Loading…")}</p>
         ) : (
           <>
-            <Attempts run={ended} />
+            <Attempts run={ended} said={letter.error} />
             <Outputs key={execution} run={ended} />
             <Steps run={ended} />
             <p class="more">

@@ -13,7 +13,7 @@ import { SlowBadge } from "./slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { to } from "../app/router.ts";
-import { JobLink } from "../ui/page-layout.tsx";
+import { JobName } from "../ui/list-parts.tsx";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
@@ -34,22 +34,20 @@ type RunTableProps = {
   readonly held: StableList<Execution>;
   /** The column that the rows are already sorted by. */
   readonly by: "Ended" | "Due" | "State";
-  readonly ofJob?: boolean;
-  readonly most?: number;
   readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
 };
 
-export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunTableProps) {
+export function RunTable({ held: { rows = [], fresh, gone, show }, by, timesOf }: RunTableProps) {
   // Finished runs routinely drop off the end of the list. So a row that is missing from the new data is stale only if it was unfinished.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
-  const shared = { rows, ofJob, hasEnd: by === "Ended" };
+  const shared = { rows, hasEnd: by === "Ended" };
   return (
     <>
       <UpdatesButton fresh={fresh} gone={stale.length} show={show} />
       <table class="stack runs">
         <thead>
           <tr>
-            {ofJob ? null : <th>Job</th>}
+            <th>Job</th>
             <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
             <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
             {shared.hasEnd ? <th aria-sort="descending">Ended</th> : null}
@@ -59,7 +57,7 @@ export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = f
           </tr>
         </thead>
         <tbody>
-          {rows.slice(0, most).map((run) => (
+          {rows.map((run) => (
             <Row key={runId(run)} {...shared} run={run} times={timesOf?.(run.job_id)} isGone={stale.includes(run)} />
           ))}
         </tbody>
@@ -84,13 +82,12 @@ type RowProps = {
   readonly run: Execution;
   readonly rows: readonly Execution[];
   readonly times: readonly TimedRun[] | undefined;
-  readonly ofJob: boolean;
   readonly hasEnd: boolean;
   readonly isGone: boolean;
 };
 
-function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
-  const { execution_id: id, job_id: job, range_count: many = 1 } = run;
+function Row({ run, rows, times, hasEnd, isGone }: RowProps) {
+  const { execution_id: id, range_count: many = 1 } = run;
   const why = explainRun(run, rows);
   const took = tookMs(run, nowMs.value);
   const lateMs = isForPast(run) ? 0 : (run.lateness_ms ?? 0);
@@ -98,11 +95,9 @@ function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
   const due = <Time at={run.scheduled_at} seconds />;
   return (
     <tr class={isGone ? "gone" : ""}>
-      {ofJob ? null : (
-        <td class="name">
-          <JobLink id={job} />
-        </td>
-      )}
+      <td class="name">
+        <JobName {...run} />
+      </td>
       <td class="fit">
         <State state={run.detail ?? run.status} />
       </td>

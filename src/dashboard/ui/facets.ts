@@ -33,6 +33,11 @@ export function searchIn(query: URLSearchParams): { readonly search: string; rea
   return { search: words.filter((word) => word !== label).join(" "), label };
 }
 
+/** A list takes one label, so any further one is searched for as text. */
+export function inexactLabel(query: URLSearchParams): string {
+  return searchIn(new URLSearchParams({ q: searchIn(query).search })).label;
+}
+
 /** Returns the API parameters that all lists share. */
 export function sharedFilters(query: URLSearchParams): Readonly<Record<"search" | "label" | "namespace" | "job_type", string>> {
   return { ...searchIn(query), namespace: query.get("namespace") ?? "", job_type: query.get("type") ?? "" };

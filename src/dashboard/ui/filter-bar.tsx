@@ -6,7 +6,7 @@ import { currentRoute, to, updateQuery } from "../app/router.ts";
 import { partsAt, useParts } from "../app/use-list.ts";
 import { useQuery } from "../app/use-query.ts";
 import { SEARCH_MAX_CHARS } from "../jobs/search.ts";
-import { choicesOf, LABEL, NAMESPACE, wordingOf, type Choice, type Facet } from "./facets.ts";
+import { choicesOf, inexactLabel, LABEL, NAMESPACE, wordingOf, type Choice, type Facet } from "./facets.ts";
 import { Time } from "./timestamp.tsx";
 
 const HINTS_MAX = 4;
@@ -66,9 +66,12 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
   const choices = useChoices(facets, facet, text.trim(), menu !== undefined);
   const chips = facets.filter(({ name }) => query.get(name));
   const focusFirst = useFocusFirst(isStale);
-  const choose = (choice: Choice): void => {
+  const open = (next: typeof menu): void => {
     field.current?.focus();
-    setMenu(choice.value === undefined ? { facet: choice.facet, value: "", at: 0 } : undefined);
+    setMenu(next);
+  };
+  const choose = (choice: Choice): void => {
+    open(choice.value === undefined ? { facet: choice.facet, value: "", at: 0 } : undefined);
     if (!isAdding && choice.value !== "") setFilters({ q: "" });
     if (choice.value !== undefined) setFilters({ [choice.facet.name]: choice.value });
   };
@@ -88,13 +91,11 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
     else return;
     event.preventDefault();
   };
-  const add = (): void => {
-    field.current?.focus();
-    setMenu({ value: "", at: 0 });
-  };
   return (
     <div class="filter-bar" role="search">
-<button type="button" class="add" onClick={add}>Add filter</button>
+      <button type="button" class="add" onClick={() => open({ value: "", at: 0 })}>
+        Add filter
+      </button>
       {chips.map((each) => (
         <Chip key={each.name} facet={each} remove={() => choose({ facet: each, value: "" })} />
       ))}
@@ -118,6 +119,7 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
         />
         <Choices choices={choices} at={at} areHints={!facet && text.trim() !== ""} choose={choose} />
       </div>
+      {inexactLabel(query) && <p class="warned">Only one label is matched exactly. {inexactLabel(query)} also finds longer values.</p>}
     </div>
   );
 }

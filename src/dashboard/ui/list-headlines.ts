@@ -18,16 +18,19 @@ function note(n: number, words: string, filter?: Note["filter"]): readonly Note[
 function counted({ total, complete }: ExecutionCounts, noun: string, filters: Query, notes: readonly Note[]): ListHeadline | undefined {
   const text = `${count(total, noun)}${hasFilters(filters) ? " found" : ""}.`;
   if (!complete) return total === 0 ? undefined : { text: `At least ${text}`, notes: [] };
-  return { text, notes: notes.filter(({ filter }) => !filter || !filters[filter[0]]) };
+  return { text, notes };
 }
 
 export function jobsHeadline(counts: JobCounts, filters: Query): ListHeadline | undefined {
-  return counted(counts, "job", filters, [
+  const notes = [
     ...note(counts.failed, "failed last time", ["last", "failed"]),
     ...note(counts.unknown, "with an unknown result", ["last", "unknown"]),
     ...note(counts.paused, "paused", ["status", "paused"]),
-    ...note(counts.finished, "finished"),
-  ]);
+  ].filter(({ filter }) => filter && !filters[filter[0]]);
+  const { total, finished } = counts;
+  // The node doesn't count the results of finished jobs, so say which jobs the notes are about.
+  const scope = finished === 0 ? [] : [{ text: `Of the ${(total - finished).toLocaleString("en")} active`, filter: undefined }];
+  return counted(counts, "job", filters, notes.length === 0 ? note(finished, "finished") : [...scope, ...notes]);
 }
 
 export function runsHeadline(counts: ExecutionCounts, { status, ...others }: Query): ListHeadline | undefined {

@@ -1,4 +1,4 @@
-// What the job, run and failure lists show above and below their rows.
+// Parts that the job, run and failure lists share.
 
 import { Fragment, type ComponentChildren } from "preact";
 import { currentRoute, to } from "../app/router.ts";
@@ -6,13 +6,18 @@ import type { List } from "../app/use-list.ts";
 import { searchIn } from "./facets.ts";
 import type { ListHeadline } from "./list-headlines.ts";
 import { Empty, Head } from "./page-layout.tsx";
+import { Time } from "./timestamp.tsx";
+
+export const GENERATED_ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 function urlWith(name: string, value: string): string {
   const { parts, query } = currentRoute.value;
   return to(parts, { ...Object.fromEntries(query), cursor: undefined, [name]: value });
 }
 
-export function ListHead({ says, ...head }: Readonly<{ title: string; says: ListHeadline | undefined; actions?: ComponentChildren }>) {
+type ListHeadProps = Readonly<{ title: string; says: ListHeadline | undefined; asOfMs?: number | undefined; actions?: ComponentChildren }>;
+
+export function ListHead({ says, asOfMs, ...head }: ListHeadProps) {
   const notes = says?.notes.map(({ text, filter }, i, { length }) => (
     <Fragment key={i}>
       {filter ? (
@@ -28,7 +33,22 @@ export function ListHead({ says, ...head }: Readonly<{ title: string; says: List
   return (
     <Head small {...head}>
       {says?.text ?? head.title} <span>{notes}</span>
+      {asOfMs === undefined ? null : (
+        <small class="soft">
+          {" "}
+          as of <Time at={new Date(asOfMs).toISOString()} />
+        </small>
+      )}
     </Head>
+  );
+}
+
+/** A generated id says nothing, so such a job goes by its type and the end of its id. */
+export function JobName({ job_id: id, job_type: type, description }: Readonly<{ job_id: string; job_type: string; description?: string }>) {
+  return (
+    <a class="job" href={to(["jobs", id])} title={description || id}>
+      {GENERATED_ID.test(id) ? `${type} …${id.slice(-8)}` : id}
+    </a>
   );
 }
 
