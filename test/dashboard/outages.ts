@@ -107,6 +107,8 @@ export async function noMajority({ page, nodes }: Cluster): Promise<void> {
   for (const node of nodes.slice(1)) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
   await page.press("Run now");
+  await page.sees(/Run once now\?.*paused/);
+  await page.press("Run now");
   await page.sees(/^(?!.*[Nn]o majority).*Started a run of once/);
 }
 

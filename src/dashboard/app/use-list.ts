@@ -1,7 +1,7 @@
 // Fetches what the node returns in parts: a list's rows, its totals and suggestions. Results are cached per history entry, so Back shows
 // the same rows, and following a link shows current ones.
 
-import { InfiniteQueryObserver } from "@tanstack/query-core";
+import { InfiniteQueryObserver, type InfiniteData } from "@tanstack/query-core";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { DEBOUNCE_MS, PAGES_MAX } from "../jobs/search.ts";
 import { allowCached, askPages, errorMessage, fetchApi, isNetworkError, Problem } from "./api.ts";
@@ -30,7 +30,11 @@ type Parts<P> = Pick<QueryResult<readonly P[]>, "body" | "error" | "status"> & {
   readonly again: () => Promise<unknown>;
 };
 
-function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, pollMs: number) {
+type Observed<P> = Pick<Parts<P>, "again"> & {
+  readonly observer: InfiniteQueryObserver<P, Error, InfiniteData<P>, readonly unknown[], string>;
+};
+
+function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, pollMs: number): Observed<P> {
   let [tookMs, endedMs] = [0, Infinity];
   const observer = new InfiniteQueryObserver(queryClient, {
     queryKey,

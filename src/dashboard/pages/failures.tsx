@@ -65,7 +65,7 @@ export function Failures() {
       {isGrouped ? <ByError errors={groups} /> : null}
       <UpdatesButton fresh={list.fresh} gone={list.gone.size} show={show} />
       {list.isEmpty ? <None isFiltered={hasFilters(filters)} /> : null}
-      {isGrouped ? <h2 class="after">By job</h2> : null}
+      {rows.length === 0 ? null : <h2 class={isGrouped ? "after" : "unseen"}>By job</h2>}
       {rows.length === 0 ? null : <Table letters={rows} gone={list.gone} picked={picked} pick={pick} again={again} />}
       <ShowMore list={list} />
       {picked.size === 0 || list.isStale ? null : (
