@@ -56,8 +56,9 @@ async function checkFirstScreen(page: BrowserPage, client: Client): Promise<void
   await failOften();
   await tab.reload();
   const text = await page.sees(
-    /Failing since .* \(26 runs\), after admin changed the command.* to sh -c 'seq 200; exit 3'.*199.*run duration.*20 runs failed.*Earlier runs/,
+    /Failing since .* \(26 runs\), after admin changed the command.* to sh -c 'seq 200; exit 3'.*199.*run duration/,
   );
+  assert.match(text, /At least 20 runs failed.*Earlier runs/);
   assert.equal(text.match(/exit code 3/g)?.length, 1);
   const answers = [
     ".job-summary :text('seq 200')",

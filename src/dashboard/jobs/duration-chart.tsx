@@ -65,7 +65,7 @@ function Chart({ path, fitting }: { readonly path: string; readonly fitting: Spa
         scale={scale}
         told={summary}
         knownMs={knownMs}
-        top={(height) => duration(height ** 2)}
+        {...(usualMs !== undefined && { top: (height: number) => duration(height ** 2) })}
         notes={bad.map((run) => ({ atMs: Date.parse(run.scheduled_at), text: outcomeText(run) }))}
       />
     </TimeChart>
