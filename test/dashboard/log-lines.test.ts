@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { plain } from "../../src/dashboard/format/sanitize.ts";
 import { appendOutput, logLines, matchingLines, paintLines } from "../../src/dashboard/runs/log-lines.ts";
 import type { OutputPiece } from "../../src/dashboard/runs/describe.ts";
 
@@ -31,6 +32,24 @@ test("a line's own timestamp is set apart", () => {
 
 test("output can't overwrite or swallow text", () => {
   assert.deepEqual(looks(piece("one\r^[2K^[1Atwo\r\n^[\nthree")), ["one", "two", "\u001B[", "three"]);
+});
+
+test("a line stays whole when another stream interrupts it", () => {
+  const other = piece("x\n", "stderr");
+  assert.deepEqual(looks(piece("^[3"), other, piece("1mconn"), other, piece("ected\n"), other, piece("^[mend")), [
+    "connected ansi-red",
+    "x",
+    "x",
+    "x",
+    "end",
+  ]);
+});
+
+test("a stack of accents is shortened, even if colors or joiners divide it", () => {
+  for (const divider of ["", "^[m", "\u200D", `^[${"0".repeat(99)}m`]) {
+    const shown = looks(piece(`a${`\u0301${divider}`.repeat(1_000)}`)).map(plain);
+    assert.equal(shown.join("").length, 18);
+  }
 });
 
 test("search is literal, ignores case, and crosses colors", () => {

@@ -41,7 +41,7 @@ export function Execution() {
   const [isLarge, setLarge] = useState(false);
   const result = useQuery<Run>(`/executions/${encodeURIComponent(id)}`, isOver ? 0 : isLarge ? 5_000 : 1_000, true);
   const { body: run } = result;
-  const { body: job, again: reloadJob } = useQuery<Job>(run && `/jobs/${encodeURIComponent(run.job_id)}`, 0);
+  const { body: job, again: reloadJob } = useQuery<Job>(run && `/jobs/${encodeURIComponent(run.job_id)}`, 30_000);
   const isLive = run !== undefined && isOpen(run);
   if (run !== undefined && !isLive && !isOver) setOver(true);
   // A one-off job ends with its run.
@@ -110,7 +110,7 @@ function Columns({ run, job }: RunProps) {
         </Section>
         {run.attempt > 1 && run.attempts?.length ? (
           <Section title={count(run.attempt, "attempt")}>
-            <Attempts run={run} />
+            <Attempts run={run} said={run.error} />
           </Section>
         ) : null}
         <RelatedSections run={run} />

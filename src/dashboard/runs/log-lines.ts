@@ -1,6 +1,7 @@
 // Turns output into lines, and lines into colored spans. Output can only choose from our own classes, so it can't hide or overwrite text.
 
 import Anser from "anser";
+import { STACKED_ACCENTS } from "../format/sanitize.ts";
 import type { OutputPiece } from "./describe.ts";
 
 export type LogLine = { readonly stream: string; readonly text: string };
@@ -11,12 +12,11 @@ export type KeptOutput = { readonly pieces: readonly OutputPiece[]; readonly dro
 const CHARS_MAX = 1_000_000;
 /** Lines with more color codes than this in total are shown without colors. */
 const CODES_MAX = 10_000;
+const CODE_MAX_CHARS = 80;
 const MARKS_PER_LINE_MAX = 10;
 const CSI = "\\u001B\\[";
-const COLOR_CODE = new RegExp(`(${CSI}[\\d;:]{0,64}m)`, "g");
+const COLOR_CODE = new RegExp(`(${CSI}[\\d;:]*m)`, "g");
 const CURSOR_CODE = new RegExp(`${CSI}[\\d;?]{0,16}[A-HJKfhl]`, "g");
-/** Browsers take very long to lay out thousands of accents on one letter. */
-const STACKED_ACCENTS = /(\p{M}{8})\p{M}+/gu;
 /** Pawl doesn't record when a line was written, but many programs do. A handler's lines start with their level. */
 const LINE_PREFIX = /^(?:info )?(?:\[?(?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.,:+Z-]*\]? )?/;
 const LINE_END = /\r\n?|\n/;
@@ -42,12 +42,19 @@ export function appendOutput(kept: KeptOutput, added: readonly OutputPiece[]): K
   return { pieces: pieces.filter(({ text }) => text !== ""), dropped };
 }
 
+/** A line that another stream interrupted stays whole, in the place where it began. */
 export function logLines(pieces: readonly OutputPiece[]): LogLine[] {
-  return pieces.flatMap(({ stream, text: whole }) => {
-    const texts = whole.replace(CURSOR_CODE, "").split(LINE_END);
-    if (texts.at(-1) === "") texts.pop();
-    return texts.map((text) => ({ stream, text }));
-  });
+  const lines: { stream: string; text: string }[] = [];
+  const unfinished: Record<string, { text: string } | undefined> = {};
+  for (const { stream, text: whole } of pieces) {
+    const [texts, open] = [whole.split(LINE_END), unfinished[stream]];
+    if (open !== undefined) open.text += texts.shift() ?? "";
+    if (texts.length === 0) continue;
+    for (const text of texts) lines.push({ stream, text });
+    unfinished[stream] = texts.at(-1) === "" ? undefined : lines.at(-1);
+    if (unfinished[stream] === undefined) lines.pop();
+  }
+  return lines.map(({ stream, text }) => ({ stream, text: text.replace(CURSOR_CODE, "") }));
 }
 
 const withoutColors = (text: string): string => text.replace(COLOR_CODE, "");
@@ -78,9 +85,11 @@ export function paintLines(lines: readonly LogLine[], search: string): LogSpan[]
     const [prefix = ""] = LINE_PREFIX.exec(whole) ?? [];
     const text = whole.slice(prefix.length);
     const pen = (pens[stream] ??= { parser: new Anser(), look: "" });
-    const spans = (hasColors ? text.split(COLOR_CODE) : [withoutColors(text)]).flatMap((part, at) => {
-      if (at % 2 === 0) return part === "" ? [] : { text: part.replace(STACKED_ACCENTS, "$1…"), look: pen.look };
-      pen.look = pen.parser.ansiToJson(part).map(lookOf).join("");
+    const bare = withoutColors(text);
+    // A stack of accents is only shortened if it is in one span.
+    const spans = (hasColors && bare.search(STACKED_ACCENTS) < 0 ? text.split(COLOR_CODE) : [bare]).flatMap((part, at) => {
+      if (at % 2 === 0) return part === "" ? [] : { text: part, look: pen.look };
+      if (part.length <= CODE_MAX_CHARS) pen.look = pen.parser.ansiToJson(part).map(lookOf).join("");
       return [];
     });
     if (prefix !== "") spans.unshift({ text: prefix, look: "ansi-dim" });

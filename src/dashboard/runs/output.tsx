@@ -1,7 +1,7 @@
 // Streams an execution's output, grouped by attempt. The node resends all retained output on every connection.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { errorMessage, fetchApi } from "../app/api.ts";
+import { Problem, errorMessage, fetchApi } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import { Empty } from "../ui/page-layout.tsx";
@@ -28,7 +28,11 @@ function useOutput(path: string): Output {
       kept = { ...appendOutput(kept, batch.splice(0)), isWhole };
       setOutput(kept);
     };
-    const explain = (error: unknown): void => setOutput({ ...kept, error: `The output can't be shown: ${errorMessage(error)}.` });
+    const explain = (error: unknown): void => {
+      // A 404 is retried, because it may only mean that there is no output yet.
+      if (error instanceof Problem && error.status === 403) clearTimeout(timer);
+      setOutput({ ...kept, error: `The output can't be shown: ${errorMessage(error)}.` });
+    };
     const open = (): void => {
       stream = new EventSource(`/api/v1${path}?follow=true`);
       stream.addEventListener("open", () => ([kept, batch] = [EMPTY, []]));

@@ -66,8 +66,8 @@ export class JobTypeCounts {
 /** Whether the node takes jobs of this type in one of the namespaces, by default in any. */
 function takesType(node: NodeRow, jobType: string, spaces: ReadonlySet<string> | undefined): boolean {
   const served = node.worker?.offer.namespaces ?? [];
-  const any = spaces?.size === 1 && spaces.has(SYSTEM_NAMESPACE) ? SYSTEM_NAMESPACE : "default";
-  const namespace = served.length === 0 ? any : served.find((name) => spaces?.has(name) ?? true);
+  const fallback = spaces?.size === 1 && spaces.has(SYSTEM_NAMESPACE) ? SYSTEM_NAMESPACE : "default";
+  const namespace = served.length === 0 ? fallback : served.find((name) => spaces?.has(name) ?? true);
   return namespace !== undefined && acceptsJob(node, { jobType, namespace }) && !hasWithdrawn(node, { jobType });
 }
 
