@@ -244,7 +244,7 @@ export type Live = {
   readonly slots: number;
   readonly queued: number;
   readonly retrying: number;
-  /** Absent until they are counted. */
+  /** Older servers don't send this. */
   readonly sleeping?: number;
   readonly due_waiting: number;
   readonly started_per_second: number | null;

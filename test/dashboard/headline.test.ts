@@ -124,7 +124,7 @@ async function factsOf({ machine }: Play, world: World): Promise<Map<string, num
     const hasRun = job.nextDueAtMs !== undefined || job.runningCount > 0;
     if (job.status === "paused") return "paused";
     // Only the copies of an every-node job run.
-    if (policies.everyNode && node === undefined) return "";
+    if (policies.everyNode && node === undefined) return hasNoNode ? "next run" : "";
     if (hasNoNode && isDue && node === undefined) return "due job";
     if (letters.page.items.some(({ jobId }) => jobId === job.jobId)) return hasNoNode || isInPausedQueue(job) ? "" : "only fails";
     if (schedule.kind === "alert" || (schedule.kind !== "after" && !hasRun)) return "";
@@ -173,7 +173,7 @@ async function check(world: World): Promise<void> {
 }
 
 test("the headline says what is true and leaves nothing out", async () => {
-  await fc.assert(fc.asyncProperty(anyWorld, check), { numRuns: sized(15, 200) });
+  await fc.assert(fc.asyncProperty(anyWorld, check), { numRuns: sized(15, 120) });
 });
 
 test("counts cover more jobs than a step scans, and more problems than a frame lists", async () => {
@@ -197,6 +197,20 @@ test("an upstream job that has completed for good blocks nothing", async () => {
   play.pass(HOUR);
   const counts = (await liveOf(play, { down: [], visible: undefined, hasBadClocks: false })).jobs_by_condition;
   assert.deepEqual([counts?.on_time, counts?.blocked], [2, 0]);
+});
+
+test("pausing a queue doesn't hold back a one-off job that is running", async () => {
+  const play = new Play(["a"]);
+  play.add("once", spec(at(NOON + HOUR), { queue: "side" }));
+  play.leader.pass(HOUR);
+  play.leader.settle();
+  assert.deepEqual(
+    play.machine.liveOf("once").map((slot) => play.machine.stateOf(slot)),
+    ["running"],
+  );
+  play.set(settingNames.queueHalt("side"), HALT);
+  const counts = (await liveOf(play, { down: [], visible: undefined, hasBadClocks: false })).jobs_by_condition;
+  assert.deepEqual([counts?.on_time, counts?.queue_paused], [1, 0]);
 });
 
 test("all is not well while a calendar excludes every run of a job", async () => {

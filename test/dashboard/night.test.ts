@@ -181,7 +181,7 @@ async function restart(t: TestContext, { page, home }: Scene, dead: RealNode): P
   await page.tab.locator("g:has(rect.bad) title", { hasText: "broken started failing" }).waitFor({ state: "attached" });
   assert.equal(await page.count("rect.blank"), 0);
   await page.open(`/?span=8h&at=${new Date((counted[0] ?? 0) * 60_000).toISOString()}`);
-  await page.sees(/Runs in this bar.*Failed broken.*exit code 3.*Needs you/);
+  await page.sees(/Runs in this bar.*broken Failed.*exit code 3.*Needs you/);
 }
 
 async function unknownAndSignedOut({ page }: Scene): Promise<void> {

@@ -9,14 +9,17 @@ import { waitText } from "../format/wait-reason.ts";
 export function Sentences({ of }: { readonly of: readonly Sentence[] }) {
   const strong = Math.max(1, of.filter(({ isAlarm }) => isAlarm).length);
   const parts = of.map(({ text, address, isAlarm }) => [
-    address === undefined ? (
-      text
-    ) : (
-      <a key="link" class={isAlarm ? "failed" : ""} href={address}>
-        {text}
-      </a>
-    ),
-    ". ",
+    <b key="sentence" class="sentence">
+      {address === undefined ? (
+        text
+      ) : (
+        <a class={isAlarm ? "failed" : ""} href={address}>
+          {text}
+        </a>
+      )}
+      .
+    </b>,
+    " ",
   ]);
   return (
     <>
@@ -28,12 +31,13 @@ export function Sentences({ of }: { readonly of: readonly Sentence[] }) {
 
 export function NoNode({ found }: { readonly found: Live["no_node"] }) {
   if (found === undefined) return null;
-  const more = found.count - found.jobs.length;
+  const examples = found.jobs.filter((job, at, all) => all.findIndex(({ text }) => text === job.text) === at);
+  const more = found.count - examples.length;
   return (
     <div class="why">
       <b>Waiting for a node</b>
       <ul>
-        {found.jobs.map((job) => (
+        {examples.map((job) => (
           <li key={job.job_id}>
             <a href={to(["jobs", job.job_id])}>{job.job_id}</a>: {waitText(job)}.
           </li>

@@ -19,6 +19,11 @@ export function peakMinutes<Minute extends { readonly count: number }>(
   return above.length > 0 ? above : minutes.slice(0, 1);
 }
 
+function chainText(others: number, followers: number): string {
+  const after = `+${followers.toLocaleString("en")} after`;
+  return others === 0 ? `${after} it` : `+${others.toLocaleString("en")} on its schedule, ${after} them`;
+}
+
 export function JobSample({ jobs, of, noun = "start" }: JobSampleProps) {
   const more = of - jobs.reduce((sum, job) => sum + (job.followers === undefined ? 1 : job.count + job.followers), 0);
   return (
@@ -27,13 +32,7 @@ export function JobSample({ jobs, of, noun = "start" }: JobSampleProps) {
         <span key={id}>
           {i === 0 ? "" : ", "}
           <Link path={["jobs", id]}>{id}</Link>
-          {followers === undefined ? null : (
-            <span class="soft">
-              {" "}
-              ({groupSize === 1 ? "" : `+${(groupSize - 1).toLocaleString("en")} on its schedule, `}+{followers.toLocaleString("en")} after{" "}
-              {groupSize === 1 ? "it" : "them"})
-            </span>
-          )}
+          {followers === undefined ? null : <span class="soft"> ({chainText(groupSize - 1, followers)})</span>}
         </span>
       ))}
       {jobs.length > 0 && more > 0 ? <span class="soft"> and {count(more, `more ${noun}`)}</span> : null}

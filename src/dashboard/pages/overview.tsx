@@ -91,7 +91,7 @@ export function Overview() {
 }
 
 function failureNote(job: FailingJob): BarNote {
-  return { atMs: Date.parse(failingSince(job) ?? ""), text: `${job.job_id} started failing` };
+  return { atMs: Date.parse(failingSince(job) ?? ""), text: `${job.job_id} ${streakOf(job).isWhole ? "started" : "was"} failing` };
 }
 
 function FirstSteps() {

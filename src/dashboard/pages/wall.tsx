@@ -40,8 +40,10 @@ export function Wall() {
       {stale === undefined ? <LastNight /> : null}
       {stale === undefined && found?.length ? (
         <p class="night names">
-          <b>Failures include: </b>
-          {found.map(({ job_id: id }) => id).join(", ")}
+          <b>Failures include:</b>
+          {found.map(({ job_id: id }) => (
+            <span key={id}> {id}</span>
+          ))}
         </p>
       ) : null}
       {stale === undefined && !areStatsForbidden.value ? <ActivityChart {...ribbon} running={[]} /> : null}

@@ -10,7 +10,7 @@ import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { CachedQuery, type TimedValue } from "../cachedquery.ts";
 import type { Slices } from "../slices.ts";
-import { JobCensus, LISTED_MAX, sumOf, type Tally } from "./job-census.ts";
+import { JobCensus, LISTED_MAX, sumOf, type JobTally } from "./job-census.ts";
 
 /** A busy node can take seconds to count millions of jobs. Frames must keep coming, or the dashboard reports a lost connection. */
 const PATIENCE = { waitMs: limits.liveStepMs / 2, graceMs: 30_000 };
@@ -19,8 +19,8 @@ export class HeldBack {
   private readonly state: State;
   private readonly slices: Slices;
   private readonly system: Pick<System, "wallMs" | "after">;
-  private readonly total: CachedQuery<ReadonlyMap<string, Tally>>;
-  private readonly bySpace: CachedQuery<ReadonlyMap<string, Tally>>;
+  private readonly total: CachedQuery<ReadonlyMap<string, JobTally>>;
+  private readonly bySpace: CachedQuery<ReadonlyMap<string, JobTally>>;
   /** When the cluster or a queue was last seen paused. Tracked here because the state doesn't record when a pause ended. */
   private readonly pausedAtMs = new WeakMap<QueueRow | State, number>();
 
@@ -84,7 +84,7 @@ export class HeldBack {
     return lateness.sort()[Math.ceil(lateness.length * 0.99) - 1];
   }
 
-  private async count(isBySpace: boolean): Promise<TimedValue<ReadonlyMap<string, Tally>>> {
+  private async count(isBySpace: boolean): Promise<TimedValue<ReadonlyMap<string, JobTally>>> {
     const census = new JobCensus(this.state, Math.max(this.state.clockMs, this.system.wallMs()), isBySpace);
     const steps = census.steps();
     return { value: census.tallies, spentMs: await this.slices.whole(() => steps.next().done === true) };

@@ -23,19 +23,19 @@ const ON_SUCCESS = countingEnds.indexOf("success");
 
 /** `stranded` jobs are due and have no node. Unlike the other conditions except `paused`, this includes failing jobs. */
 type Condition = JobCondition | "stranded" | "failing" | "idle";
-export type Tally = Record<Condition, number> & { readonly strandedJobs: number[] };
+export type JobTally = Record<Condition, number> & { readonly strandedJobs: number[] };
 /** `isMixed` means that the class doesn't say enough about its jobs, so each is looked at. `ordinary` counts those not yet due. */
 type ClassTally = {
   readonly shared: ShardClass;
   readonly condition: JobCondition;
   readonly isMixed: boolean;
-  readonly tally: Tally;
+  readonly tally: JobTally;
   ordinary: number;
 };
 
 export class JobCensus {
   /** By namespace. Unless `isBySpace` is set, only the sums are right, which spares reading the definitions of version 1 jobs. */
-  readonly tallies = new Map<string, Tally>();
+  readonly tallies = new Map<string, JobTally>();
   private readonly state: State;
   private readonly nowMs: number;
   private readonly isBySpace: boolean;
@@ -114,8 +114,8 @@ export class JobCensus {
   private conditionOf(job: number): Condition {
     const { jobs, everyNode, alerts, version } = this.state;
     if (jobStatus(this.state, job) === "paused") return "paused";
-    if (everyNode.isParent(job)) return "idle";
     const { condition } = this.classAt(jobs.class[job] as number);
+    if (everyNode.isParent(job)) return condition === "without_node" && everyNode.countOf(job) === 0 ? condition : "idle";
     const waitedMs = this.nowMs - this.readyAtMs(job);
     // A per-node copy can only be waiting for its own node, which is already shown as down.
     if (condition === "without_node" && waitedMs >= 0 && !everyNode.copies.has(job)) return "stranded";
@@ -123,6 +123,8 @@ export class JobCensus {
     if (jobs.has(job, jobFlags.held)) return "idle";
     if (isStopped(this.state, job)) return "never_due";
     if (jobs.has(job, jobFlags.follows) ? alerts.rows.has(job) : !this.hasRun(job)) return "idle";
+    // A one-off job that is already running needs nothing more from its queue or from another node.
+    if (jobs.has(job, jobFlags.oneShot) && !Number.isFinite(waitedMs)) return "on_time";
     return condition === "on_time" && waitedMs > OVERDUE_MS ? "overdue" : condition;
   }
 
@@ -173,18 +175,18 @@ export class JobCensus {
     return !onlyFails || links.edgesOf(job).some((edge) => edge.upstream === upstream && edge.on === ON_SUCCESS);
   }
 
-  private tallyOf(job: number): Tally {
+  private tallyOf(job: number): JobTally {
     return this.tallyIn(this.isBySpace ? this.state.spaceOf(job).name : "");
   }
 
-  private tallyIn(name: string): Tally {
+  private tallyIn(name: string): JobTally {
     let tally = this.tallies.get(name);
     if (tally === undefined) this.tallies.set(name, (tally = { ...sumOf([]), stranded: 0, failing: 0, idle: 0, strandedJobs: [] }));
     return tally;
   }
 }
 
-export function sumOf(tallies: readonly Tally[]): Record<JobCondition, number> {
+export function sumOf(tallies: readonly JobTally[]): Record<JobCondition, number> {
   const sums = jobConditions.map((condition) => [condition, tallies.reduce((sum, tally) => sum + tally[condition], 0)]);
   return Object.fromEntries(sums) as Record<JobCondition, number>;
 }
