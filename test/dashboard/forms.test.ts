@@ -246,6 +246,20 @@ async function threeFields(page: BrowserPage, client: Client): Promise<void> {
   assert.partialDeepStrictEqual((await client.jobs.get("by-command")).schedule, { cron: "0 7 * * *", timezone: "Europe/Berlin" });
 }
 
+async function copy(page: BrowserPage, client: Client): Promise<void> {
+  const schedule = { ...YEARLY, timezone: "Asia/Tokyo", max_executions: 3 };
+  const job = { job_type: "http", namespace: "shop", payload: { url: TARGET }, schedule };
+  await client.jobs.submit({ ...job, job_id: "original" });
+  await page.open("/new?like=original");
+  await page.write("Name", "copy");
+  for (const type of ["noop", "http"]) await page.write("Type", type);
+  for (const mode of ["every", "cron"]) await page.write("How often", mode);
+  await page.write("Schedule", YEARLY.cron);
+  await page.press("Create");
+  await page.sees(/copy was created/);
+  assert.partialDeepStrictEqual(await client.jobs.get("copy"), job);
+}
+
 async function editAlert(page: BrowserPage, client: Client): Promise<void> {
   const match = { namespace: "quiet" };
   await client.jobs.submit({
@@ -412,6 +426,7 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
     "shows each error at its field": wrongInput,
     "makes a POST from nothing, in the browser's zone": fromNothing,
     "creates a job from three fields": threeFields,
+    "keeps a copy's namespace, payload and bounds while its menus change": copy,
     "edits an alert's events": editAlert,
     "finds commands, and words in any order": paletteCommands,
     "shows both audit logs": audit,

@@ -122,7 +122,7 @@ async function oneTable({ page, home }: Scene): Promise<void> {
   assert.equal(taken.status, 200, await taken.text());
   for (const address of ["/nodes", "/cluster"]) {
     await page.open(address);
-    await page.sees(/can lose 1 and keep running.*3 members and 1 worker are accepting runs/);
+    await page.sees(/can lose 1 and keep its majority.*3 members and 1 worker are accepting runs/);
     await page.sees(/accepting runs.*Members.*node-c.*Workers.*by-curl.*resize HTTP worker/);
   }
   await looksRight(page, "cluster");

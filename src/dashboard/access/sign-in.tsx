@@ -122,7 +122,7 @@ function OidcButton() {
 function methodHint(way: LoginMethod, again: boolean): string {
   if (invitation.value !== undefined) return "Your link is valid. From now on, log in with your name and this password.";
   if (again) return "This page won't update until you log in again.";
-  if (way === "token") return "With the cluster's admin token. You only need to enter it once in this browser.";
+  if (way === "token") return "With the cluster's admin token.";
   return way === "password" ? "With your name and password." : "With the one-time code you were given. You'll also choose a password.";
 }
 

@@ -7,7 +7,15 @@ import { alertWarnings } from "../../client/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
 import { change } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
-import { EVENTS, DEFAULT_ALERT, alertCommand, alertDefinition, defaultAlertName, type NewAlert as Typed } from "./describe.ts";
+import {
+  EVENTS,
+  DEFAULT_ALERT,
+  alertCommand,
+  alertDefinition,
+  defaultAlertName,
+  describeMatch,
+  type NewAlert as Typed,
+} from "./describe.ts";
 import { Text } from "../editor/text-field.tsx";
 import { textIn, withField, type Fields } from "../editor/draft.ts";
 import { DurationField } from "../editor/policy-fields.tsx";
@@ -56,7 +64,14 @@ export function AlertFields({ alert, set }: { readonly alert: Fields; readonly s
     <>
       <Events on={on} set={setEvents} />
       <div class="fields">
-        <Text label="Jobs matching" field="alert.match" hint="all, or etl-*" value={textIn(alert["match"], "job_id")} set={setPattern} />
+        <Text
+          label="Jobs matching"
+          field="alert.match"
+          hint="all, or etl-*"
+          value={textIn(alert["match"], "job_id")}
+          set={setPattern}
+          note={`It watches ${describeMatch(alert["match"] ?? {})}`}
+        />
         <DurationField label="At most one message every" hint="5m" {...bound("at_most_every")} />
         {on.includes("overdue") ? <DurationField label="Overdue after" {...bound("after")} /> : null}
       </div>

@@ -15,9 +15,10 @@ export function clusterHeadline(members: readonly Member[], leader: string | nul
   if (leader === null) return ["A new leader is being elected.", `${reachable}, which is a majority.`];
   const bad = members.filter((member) => !member.healthy).map(({ id }) => id);
   if (bad.length > 0) {
-    const margin = spare > 0 ? `The cluster can lose ${spare} more and keep running.` : "Losing a healthy voter would stop the cluster.";
+    const margin =
+      spare > 0 ? `The cluster can lose ${spare} more and keep its majority.` : "Losing a healthy voter would stop the cluster.";
     return [`${joinWithAnd(bad)} ${bad.length === 1 ? "is" : "are"} unhealthy.`, margin];
   }
   const all = ["The only member is", "Both members are"][members.length - 1] ?? `All ${members.length} members are`;
-  return [`${all} up.`, spare > 0 ? `The cluster can lose ${spare} and keep running.` : "It takes three voters to survive a failure."];
+  return [`${all} up.`, spare > 0 ? `The cluster can lose ${spare} and keep its majority.` : "It takes three voters to survive a failure."];
 }

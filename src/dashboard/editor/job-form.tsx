@@ -59,7 +59,10 @@ export function JobForm({ fields, set, isNew = false, isChanged }: FormProps & {
         </div>
         <TypeOptions {...shared} chosen={() => setTypeChosen(true)} />
         <TriggerOptions {...shared} isNew={isNew} />
-        <Fold title={isNew ? "Namespace, description, owner and labels" : "Description, owner and labels"}>
+        <Fold
+          title={isNew ? "Namespace, description, owner and labels" : "Description, owner and labels"}
+          note={textIn(fields, "namespace")}
+        >
           <div class="fields">
             {isNew ? <Text label="Namespace" hint={impliedNamespace()} {...text("namespace")} /> : null}
             <Text label="Description" {...text("description")} set={(description) => change({ description })} />
@@ -123,7 +126,7 @@ function Target({ fields, change, isTypeChosen }: PartProps & { readonly isTypeC
   }
   if (type === "shell") return <Shell fields={fields} change={change} />;
   const { name, ...words } = TARGETS.get(String(type)) ?? { label: "", name: "" };
-  if (name === "") return null;
+  if (name === "") return <p class="about soft">It runs {String(type)}. Its payload is under “All fields as JSON”.</p>;
   const set = (typed: string): void => change({ payload: withField(payload, name, name === "image" ? typed.trim() : typed) });
   const value = type === "email" ? describeRecipient(type, payload) : textIn(payload, name);
   return <Text key={name} {...words} field={`payload.${name}`} value={value} set={set} />;
@@ -131,11 +134,18 @@ function Target({ fields, change, isTypeChosen }: PartProps & { readonly isTypeC
 
 function TypeOptions({ fields, change, chosen }: PartProps & { readonly chosen: () => void }) {
   const type = textIn(fields, "job_type");
-  const types = Object.fromEntries([...TYPES, type].map((each) => [each, each]));
+  const [left] = useState(new Map<string, unknown>());
+  const types = Object.fromEntries([...TYPES, ...left.keys(), type].map((each) => [each, each]));
   const switchTo = (to: string): void => {
     chosen();
+    left.set(type, fields["payload"]);
     const hasOutput = to === "shell" || to === "container";
-    change({ job_type: to, payload: PAYLOADS[to], ...clearInvalidCodes(to), ...(!hasOutput && { output_encoding: undefined }) });
+    change({
+      job_type: to,
+      payload: left.get(to) ?? PAYLOADS[to],
+      ...clearInvalidCodes(to),
+      ...(!hasOutput && { output_encoding: undefined }),
+    });
   };
   return (
     <Fold title={type === "http" ? "Type, method, headers and inputs" : "Type, options and inputs"} note={type}>
@@ -183,6 +193,7 @@ function Encoding({ fields, change }: PartProps) {
 }
 
 type Schedule = NonNullable<Job["schedule"]>;
+const BOUNDS = new Set(["start_at", "end_at", "jitter", "max_executions", "calendar"]);
 const scheduleModes = {
   cron: "In words or cron",
   every: "At an interval",
@@ -206,12 +217,14 @@ type WhenProps = { readonly fields: Fields; readonly change: Change; readonly is
 function TriggerOptions({ fields, change, isNew }: WhenProps) {
   const schedule = fields["schedule"] as Schedule | undefined;
   const upstreams = fields["depends_on"] as Upstreams | undefined;
+  const [firstZone] = useState(schedule?.timezone ?? localZone);
   const mode = modeOf(schedule, upstreams);
   const switchTo = (to: ScheduleMode): void => {
     const none = { schedule: undefined, schedule_time: undefined, depends_on: undefined };
-    const timezone = schedule?.timezone ?? localZone;
-    if (to === "cron") change({ ...none, schedule: { when: "every hour", timezone } });
-    if (to === "every") change({ ...none, schedule: { every: "PT10M" } });
+    const timezone = schedule?.timezone ?? firstZone;
+    const bounds = Object.fromEntries(Object.entries(schedule ?? {}).filter(([name]) => BOUNDS.has(name)));
+    if (to === "cron") change({ ...none, schedule: { ...bounds, when: "every hour", timezone } });
+    if (to === "every") change({ ...none, schedule: { ...bounds, every: "PT10M" } });
     if (to === "once") change({ ...none, schedule_time: new Date(Date.now() + 3_600_000).toISOString() });
     if (to === "boot") change({ ...none, schedule: { at_boot: true } });
     if (to === "after") change({ ...none, depends_on: [] });

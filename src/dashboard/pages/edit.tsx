@@ -56,7 +56,7 @@ function NewLike({ like }: { readonly like: string | null }) {
   useEffect(() => {
     if (like !== null)
       loadJob(like).then(
-        ({ was }) => start(was),
+        ({ was, namespace }) => start({ ...was, namespace }),
         (failure: unknown) => setError(errorMessage(failure)),
       );
   }, [like]);
