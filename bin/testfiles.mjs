@@ -9,7 +9,11 @@ const under = (folder, names) => names.split(" ").map((name) => `${folder}/${nam
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
   simulator: ["sim/sim.", "sim/", ...under("schedule", "oracle days holidays"), "planner/churn.", ...under("jobs", "finished replicas")],
-  browser: ["dashboard/pages.", "process/oidc.", ...under("dashboard", "forms search runs night timeline-page steps backups developer cache")],
+  browser: [
+    "dashboard/pages.",
+    "process/oidc.",
+    ...under("dashboard", "forms search runs night timeline-page steps backups developer cache"),
+  ],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
   processes: [
     ...under("process", "deploy health children recovery roles chaos apply lasting tls"),

@@ -1,6 +1,7 @@
 // `node bin/run.mjs pictures` takes the manual's dashboard screenshots, on a cluster that has been running jobs for a minute.
 
-import { mkdirSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Client } from "../../src/client/index.ts";
@@ -11,8 +12,10 @@ const TIMEOUT_MS = 120_000;
 const RUNS = 24;
 /** A page has finished loading once its text matches this pattern. */
 const READY_PATTERNS: Readonly<Record<string, RegExp>> = {
-  overview: /Busy[^]*node-c/,
-  job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/,
+  overview: /on time[^]*not a number/,
+  jobs: /failed last time[^]*not a number/,
+  execution: /Download[^]*reading feed/,
+  job: /Roll back[^]*Download[^]*Next runs[^]*in \d/,
   chain: /count-store-\d[^]*notify-suppliers/,
   failures: /Download[^]*none on record[^]*load-warehouse[^]*argv/,
   cluster: /of \d+ ?[^]*node-c/,
@@ -25,15 +28,13 @@ function shell(line: string, schedule: object, description: string, team: string
   return { job_type: "shell", schedule, payload, description, labels: { team }, retry: { max_attempts: 2 } };
 }
 
+const CHECK_FEED = `echo 'reading feed of 2,417 prices'
+[ "$1" != --strict ] || { echo 'line 812: price is not a number: n/a' >&2; exit 2; }`;
+
 const jobs: Readonly<Record<string, object>> = {
   "sync-orders": shell("sleep 0.$(date +%N | cut -c1)", { every: "PT2S" }, "Copies shop orders to the ledger", "shop"),
   "warm-cache": shell("sleep 0.1", { every: "PT5S" }, "Keeps the home page fast", "web"),
-  "import-prices": shell(
-    "echo 'reading feed of 2,417 prices'; echo 'line 812: price is not a number: n/a' >&2; exit 2",
-    { every: "PT15S" },
-    "Imports supplier prices",
-    "shop",
-  ),
+  "import-prices": { ...shell("", { every: "PT10S" }, "Imports supplier prices", "shop"), payload: { argv: ["check-feed"] } },
   "rebuild-search": shell('for i in $(seq 1 200); do echo "shard $i of 200"; sleep 3; done', { cron: "0 3 * * *" }, "Search index", "web"),
   "nightly-backup": shell("true", { cron: "30 1 * * *", timezone: "Europe/Berlin" }, "Backs up databases off-site", "platform"),
   "send-invoices": shell("true", { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" }, "Sends yesterday's invoices", "finance"),
@@ -62,6 +63,8 @@ async function work(client: Client): Promise<{ readonly failed: string }> {
   for (const [job_id, job] of Object.entries(chain)) await client.jobs.submit({ job_id, ...job } as Job);
   for (const id of ["clean-prices", "clean-orders", "rebuild-search"]) await client.jobs.trigger(id);
   for (const id of ["nightly-backup", "send-invoices", "check-certificates"]) await client.jobs.trigger(id);
+  await until("import-prices has worked", TIMEOUT_MS, async () => (await client.jobs.get("import-prices")).last_status === "completed");
+  await client.jobs.update("import-prices", { payload: { argv: ["check-feed", "--strict"] } });
   await until("all have run often enough", TIMEOUT_MS, async () => {
     let runs = 0;
     for await (const _ of client.executions.list({ job_id: "sync-orders", status: "completed" })) runs++;
@@ -98,12 +101,21 @@ test("dashboard screenshots", { timeout: 10 * TIMEOUT_MS }, async (t) => {
   const found = findChromium();
   if (found === undefined) throw new Error("the pictures need Chromium");
   const { nodes, client } = await layOut(t, ["node-a", "node-b", "node-c"], "[shell]\nenabled = true\n");
+  const tools = mkdtempSync(join(tmpdir(), "pawl-pictures-"));
+  t.after(() => rmSync(tools, { recursive: true }));
+  writeFileSync(join(tools, "check-feed"), `#!/bin/sh\n${CHECK_FEED}\n`, { mode: 0o755 });
+  process.env["PATH"] += `:${tools}`;
   for (const node of nodes) node.start();
   const browser = await launch(found);
   t.after(() => browser.close());
   await Promise.all(nodes.map((node) => node.ready()));
   const { failed } = await work(client);
-  const tab = await browser.newPage({ viewport: { width: 1160, height: 760 }, colorScheme: "light" });
+  const tab = await browser.newPage({ viewport: { width: 1360, height: 850 }, colorScheme: "light" });
+  const loading = new Set<unknown>();
+  tab.on("request", (request) => loading.add(request));
+  tab.on("response", (response) => loading.delete(response.request()));
+  tab.on("framenavigated", () => loading.clear());
+  tab.on("requestfailed", (request) => loading.delete(request));
   await tab.goto(nodes[0]?.api ?? "");
   await tab.getByLabel("Admin token").fill(TOKEN);
   await tab.getByRole("button", { name: "Log in" }).click();
@@ -129,6 +141,7 @@ test("dashboard screenshots", { timeout: 10 * TIMEOUT_MS }, async (t) => {
       const text = await tab.locator("main").innerText();
       return !/Loading…|^$/.test(text) && (READY_PATTERNS[name] ?? /./).test(text);
     });
+    await until(`${address} has loaded`, TIMEOUT_MS, () => loading.size === 0);
     await tab.screenshot({ path: join(folder, `${name}.png`) });
   }
 });
