@@ -177,7 +177,7 @@ export function deadLetterTable(letters: readonly DeadLetter[], { time }: Displa
   const rows = letters.map(({ job_id: id, ended_at: at, failures, attempts, error, steps, paused }) => [
     plain(id), time(at), plain(failures), plain(attempts), ...(hasSteps ? [plain(steps)] : []), plain(paused ? `(paused) ${error}` : error),
   ]);
-  return { head: ["JOB", "FAILED", "IN A ROW", "ATTEMPTS", ...(hasSteps ? ["STEPS"] : []), "ERROR"], rows };
+  return { head: ["JOB", "FAILED", "FAILURES", "ATTEMPTS", ...(hasSteps ? ["STEPS"] : []), "ERROR"], rows };
 }
 
 const JOBS_SHOWN = 3;

@@ -63,7 +63,10 @@ async function work(client: Client): Promise<{ readonly failed: string }> {
   for (const [job_id, job] of Object.entries(chain)) await client.jobs.submit({ job_id, ...job } as Job);
   for (const id of ["clean-prices", "clean-orders", "rebuild-search"]) await client.jobs.trigger(id);
   for (const id of ["nightly-backup", "send-invoices", "check-certificates"]) await client.jobs.trigger(id);
-  await until("import-prices has worked", TIMEOUT_MS, async () => (await client.jobs.get("import-prices")).last_status === "completed");
+  await until("import-prices has worked", TIMEOUT_MS, async () => {
+    for await (const _ of client.executions.list({ job_id: "import-prices", status: "completed" })) return true;
+    return false;
+  });
   await client.jobs.update("import-prices", { payload: { argv: ["check-feed", "--strict"] } });
   await until("all have run often enough", TIMEOUT_MS, async () => {
     let runs = 0;
