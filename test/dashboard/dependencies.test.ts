@@ -5,7 +5,7 @@ import { test, type TestContext } from "node:test";
 import { alertChannels, type AlertKind } from "../../src/dashboard/alerts/channels.ts";
 import { graphStatuses, combineStatuses } from "../../src/dashboard/graph/job-states.ts";
 import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
-import { errorSearchText, redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
+import { redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
 import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
 import {
   DEFAULT_ALERT,
@@ -67,17 +67,6 @@ test("a job that is waiting normally for others shows its last run", () => {
   assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a" } }).state, "completed");
   assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a, which failed" } }).word, "Waiting");
   assert.equal(lastRun({ ...job, recent: [], waiting_for: { reason: "upstream", text: "waits for a" } }).word, "Waiting");
-});
-
-test("errors that differ only in numbers are searched by their common part", () => {
-  const rows = [
-    ["exit code 13", "exit code 13"],
-    ["10.0.0.1:80: nothing listens there (ECONNREFUSED)", ": nothing listens there (ECONNREFUSED)"],
-    ["500", "500"],
-    ["", ""],
-    ["order 4711 is not there", "is not there"],
-  ] as const;
-  for (const [error, part] of rows) assert.equal(errorSearchText(error), part);
 });
 
 test("each alert kind has a label, and creates the same job as the CLI", () => {

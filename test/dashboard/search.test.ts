@@ -32,7 +32,7 @@ async function fill(client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "odd-nodes", job_type: "noop", schedule: RARE.schedule, every_node: true });
   await client.jobs.submit({ job_id: "odd-soon", job_type: "noop", schedule_time: new Date(Date.now() + 1_800_000).toISOString() });
   for (let i = 0; i < 6; i++) {
-    const fails = { job_type: "shell", payload: { command: `echo ${LONG_ERROR} >&2; exit 3` }, retry: { max_attempts: 1 } };
+    const fails = { job_type: "shell", payload: { command: `echo ${LONG_ERROR} >&2; exit ${i < 5 ? 3 : 33}` }, retry: { max_attempts: 1 } };
     await client.jobs.submit({ ...RARE, ...fails, job_id: `broken-${i}`, labels: { customer: i < 2 ? "rome-1" : "rome-10" } });
     await client.jobs.trigger(`broken-${i}`);
   }
@@ -189,6 +189,10 @@ async function filterBar({ page }: Scene): Promise<void> {
   await page.press("Add filter");
   await page.sees(/6 jobs need you/);
   assert.deepEqual(await findingsOn(page), []);
+  // An error's link keeps the filters, and leaves out the job with exit code 33.
+  await page.open("/failures?label=customer%3Drome-10");
+  await page.tab.getByRole("link", { name: "exit code 3", exact: true }).click();
+  await shows("broken-2", "broken-3", "broken-4");
 }
 
 async function rows({ page }: Scene): Promise<void> {

@@ -27,8 +27,8 @@ const FACETS: readonly Facet[] = [
   { name: "job", label: "Job ID" },
   { name: "node", label: "Node", source: "/nodes" },
   { name: "due", label: "Due", values: { hour: "in the last hour", day: "in the last day", week: "in the last week" } },
-  { name: "from", label: "Due from", isTime: true },
-  { name: "to", label: "Due until", isTime: true },
+  { name: "from", label: "Due from", fromLink: "time" },
+  { name: "to", label: "Due until", fromLink: "time" },
 ];
 /** The history can be huge, so the headline soon settles for a lower bound. */
 const COUNT_PARTS_MAX = 5;

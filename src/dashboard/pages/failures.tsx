@@ -27,13 +27,17 @@ import { FilterBar } from "../ui/filter-bar.tsx";
 import { failuresHeadline, hasFilters } from "../ui/list-headlines.ts";
 import { JobName, ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
 
-const FACETS: readonly Facet[] = [{ name: "error", label: "Error contains" }, ...SHARED];
+const FACETS: readonly Facet[] = [
+  { name: "error", label: "Error contains" },
+  { name: "like", label: "Error like", fromLink: "text" },
+  ...SHARED,
+];
 const SHOWN_ERRORS = 5;
 const idOf = ({ job_id: id }: DeadLetter): string => id;
 
 export function Failures() {
   const { query } = currentRoute.value;
-  const filters = { ...sharedFilters(query), error: query.get("error") ?? "" };
+  const filters = { ...sharedFilters(query), error: query.get("error") ?? "", error_like: query.get("like") ?? "" };
   const key = to(["dead-letters", "errors"], filters);
   const errors = useQuery<DeadErrors>(key);
   const list = useList(key, (paging) => to(["dead-letters"], { ...filters, ...paging }), idOf);
@@ -238,8 +242,10 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
   );
 }
 
-function Commands({ filters: { job_type: type = "", ...others } }: { readonly filters: LetterFilters }) {
-  const options = Object.entries({ ...others, type }).flatMap(([name, value]) => (value === "" ? [] : [`--${name}`, value]));
+function Commands({ filters: { job_type: type = "", error_like: like = "", ...others } }: { readonly filters: LetterFilters }) {
+  const options = Object.entries({ ...others, type, "error-like": like }).flatMap(([name, value]) =>
+    value === "" ? [] : [`--${name}`, value],
+  );
   return (
     <details class="commands">
       <summary>CLI commands</summary>

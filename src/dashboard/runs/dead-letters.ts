@@ -12,12 +12,6 @@ export type LetterFilters = Readonly<Record<string, string>>;
 const SELECT_MAX = 10_000;
 const PAGE = 1_000;
 
-/** Picks text for finding similar errors: the longest stretch that has no numbers other than HTTP statuses and exit codes. */
-export function errorSearchText(error: string): string {
-  const parts = error.split(/(?<!(?:HTTP|exit code) \d*)(?:[0-9a-f]{8,}|\d+)/i).map((part) => part.trim());
-  return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "") || error;
-}
-
 export async function fetchDeadLetters(filters: LetterFilters): Promise<readonly DeadLetter[]> {
   const { body } = await askPages<DeadLetter>(to(["dead-letters"], { ...filters, limit: PAGE }), { most: SELECT_MAX });
   return body.slice(0, SELECT_MAX);

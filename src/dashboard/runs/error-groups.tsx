@@ -2,7 +2,6 @@
 
 import type { ComponentChildren } from "preact";
 import { useQuery } from "../app/use-query.ts";
-import { errorSearchText } from "./dead-letters.ts";
 import { to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
 import type { Query } from "../app/url.ts";
@@ -44,7 +43,7 @@ export function Errors({ errors, within }: { readonly errors: Readonly<DeadError
             <b class="failed">{count.toLocaleString("en")}</b>
           </td>
           <td class="cut" title={error}>
-            <a href={to(["failures"], { ...within, error: errorSearchText(error) })}>{error === "" ? "No reason given" : error}</a>
+            <a href={to(["failures"], { ...within, like: error || " " })}>{error === "" ? "No reason given" : error}</a>
             {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
           </td>
           <td class="fit when">

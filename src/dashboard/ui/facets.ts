@@ -8,8 +8,8 @@ export type Facet = {
   readonly values?: Readonly<Record<string, string>>;
   /** The API path that lists values, or "suggestions" if the node completes them. */
   readonly source?: string;
-  /** A timestamp. Links set it, and the filter bar only shows it. */
-  readonly isTime?: true;
+  /** The kind of value, if links set this filter and the filter bar only shows it. */
+  readonly fromLink?: "time" | "text";
 };
 export type Choice = { readonly facet: Facet; readonly value?: string };
 

@@ -27,7 +27,7 @@ function useChoices(facets: readonly Facet[], chosen: Facet | undefined, text: s
   const rows = useQuery<Record<string, string>[]>(isOpen && listed.source !== "suggestions" ? listed.source : undefined, 0).body ?? [];
   if (!isOpen) return [];
   const named = facets
-    .filter(({ label, isTime }) => !chosen && !isTime && label.toLowerCase().startsWith(text.toLowerCase()))
+    .filter(({ label, fromLink }) => !chosen && !fromLink && label.toLowerCase().startsWith(text.toLowerCase()))
     .map((facet) => ({ facet }));
   if (!chosen && text === "") return named;
   const choices = (chosen ? [chosen] : facets).flatMap((facet) => {
@@ -128,7 +128,7 @@ function Chip({ facet, remove }: { readonly facet: Facet; readonly remove: () =>
   const value = currentRoute.value.query.get(facet.name) ?? "";
   return (
     <button type="button" class="chip" title="Remove this filter" onClick={remove}>
-      {facet.label} <b>{facet.isTime && Date.parse(value) ? <Time at={value} /> : wordingOf(facet, value)}</b>
+      {facet.label} <b>{facet.fromLink === "time" && Date.parse(value) ? <Time at={value} /> : wordingOf(facet, value)}</b>
     </button>
   );
 }
