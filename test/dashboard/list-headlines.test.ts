@@ -38,7 +38,7 @@ function assertTrue({ text, notes }: ListHeadline, all: readonly Row[], filters:
   const meant = where(all, /found|matching/.test(text) ? filters : status ? { status } : {});
   const said = text.startsWith("No ") ? 0 : Number(/\d+/.exec(text));
   assert.ok(text.startsWith("At least") ? said > 0 && said <= meant.length : said === meant.length, `${text} There are ${meant.length}.`);
-  const isOfActive = notes[0]?.text === `Of the ${active(meant).length} active`;
+  const isOfActive = notes[0]?.text === `Of the ${active(meant).length} unfinished`;
   const scope = isOfActive ? active(all) : all;
   for (const note of notes.slice(Number(isOfActive))) {
     const [number, meaning] = [Number.parseInt(note.text, 10), MEANINGS[note.text.replace(/^\d+ /, "")]];

@@ -126,10 +126,8 @@ const NONE: Readonly<Record<BulkVerb, string>> = {
 };
 
 function countedText(what: BulkVerb, done: number, refused: number): string {
-  const others =
-    refused === 0
-      ? ""
-      : ` ${count(refused, "other")} would be rejected: you lack permission, ${what === "cancel" ? "other jobs depend on them, " : ""}or they are copies of a job.`;
+  const why = `you lack permission, ${what === "cancel" ? "other jobs depend on them, " : ""}or they are copies of a job`;
+  const others = refused === 0 ? "" : ` ${count(refused, "other")} would be rejected: ${why}.`;
   const verb = what === "trigger" ? "will run" : done === 1 ? "matches" : "match";
   return done === 0 ? `${NONE[what]}${others}` : `${count(done, "job")} ${verb}.${others}`;
 }

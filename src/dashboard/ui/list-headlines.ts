@@ -29,7 +29,7 @@ export function jobsHeadline(counts: JobCounts, filters: Query): ListHeadline | 
   ].filter(({ filter }) => filter && !filters[filter[0]]);
   const { total, finished } = counts;
   // The node doesn't count the results of finished jobs, so say which jobs the notes are about.
-  const scope = finished === 0 ? [] : [{ text: `Of the ${(total - finished).toLocaleString("en")} active`, filter: undefined }];
+  const scope = finished === 0 ? [] : [{ text: `Of the ${(total - finished).toLocaleString("en")} unfinished`, filter: undefined }];
   return counted(counts, "job", filters, notes.length === 0 ? note(finished, "finished") : [...scope, ...notes]);
 }
 

@@ -8,7 +8,7 @@ import type { ListHeadline } from "./list-headlines.ts";
 import { Empty, Head } from "./page-layout.tsx";
 import { Time } from "./timestamp.tsx";
 
-export const GENERATED_ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
+const GENERATED_ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 function urlWith(name: string, value: string): string {
   const { parts, query } = currentRoute.value;
