@@ -151,10 +151,11 @@ test("one field takes words or cron, and another a URL or a command", () => {
 
 test("the node's merge of an update gives what the form shows", () => {
   const [cron, timezone] = ["0 9 * * *", "Europe/Berlin"];
-  const edits = [
+  const edits: [Partial<Mergeable>, Partial<Mergeable>][] = [
     [{ schedule: { every: "P1D", timezone } }, { schedule: { cron, timezone } }],
     [{ schedule: { cron, dst: { gap: "skip" } } }, { schedule: { cron, dst: {} } }],
     [{ alert: { on: ["failed"], match: { job_id: "a*" } } }, { alert: { on: ["failed"], match: {} } }],
-  ] as const;
-  for (const [before, after] of edits) assert.deepEqual(mergedChange(changesOf(before, after), before as unknown as Mergeable), after);
+  ];
+  for (const [before, after] of edits)
+    assert.deepEqual(mergedChange(changesOf(before, after), { schedule: null, ...before } as Mergeable), after);
 });

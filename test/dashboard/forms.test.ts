@@ -100,7 +100,8 @@ type Wrong = readonly [label: string, text: string, error: RegExp];
 // oxfmt-ignore
 const WRONG: Readonly<Record<string, readonly Wrong[]>> = {
   http: [
-    ["Name", "my job", /without spaces/], ["Name", "taken", /already exists/], ["Namespace", "A B", /lowercase/], ["URL", "", /can't be empty/],
+    ["Name", "my job", /without spaces/], ["Name", "taken", /already exists/], ["Namespace", "A B", /lowercase/],
+    ["URL", "", /can't be empty/],
     ["URL", "report", /absolute http/], ["Headers", "Host: a", /^Host: can't be set/], ["Inputs", "a".repeat(99), /name/],
     ["Description", "a".repeat(1_025), /limit is 1024/], ["Owner", "a".repeat(129), /limit is 128/], ["Schedule", "", /when it runs|empty/],
     ["Schedule", "0 0 30 2 *", /never/], ["Time zone", "Berlin", /Europe\/Berlin\?/], ["Number of runs", "0", /1 /],

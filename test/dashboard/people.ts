@@ -109,7 +109,10 @@ export async function onboardUser(t: TestContext, browser: Browser, page: Browse
   await own.write("Password", `${VALUE}!`);
   await own.press("Log in");
   await own.sees(/Settings.*Logged in as ?ben/);
+  await readAudit(page);
+}
 
+async function readAudit(page: BrowserPage): Promise<void> {
   await page.open("/audit");
   await page.sees(/deleted the token ben:laptop.*deleted the secret stripe in default.*added the user ben, who may edit and run jobs/);
   const saved = ["access", "work"].map((book) =>

@@ -149,7 +149,7 @@ test(
     await t.test("is reached from the audit page", async () => {
       await page.open("/audit?book=work");
       await page.tab.locator("table.audit a", { hasText: "anna" }).first().click();
-      await page.sees(/Matching changes.*Record(?: (?:(?!work ).)*anna (?:(?!work ).)*work \d+){2} CLI/);
+      await page.sees(/Matching changes.*Record(?: [\w :]+? anna (?:(?!work ).)*work \d+){2} CLI/);
       assert.deepEqual(await findingsOn(page), []);
       await page.press("report");
       await page.sees(/History/);

@@ -72,10 +72,9 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const chosenAt = hits.findIndex(({ address }) => address === chosen);
   const at = Math.max(0, chosenAt);
   const hit = hits[at];
-  const open = ({ address, run }: Hit): void => {
+  const open = ({ address, run = () => navigate(address) }: Hit): void => {
     close();
-    if (run === undefined) navigate(address);
-    else run();
+    run();
   };
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);

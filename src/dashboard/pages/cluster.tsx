@@ -121,6 +121,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
       >
         {byName(members, ({ id }) => id).map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
           const node = nodes.find(({ node_id: name }) => name === id);
+          const shared = { ids: [id], after: again, look: "small" };
           return (
             <tr key={id}>
               <td class="fit">
@@ -161,16 +162,9 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
               </td>
               <td class="fit num">
                 <span class="row-actions">
-                  {node === undefined ? null : (
-                    <ActionButton
-                      action={node.draining === null ? nodeActions.drain : nodeActions.resume}
-                      ids={[id]}
-                      after={again}
-                      look="small"
-                    />
-                  )}{" "}
-                  {role === "voter" && healthy ? <ActionButton action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
-                  {role === "learner" ? <ActionButton action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
+                  {node && <ActionButton action={nodeActions[node.draining === null ? "drain" : "resume"]} {...shared} />}{" "}
+                  {role === "voter" && healthy ? <ActionButton action={memberActions.lead} {...shared} /> : null}
+                  {role === "learner" ? <ActionButton action={memberActions.promote} {...shared} /> : null}{" "}
                   {members.length > 1 && id !== leader ? (
                     <ActionButton action={memberActions.remove} ids={[id]} after={again} look="plain" />
                   ) : null}
