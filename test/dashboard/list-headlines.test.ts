@@ -13,7 +13,10 @@ const fields = {
   namespace: fc.constantFrom("shop", "finance"),
 };
 const anyRows = fc.array(fc.record(fields), { maxLength: 40, size: "max" });
-const anyFilters = fc.record(fields, { requiredKeys: [] });
+const anyFilters = fc
+  .record(fields)
+  .chain((row) => fc.subarray(Object.entries(row)))
+  .map((entries): Row => Object.fromEntries(entries));
 
 /** What a reader takes each note to mean. */
 const MEANINGS: Readonly<Record<string, Row>> = {
@@ -62,8 +65,8 @@ test("the headlines of jobs and runs are true, however far the node has counted,
         if (headline === undefined) assert.ok(!totals.complete);
         else assertTrue(headline, all, filters);
       }
-      if (totals.complete && paused > 0 && !filters.status) assert.match(JSON.stringify(jobs), /\d paused/);
-      if (totals.complete && failed > 0 && !filters.last) assert.match(JSON.stringify(jobs), /\d failed/);
+      if (totals.complete && paused > 0 && !filters["status"]) assert.match(JSON.stringify(jobs), /\d paused/);
+      if (totals.complete && failed > 0 && !filters["last"]) assert.match(JSON.stringify(jobs), /\d failed/);
     }),
   );
 });
