@@ -4,6 +4,7 @@ import { PawlError, assert } from "../base/errors.ts";
 import { parseInstant } from "../base/time.ts";
 import type { Answer, Answered, ChangeOrigin, Consistency, Query } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
+import { withPlainCursor, withSealedCursor } from "./access/sealed-cursors.ts";
 import type { Backend } from "./backend.ts";
 
 export type AnswerOf<Kind extends Answer["kind"]> = Extract<Answer, { readonly kind: Kind }>;
@@ -20,13 +21,11 @@ export async function read<Kind extends Answer["kind"]>(
   consistency: Consistency = "linearizable",
 ): Promise<Read<Kind>> {
   const number = reader === "itself" ? undefined : reader.number;
-  const answered = await backend.query((number === undefined ? query : { ...query, reader: number }) as Query, consistency);
-  return { answer: answerOf<Kind>(answered, query.kind as Kind), headers: freshness(answered, consistency) };
-}
-
-function answerOf<Kind extends Answer["kind"]>(answered: Answered, kind: Kind): AnswerOf<Kind> {
-  assert(answered.answer.kind === kind, `asked for ${kind}, got ${answered.answer.kind}`);
-  return answered.answer as AnswerOf<Kind>;
+  const plain = withPlainCursor(backend, query);
+  const answered = await backend.query(number === undefined ? plain : { ...plain, reader: number }, consistency);
+  const answer = withSealedCursor(backend, answered.answer);
+  assert(answer.kind === plain.kind, `asked for ${plain.kind}, got ${answer.kind}`);
+  return { answer: answer as AnswerOf<Kind>, headers: freshness(answered, consistency) };
 }
 
 function freshness(answered: Answered, consistency: Consistency): Readonly<Record<string, string>> {

@@ -487,5 +487,8 @@ export type Answer =
   | { readonly kind: "demand"; readonly demand: DemandView }
   | { readonly kind: "events"; readonly events: readonly EventView[]; readonly oldest: EventPosition; readonly newest: EventPosition };
 
+/** `privateCursor` repeats the answer's cursor if the API must encrypt it for this caller. */
+export type MarkedAnswer = Answer & { readonly privateCursor?: string };
+
 /** How fresh an answer is: the index it was answered at, and for stale reads how long ago a leader may have known more. */
 export type Answered = { readonly answer: Answer; readonly appliedIndex: number; readonly ageMs: number; readonly clockMs?: number };

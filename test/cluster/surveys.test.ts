@@ -330,3 +330,59 @@ test("the client and the CLI follow scans that take several requests", async (t)
     assert.equal((await ask(api, "GET", `/api/v1/${path}`)).statusCode, 400, path);
   }
 });
+
+test("cursors don't name other teams' jobs, and work on every node", async (t) => {
+  const deleted = { ...plain, change: "cancel" } as const;
+  const others = Array.from({ length: 40 }, (_, number) => (number % 2 === 0 ? plain : deleted));
+  const cluster = new Cluster([...others, ...[plain, deleted].map((job) => ({ ...job, name: "db-backup", namespace: "a" }) as const)]);
+  let reader = ONLY_A;
+  const nodes = await Promise.all([face(), face()]);
+  for (const { api, backend } of nodes) {
+    t.after(() => api.close());
+    backend.clusterKeys = () => ["shared"];
+    backend.query = async (query) => {
+      return { answer: await (cluster.nodes[0] as Queries).answer({ ...query, reader } as never), appliedIndex: 1, ageMs: 0 };
+    };
+  }
+  const follow = async (path: string, body?: object): Promise<{ cursors: string; last: unknown }> => {
+    const cursors: string[] = [];
+    for (;;) {
+      const [{ api }, cursor] = [nodes[cursors.length % 2] ?? assert.fail(), cursors.at(-1)];
+      const url = `/api/v1/${path}${cursor && !body ? `&cursor=${cursor}` : ""}`;
+      const response = await ask(api, body ? "POST" : "GET", url, body && { ...body, cursor });
+      assert.equal(response.statusCode, 200, response.payload);
+      const next = response.json().cursor ?? /cursor=([^&>]+)/.exec(String(response.headers.link))?.[1];
+      if (next === undefined) return { cursors: cursors.join(), last: response.json() };
+      assert.ok(cursors.push(next) < 200, "the cursors never end");
+    }
+  };
+  for (const [path, body] of [
+    ["jobs?status=cancelled"],
+    ["counts/jobs?status=cancelled"],
+    ["suggestions?field=label"],
+    ["operations/preview", { action: "redrive", select: { namespace: "a" } }],
+  ] as const) {
+    cluster.machine.state.version = 3;
+    const before = await follow(path, body);
+    assert.match(before.cursors, /Report-/, `${path}: older members need plain cursors`);
+    cluster.machine.state.version = 4;
+    const sealed = await follow(path, body);
+    assert.doesNotMatch(sealed.cursors, /Report-/, path);
+    assert.deepEqual(sealed.last, before.last, path);
+  }
+  const [{ api, backend }] = nodes;
+  const letters = "/api/v1/dead-letters?limit=1";
+  for (reader of [ADMIN, RUNS_ONLY]) assert.match((await follow("dead-letters?limit=1")).cursors, /^Report-0,/);
+  reader = 3;
+  const token = { index: 1, kind: "token", madeAtMs: 0, madeBy: "admin" } as const;
+  cluster.machine.state.principals.put({ ...token, name: "b", number: reader, grants: ["viewer@b"] });
+  const { cursors } = await follow("dead-letters?limit=1");
+  assert.doesNotMatch(cursors, /Report-/);
+  const second = `${letters}&cursor=${cursors.split(",")[0]}`;
+  backend.clusterKeys = () => ["new", "shared"];
+  for (const url of [second, `${letters}&cursor=Report-0`]) assert.equal((await ask(api, "GET", url)).json()[0].job_id, "Report-10");
+  backend.clusterKeys = () => ["new"];
+  assert.equal((await ask(api, "GET", second)).json().code, "invalid");
+  backend.clusterKeys = () => [];
+  assert.equal((await ask(api, "GET", letters)).json().code, "unavailable");
+});

@@ -48,7 +48,7 @@ import { JobTypeCounts } from "./stats/job-types.ts";
 import { Owners } from "./owners.ts";
 import { RecentRuns } from "./recentruns.ts";
 import { operationViews } from "./operationviews.ts";
-import { narrowed, noJob, rightsOf, within } from "./namespaces/visibility.ts";
+import { narrowed, noJob, rightsOf, withCursorMarked, within } from "./namespaces/visibility.ts";
 import { Slices } from "./slices.ts";
 import type { Read } from "./slices.ts";
 import { SpaceCounts } from "./namespaces/counts.ts";
@@ -108,7 +108,7 @@ export class Queries {
   }
 
   async answer(query: Exclude<Query, { kind: "cluster" | "queues" | "demand" }>): Promise<Answer> {
-    return narrowed(this.state, query, await this.whole(within(this.state, query)));
+    return withCursorMarked(this.state, query, narrowed(this.state, query, await this.whole(within(this.state, query))));
   }
 
   private async whole(query: Exclude<Query, { kind: "cluster" | "queues" | "demand" }>): Promise<Answer> {

@@ -12,9 +12,12 @@ import type { CalendarView } from "../../../jobs/followups.ts";
 import type { State } from "../../../jobs/state.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
-import type { Answer, OperationView, Page, Query } from "../../../jobs/views.ts";
+import type { Answer, MarkedAnswer, OperationView, Page, Query } from "../../../jobs/views.ts";
 import type { GraphView } from "../../../jobs/views/chainviews.ts";
 import { searchBy, WORDS_VERSION } from "../../../jobs/views/searchtext.ts";
+
+/** Older members can't read encrypted cursors. */
+const SEALED_CURSORS_VERSION = 4;
 
 // oxfmt-ignore
 const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> = {
@@ -44,6 +47,17 @@ export function narrowed(state: State, query: Query, response: Answer): Answer {
   const jobId = isOfRuns ? query.filter.jobId : query.kind === "due_times" ? query.jobId : undefined;
   if (jobId !== undefined && !visibility.sees(jobId)) throw noJob(jobId);
   return visibility.of(response);
+}
+
+/** A scan in id order can stop at any job, so its cursor may name one that the caller can't see. */
+export function withCursorMarked(state: State, { kind, reader = 0 }: Query, response: Answer): MarkedAnswer {
+  if (reader === 0 || state.version < SEALED_CURSORS_VERSION) return response;
+  const cursor = "page" in response ? response.page.cursor : "cursor" in response ? response.cursor : undefined;
+  const scansJobs = ["jobs", "job_counts", "suggestions", "operation_preview"].includes(kind);
+  if (cursor === undefined || !(kind === "dead_letters" || (scansJobs && /^[eg]:/.test(cursor)))) return response;
+  // A preview's cursor has an id only if it scans dead letters.
+  const seesAll = rightsOf(state, reader).may(requiredPermissions[kind] ?? "executions:read", "*");
+  return seesAll ? response : { ...response, privateCursor: cursor };
 }
 
 export function rightsOf(state: State, reader: number): Rights {
