@@ -261,7 +261,9 @@ export type Live = {
    * depend on one that is failing or held back. A calendar excludes all runs of `never_due` jobs. `on_time` ignores a pause of the cluster.
    * Absent until the jobs are counted.
    */
-  readonly jobs_by_condition?: Readonly<Record<"on_time" | "paused" | "queue_paused" | "overdue" | "without_node" | "blocked" | "never_due", number>>;
+  readonly jobs_by_condition?: Readonly<
+    Record<"on_time" | "paused" | "queue_paused" | "overdue" | "without_node" | "blocked" | "never_due", number>
+  >;
   /** Recurring jobs whose newest run failed, or ended nobody knows how. */
   readonly failing: number;
   /** Failures that nobody has decided about; absent in answers of a server that is older. */

@@ -14,7 +14,7 @@ export async function signIn(page: Page): Promise<void> {
   await page.sees(/this isn't the admin token/);
   await page.write("Admin token", TOKEN);
   await page.press("Log in");
-  await page.sees(/[Nn]eeds you|Nothing is scheduled/);
+  await page.sees(/members? up/);
 }
 
 type Failures = { readonly failed: string; readonly refused: string };
