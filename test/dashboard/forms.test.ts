@@ -250,7 +250,7 @@ async function threeFields(page: BrowserPage, client: Client): Promise<void> {
 async function copy(page: BrowserPage, client: Client): Promise<void> {
   const schedule = { ...YEARLY, timezone: "Asia/Tokyo", max_executions: 3 };
   const job = { job_type: "http", namespace: "shop", payload: { url: TARGET }, schedule };
-  await client.jobs.submit({ ...job, job_id: "original" });
+  await client.jobs.submit({ ...job, job_id: "original", paused: true });
   await page.open("/new?like=original");
   await page.write("Name", "copy");
   for (const type of ["noop", "http"]) await page.write("Type", type);
@@ -258,7 +258,7 @@ async function copy(page: BrowserPage, client: Client): Promise<void> {
   await page.write("Schedule", YEARLY.cron);
   await page.press("Create");
   await page.sees(/copy was created/);
-  assert.partialDeepStrictEqual(await client.jobs.get("copy"), job);
+  assert.partialDeepStrictEqual(await client.jobs.get("copy"), { ...job, status: "paused" });
 }
 
 async function editAlert(page: BrowserPage, client: Client): Promise<void> {

@@ -11,7 +11,7 @@ import { JobLink } from "../ui/page-layout.tsx";
 export type Upstreams = NonNullable<Job["depends_on"]>;
 type On = NonNullable<Upstreams[number]["on"]>;
 
-export const ENDS: Readonly<Record<On, string>> = { success: "has succeeded", failure: "has failed", completion: "has ended either way" };
+export const ENDS: Readonly<Record<On, string>> = { success: "succeeds", failure: "fails", completion: "ends either way" };
 const SUGGESTIONS_MAX = 20;
 const DEBOUNCE_MS = 150;
 const ID_PREFIX = /^[\w.:-]{0,128}$/;

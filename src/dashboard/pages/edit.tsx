@@ -26,9 +26,9 @@ const needsWrite = { permission: "jobs:write" } as const;
 const needsShell = { permission: "shell:write" } as const;
 const COMMAND_FIELDS = ["job_type", "payload"];
 
-async function loadJob(id: string): Promise<Base> {
+async function loadJob(id: string): Promise<Base & { readonly isPaused: boolean }> {
   const { body, etag } = await fetchApi<Job>(`/jobs/${encodeURIComponent(id)}`);
-  return { was: definitionOf(body), etag, namespace: body.namespace, manager: body.managed_by };
+  return { was: definitionOf(body), etag, namespace: body.namespace, manager: body.managed_by, isPaused: body.status === "paused" };
 }
 
 /** If nothing says when the job should run, schedules it for now, as `pawl job add` does. */
@@ -56,7 +56,7 @@ function NewLike({ like }: { readonly like: string | null }) {
   useEffect(() => {
     if (like !== null)
       loadJob(like).then(
-        ({ was, namespace }) => start({ ...was, namespace }),
+        ({ was, namespace, isPaused }) => start({ ...was, namespace, ...(isPaused && { paused: true }) }),
         (failure: unknown) => setError(errorMessage(failure)),
       );
   }, [like]);
@@ -76,6 +76,7 @@ function NewLike({ like }: { readonly like: string | null }) {
     <>
       <Head small title="New job" trail={<Link path={["jobs"]}>Jobs</Link>}>
         New job{like === null ? "" : ` based on ${like}`}
+        {fields?.["paused"] === true ? <span>, created paused</span> : null}
       </Head>
       {fields === undefined ? null : <JobForm fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
       <Save
