@@ -11,7 +11,7 @@ from ._results import JobHandle, JobSnapshot
 from ._steps import StepError
 from ._worker import Worker
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 __all__ = [
     "Attempt", "Cancelled", "Client", "EnqueuedJobs", "GiveUp", "JobDefinition", "JobFailed", "JobGroup", "JobHandle", "JobOutbox",
     "JobSnapshot", "OutcomeUnknown", "Pawl", "PawlError", "Rejected", "Retry", "StepError", "Worker", "connect", "define_job", "job",
