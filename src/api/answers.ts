@@ -316,7 +316,7 @@ export const operation = Type.Object({
   status: Type.Enum(["running", "done", "cancelled"]),
   reason: orNull(Type.String({ description: "Why it stopped early" })),
   began_by: text, began_at: instant, ended_at: orNull(instant),
-  done: Type.Integer({ minimum: 0, description: "Jobs changed, or in a dry run, jobs that would be" }),
+  done: Type.Integer({ minimum: 0, description: "Jobs changed, or in a dry run, selected jobs that would be" }),
   refused: count,
   left: Type.Integer({ minimum: 0, description: "Jobs still to examine, selected or not; at most as many as the caller can see" }),
   refusals: Type.Array(Type.Object({ job_id: text, code: text, message: text }), { description: "The first ten" }),

@@ -386,6 +386,7 @@ export const newOperation = input({
     status: optional(jobStatus),
     queue: optional(queueName),
     job_type: optional(jobType),
+    paused: optional(Type.Boolean({ description: "For trigger and redrive: false leaves out paused jobs" })),
   }),
   all: optional(Type.Boolean({ description: "Required if `select` is empty" })),
   rate: optional(Type.Integer({ minimum: 1, maximum: limits.operationRateMax, description: ROOM })),

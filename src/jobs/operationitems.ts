@@ -25,7 +25,10 @@ export function encodeStep(out: ByteWriter, { number, at, next, isLast, rights, 
   out.raw(items);
 }
 
-/** A range of consecutive jobs that have the same generation and revision. In a bulk resume, `value` is their next due time. */
+/**
+ * A range of consecutive jobs that have the same generation and revision. In a bulk resume, `value` is their next due time. In a
+ * deletion's dry run, it is 1 if their dependents would keep them from being deleted (state version 4).
+ */
 export type JobRange = {
   readonly isForbidden: boolean;
   readonly first: number;

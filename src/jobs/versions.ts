@@ -135,6 +135,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   const usesSteps = change.kind === "store_steps" || change.kind === "wake" || (change.kind === "redrive" && change.steps !== undefined);
   if (usesSteps) needs.push({ version: 4, field: "steps" });
   if (change.kind === "operate" && change.steps !== undefined) needs.push({ version: 4, field: "steps" });
+  if (change.kind === "operate" && change.select.paused !== undefined) needs.push({ version: 4, field: "leaving out paused jobs" });
   const set = change.kind === "manage_step" ? change.change : change;
   const quota: StepQuota = (set?.kind === "set" && set.value) || {};
   if (quota.stepRuns !== undefined) needs.push({ version: 4, field: "step_runs" });

@@ -54,10 +54,10 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
 
 /** Describes a selection for the audit log, which can't be redacted later. Masks the search text, since it may quote a payload. */
 export function selectionText(select: Selection): string {
-  const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = select;
+  const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due, paused } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
   const named = { namespace, ...labels, prefix, search: search && "***", status, queue, job_type: jobType };
-  const pairs = [...Object.entries(named), ...Object.entries({ last_status: lastStatus, owner, start_time: start })];
+  const pairs = [...Object.entries(named), ...Object.entries({ last_status: lastStatus, owner, start_time: start, paused })];
   const parts = pairs.filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`);
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }

@@ -23,6 +23,8 @@ test("jobs are selected by filter, and the summary lists any that were rejected"
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "pause", select: { labels: { what: "a, b", tier: "b" } } });
   await ranWith(["job", "pause", "--search", "a report"], { env: fake.env });
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "pause", select: { search: "a report" } });
+  await ranWith(["job", "trigger", "--queue", "a", "--skip-paused"], { env: fake.env });
+  assert.deepEqual(fake.asked.at(-2)?.body, { action: "trigger", select: { queue: "a", paused: false } });
   await ranWith(["job", "rm", "--all", "--dry-run", "--running"], { env: fake.env });
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "cancel", select: {}, all: true, dry_run: true, running: "cancel" });
 });
@@ -34,11 +36,12 @@ test("a bulk trigger or redrive says that it includes paused jobs, and a dry run
   const current = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { body } });
   const older = await fakeServer(t, operations);
   for (const [{ env }, line, expected] of [
-    [current, "trigger --all", /^this includes 2 paused jobs; --status scheduled /],
-    [current, "redrive --all", /^this includes 2 paused jobs; .* --skip-paused/],
+    [current, "trigger --all", /^this includes 2 paused jobs; --skip-paused /],
+    [current, "redrive --all", /^this includes 2 paused jobs; --skip-paused /],
+    [current, "trigger --all --skip-paused", /^$/],
     [current, "trigger --status paused", /^$/],
     [current, "trigger --all --json", /^$/],
-    [current, "rm --all --dry-run", /^except for 1 job that others run after.*\na, b and 1 more\n$/],
+    [current, "rm --all --dry-run --dependants", /^a, b and 1 more\nany other jobs that run after these/],
     [older, "trigger --all --dry-run", /^this includes paused jobs, if any match\n$/],
   ] as const) {
     const { code, stderr } = await ranWith(["job", ...line.split(" ")], { env });
@@ -68,6 +71,8 @@ test("giving neither or both of names and a filter is an error", async (t) => {
     ["job pause --dry-run", /name the jobs/],
     ["job resume x --all", /either job names or a filter/],
     ["job trigger x --rate 5", /either job names or --rate/],
+    ["job trigger --skip-paused", /name the jobs/],
+    ["job trigger x --skip-paused", /either job names or --skip-paused/],
     ["job pause --select team", /--select: expected name=value/],
   ];
   for (const [line, message] of table) {

@@ -186,7 +186,8 @@ test("a preview describes the jobs that the operation then changes", async () =>
     { prefix: "every@" },
     { status: "scheduled" },
   );
-  const property = fc.asyncProperty(drawnCase, actions, selections, async ({ jobs }, action, select) => {
+  const property = fc.asyncProperty(drawnCase, actions, selections, fc.boolean(), async ({ jobs }, action, filter, skipsPaused) => {
+    const select = skipsPaused && (action === "trigger" || action === "redrive") ? { ...filter, paused: false } : filter;
     const cluster = new Cluster(jobs);
     const { machine, play } = cluster;
     const { state } = machine;

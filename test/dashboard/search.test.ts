@@ -118,7 +118,7 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
 
   await until("all six have failed", WITHIN_MS, async () => (await countOf(client.jobs.list({ last_status: "failed" }))) === 6);
   await selectAll(page, "last=failed", "Run now");
-  await page.sees(/6 jobs will run.*--status scheduled/);
+  await page.sees(/6 jobs will run.*--skip-paused/);
   assert.equal(await page.count("dialog input"), 0);
   const nextHour = [0, 3_600_000].map((ms) => new Date(Date.now() + ms).toISOString()).join("/");
   for (const select of [{ owner: "anna" }, { search: "odd-", start_time: nextHour }]) {

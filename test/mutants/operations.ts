@@ -26,6 +26,21 @@ export const operating: readonly Mutant[] = [
     find: "return definition.uid <= index && this",
     put: "return this",
   }),
+  mutant("H22b", "a job runs although it was paused after the leader selected it", steps, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "!isLeftOut(this.state, this.operation, findJob(this.state, jobId))",
+    put: "true",
+  }),
+  mutant("H22g", "a dry run counts a job that its dependents keep", copies, {
+    file: "src/cluster/upkeep/operations.ts",
+    find: "isKept ? 1 : dueMs",
+    put: "dueMs",
+  }),
+  mutant("H22g", "a deletion doesn't count the dependents that it deleted", copies, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "this.done += before - otherFollowers()",
+    put: "this.done += 0",
+  }),
   mutant("H22c", "a backfill repeats a completed run", steps, {
     file: "src/cluster/answers/duetimes.ts",
     find: "    if (record.ending === COMPLETED) ran.add(record.scheduledAtMs);\n",
@@ -48,8 +63,8 @@ export const operating: readonly Mutant[] = [
   }),
   mutant("H22f", "an operation deletes a copy without its parent", copies, {
     file: "src/jobs/apply/applyoperations.ts",
-    find: "return refusal ?? cancel(",
-    put: "return cancel(",
+    find: "= refusal ?? cancel(",
+    put: "= cancel(",
   }),
   mutant("H16.4", "a backfill begins for a job that is gone", steps, {
     file: "src/planner/operations.ts",

@@ -1,4 +1,4 @@
-// Tests bulk operations on every-node jobs: each selected per-node copy is counted and is changed exactly once.
+// Tests bulk operations that reach other jobs through a selected one: each copy or dependent is counted, and changed exactly once.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,8 +7,10 @@ import type { OperationRow, Selection } from "../../src/jobs/tables/operations.t
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
+import { after } from "../jobs/chainplay.ts";
 import { boot, everywhere, Play } from "../jobs/copyplay.ts";
 import { HOUR, hourly, spec } from "../jobs/machine.ts";
+import fc from "../support/fc.ts";
 
 type Action = "pause" | "resume" | "trigger" | "cancel";
 
@@ -88,4 +90,30 @@ test("a copy that matches without its parent is changed alone, but never deleted
   assert.deepEqual(runAndCount(play, "resume", { status: "paused" }), [2, 0]);
   play.pass(HOUR);
   assert.deepEqual([play.records("j@a"), play.records("warm@a")], [["13 completed", "13 completed", "15 completed"], []]);
+});
+
+const drawnGraph = fc.array(fc.record({ isSelected: fc.boolean(), row: fc.nat(9), upstreams: fc.array(fc.nat(), { maxLength: 2 }) }), {
+  minLength: 2,
+  maxLength: 7,
+});
+
+test("a deletion counts the dependents that it deletes, and its dry run reports the jobs that dependents keep", () => {
+  const property = fc.property(drawnGraph, fc.boolean(), (graph, withDependants) => {
+    const play = new Play();
+    const { pool } = play.machine.state.jobs;
+    const ids = graph.map(({ isSelected }, at) => `${isSelected ? "in" : "out"}-${at}`);
+    // Each job takes a placeholder's row, so that a dependent may come before its upstream job.
+    for (const job of graph.toSorted((a, b) => a.row - b.row)) play.add(`row-${graph.indexOf(job)}`, spec(hourly));
+    for (const [at, { upstreams }] of graph.entries()) {
+      const named = new Set(at === 0 ? [] : upstreams.map((each) => ids[each % at] as string));
+      play.ask({ kind: "cancel", jobId: `row-${at}`, running: "leave" });
+      play.add(ids[at] as string, named.size === 0 ? spec(hourly) : after(...named));
+    }
+    const select = { prefix: "in" };
+    const [done] = withDependants
+      ? [operate(play, play.commands({ kind: "operate", action: "cancel", select, dependants: "cancel" })).done]
+      : runAndCount(play, "cancel", select);
+    assert.equal(done, graph.length - pool.count);
+  });
+  fc.assert(property, { numRuns: 100 });
 });

@@ -15,6 +15,7 @@ import type { Command } from "../../src/jobs/command.ts";
 import { endings } from "../../src/jobs/history.ts";
 import type { OperationFields, OperationRow } from "../../src/jobs/tables/operations.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
+import { upgradePending } from "../../src/jobs/versions.ts";
 import type { Change, DueTimesView } from "../../src/jobs/views.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
@@ -173,6 +174,26 @@ test("a job updated between the scan and the step is still changed once; a job c
     [false, false, false, true],
   );
 });
+
+for (const action of ["trigger", "redrive"] as const) {
+  test(`a ${action} can leave out paused jobs, even one that is paused between the scan and the step`, async () => {
+    const cluster = new Cluster();
+    const { state } = cluster.machine;
+    cluster.machine.entry([{ kind: "raiseVersion", to: 4 }]);
+    addJobs(cluster, 3);
+    await cluster.finish(cluster.begin({ action: "trigger", select: {} }));
+    for (const slot of [1, 2, 3]) endExecution(state, slot, endings.indexOf("failed"), cluster.machine.clockMs, "no");
+    cluster.change({ kind: "pause", jobId: "job-1" });
+    const request = { action, select: { paused: false } };
+    const number = cluster.begin(request);
+    const seen = (await cluster.step()) as Command[];
+    cluster.change({ kind: "pause", jobId: "job-2" });
+    cluster.apply(seen);
+    const { done, refused } = await cluster.finish(number);
+    assert.deepEqual([done, refused, Array.from(state.jobs.liveCount.slice(1, 4))], [1, 0, [0, 0, 1]]);
+    assert.equal(upgradePending(3, { kind: "operate", ...request })?.code, "upgrade_pending");
+  });
+}
 
 test("an overdue run is recorded before its job is paused; a resumed job follows its schedule", async () => {
   const cluster = new Cluster();

@@ -142,6 +142,9 @@ export function selectionOf({ action, select }: Pick<NewOperationBody, "action" 
     const field = "select.last_status";
     throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
   }
+  if (select.paused !== undefined && action !== "trigger" && action !== "redrive") {
+    throw new PawlError("unprocessable", "select.paused: only applies to trigger and redrive", { field: "select.paused" });
+  }
   const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
   return Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));
 }

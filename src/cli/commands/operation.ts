@@ -4,7 +4,7 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
-import type { BulkAction, Client, JobSelection, NewOperation, Operation, OperationPreview } from "../../client/index.ts";
+import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -29,6 +29,7 @@ export type BulkFlags = GlobalOptions & {
   readonly queue?: string;
   readonly type?: string;
   readonly all?: boolean;
+  readonly skipPaused?: boolean;
   readonly dryRun?: boolean;
   readonly rate?: string;
   readonly running?: boolean;
@@ -48,8 +49,11 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
   backfill: "added",
 };
 
+const startsRuns = (action: string): boolean => action === "trigger" || action === "redrive";
+
 export function addBulkFlags(command: Command): Command {
   const found = command.name() === "rm" ? "contain this as one text; check with --dry-run" : "`pawl job ls --search` finds";
+  if (startsRuns(command.name())) command.option("--skip-paused", "with a filter or --all: leave out paused jobs");
   return command
     .option("--select <label=value>", "all jobs with this label; repeat it to require several", labelList)
     .option("--namespace <name>", "all jobs in this namespace")
@@ -76,16 +80,17 @@ function selectionOf({ select, namespace, prefix, search, status, queue, type, l
 export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
   const isSelected = options.all === true || Object.keys(selectionOf(options)).length > 0;
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
-  const extra = isSelected ? "a filter" : options.dryRun ? "--dry-run" : options.rate === undefined ? undefined : "--rate";
+  const given = { "a filter": isSelected, "--dry-run": options.dryRun, "--rate": options.rate, "--skip-paused": options.skipPaused };
+  const [extra] = Object.entries(given).find(([, value]) => value !== undefined && value !== false) ?? [];
   if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `give either job names or ${extra}, not both`);
   return jobId === undefined;
 }
 
 export async function changeMany(action: BulkAction, options: BulkFlags & StepFlags, context: Context): Promise<void> {
-  const { all, dryRun, rate, running, dependants } = options;
+  const { all, dryRun, rate, running, dependants, skipPaused } = options;
   const request: NewOperation = {
     action,
-    select: selectionOf(options),
+    select: { ...selectionOf(options), ...(skipPaused && { paused: false }) },
     ...(all && { all }),
     ...(dryRun && { dry_run: true }),
     ...(rate !== undefined && { rate: numberOf(rate, "--rate") }),
@@ -94,32 +99,22 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
     ...stepChoice(options),
   };
   const client = context.connect(options);
-  const startsRuns = action === "trigger" || action === "redrive";
-  const hasPreview = !options.json && (dryRun === true || startsRuns);
+  const mayRunPaused = startsRuns(action) && !skipPaused && !["paused", "scheduled", "waiting"].includes(options.status ?? "");
+  const hasPreview = !options.json && (dryRun === true || mayRunPaused);
   // Older nodes have no previews. If the request is wrong, the operation's own refusal explains why.
   const refusals = ignoreErrors("not_found", "invalid", "forbidden", "overloaded");
   const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
-  if (startsRuns && preview !== undefined) notePaused(action, preview, options, context);
+  if (mayRunPaused && preview?.paused) {
+    context.io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; --skip-paused leaves paused jobs out\n`);
+  }
   const started = await client.operations.begin(request);
-  if (startsRuns && hasPreview && preview === undefined) notePaused(action, preview, options, context);
+  if (mayRunPaused && hasPreview && preview === undefined) context.io.stderr.write("this includes paused jobs, if any match\n");
   await follow(started, client, options, context);
   if (!dryRun || preview === undefined) return;
   const { sample, total } = preview;
-  // Only the preview checks for dependent jobs.
-  const kept = action === "cancel" && preview.refused > 0 ? (await client.operations.get(started.operation_id)).done - total : 0;
-  if (kept > 0) context.io.stderr.write(`except for ${counted(kept, "job")} that others run after; --dependants deletes those too\n`);
   if (total > 0)
     context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);
-}
-
-function notePaused(action: BulkAction, preview: OperationPreview | undefined, { status }: BulkFlags, { io }: Context): void {
-  if (preview?.paused === 0 || ["paused", "scheduled", "waiting"].includes(status ?? "")) return;
-  if (preview === undefined) return void io.stderr.write("this includes paused jobs, if any match\n");
-  const instead =
-    action === "trigger"
-      ? "--status scheduled or --status waiting"
-      : "`pawl dead-letter redrive --all --skip-paused` with the same filters";
-  io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; ${instead} leaves paused jobs out\n`);
+  if (total > 0 && dependants) context.io.stderr.write("any other jobs that run after these would be deleted too\n");
 }
 
 export async function follow(started: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {

@@ -86,11 +86,11 @@ export function refusalText({ code, message }: { readonly code: string; readonly
 
 /** These commands send only filters that this version knows, so a server that doesn't know one is older. */
 function olderServerText({ message, field }: PawlError, invocation: Invocation): string | undefined {
-  if (!["ls", "redrive"].includes(invocation.command.name())) return undefined;
+  if (!["ls", "redrive"].includes(invocation.command.name()) && field !== "select.paused") return undefined;
   const text = "the server runs an older version, which doesn't support this; upgrade it, or choose another with --server";
   if (message.startsWith("there is no /api/v1/counts/")) return `--count: ${text}`;
   if (!message.startsWith(`${field}: unknown field`)) return undefined;
-  return withFlags(`${field === "paused" ? "skip_paused" : field}: ${text}`, invocation);
+  return withFlags(`${field?.endsWith("paused") ? "skip_paused" : field}: ${text}`, invocation);
 }
 
 export function inOwnWords(error: unknown, invocation: Invocation | undefined): unknown {

@@ -237,7 +237,8 @@ export class OperationRunner {
       if (job !== 0 && job < operation.end && selector.fits(job)) {
         const isForbidden = !selector.mayChange(job);
         const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
-        runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, dueMs, isForbidden);
+        const isKept = operation.isDry === true && state.version > 3 && selector.isKeptForFollowers(job);
+        runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }
       // Check the deadline right away if this iteration was slow, meaning that it found no match or had to search text.

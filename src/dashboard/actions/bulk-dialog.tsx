@@ -1,6 +1,6 @@
 // The confirmation dialog for a bulk operation. The node counts and names the jobs first, and for risky actions the user types the count.
 
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Action } from "./actions.ts";
 import { fetchApi, change, errorMessage } from "../app/api.ts";
 import { notice } from "./run-action.ts";
@@ -39,29 +39,20 @@ function usePreview(action: BulkVerb, select: Selection, isWanted = true): Previ
   return { ...counts, sample: body.flatMap(({ sample }) => sample), select, error };
 }
 
-/** Plans the operations to start. A selection can't exclude a state, so leaving out paused jobs takes one operation per other state. */
-function usePlan(what: BulkVerb, select: Selection, withPaused: boolean): { readonly all: Preview; readonly parts: readonly Preview[] } {
-  const all = usePreview(what, select);
-  const maySplit = what === "trigger" && !withPaused && select.status === undefined && all.paused < all.total;
-  const scheduled = usePreview(what, { ...select, status: "scheduled" }, maySplit);
-  const waiting = usePreview(what, { ...select, status: "waiting" }, maySplit);
-  const parts = [scheduled, waiting].filter(({ total, complete }) => total > 0 || !complete);
-  // Someone may pause a job after this count, so split anyway, unless that would only drop one-off jobs in other states.
-  const onlyDrops = all.paused === 0 && scheduled.complete && waiting.complete && scheduled.total + waiting.total < all.total;
-  return { all, parts: maySplit && !onlyDrops ? parts : [all] };
-}
-
 export function BulkDialog({ what, action, select, close, after }: BulkDialogProps) {
   const { label, warning } = action;
   const [withPaused, include] = useState(false);
-  const { all, parts } = usePlan(what, select, withPaused);
-  const started = useRef(new Set<Selection["status"]>());
+  const all = usePreview(what, select);
+  // This applies even if none is paused, because someone may pause a job after the count.
+  const skipsPaused = what === "trigger" && !withPaused && all.paused < all.total;
+  const unpaused = usePreview(what, { ...select, paused: false }, skipsPaused);
+  const chosen = skipsPaused ? unpaused : all;
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<string>();
   const [does, doing] = actionWords(what);
-  const number = parts.reduce((sum, { total }) => sum + total, 0);
-  const isCounted = all.complete && parts.every(({ complete }) => complete);
+  const number = chosen.total;
+  const isCounted = all.complete && chosen.complete;
   const isTyped = needsTyping(action.name, number);
   const isConfirmed = !isTyped || typed.replace(/[,.\s]/g, "") === String(number);
   const isReady = isCounted && number > 0 && isConfirmed && !isBusy;
@@ -70,10 +61,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
     setRefusal(undefined);
     try {
       const words = `${doing} ${describeSelection(select)}`;
-      for (const { select: part } of parts) {
-        if (!started.current.has(part.status)) await change(words, "POST", "/operations", bulkRequest(what, part));
-        started.current.add(part.status);
-      }
+      await change(words, "POST", "/operations", bulkRequest(what, chosen.select));
       notice.value = { text: `${words}. This continues even if you leave the page.` };
       close();
       after();
@@ -85,8 +73,8 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
   return (
     <FormDialog
       title={`${does} ${describeSelection(select)}?`}
-      error={refusal ?? all.error ?? parts.find(({ error }) => error)?.error}
-      command={parts.map((part) => bulkCommand(what, part.select)).join(" && ") || undefined}
+      error={refusal ?? all.error ?? chosen.error}
+      command={bulkCommand(what, chosen.select)}
       label={isBusy ? "Starting…" : label}
       isReady={isReady}
       submit={begin}
@@ -96,7 +84,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
       <p role="status">
         <b>{isCounted ? countedText(what, number, all.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
       </p>
-      <Targets ids={parts.flatMap(({ sample }) => sample)} total={number} />
+      <Targets ids={chosen.sample} total={number} />
       {what === "trigger" && all.complete ? <PausedQuestion {...all} isIncluded={withPaused} include={include} /> : null}
       {what === "cancel" && select.search !== undefined ? <p>{LITERAL_SEARCH}</p> : null}
       {all.managed === 0 || what === "trigger" ? null : (

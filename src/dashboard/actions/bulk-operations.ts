@@ -50,13 +50,15 @@ export function bulkCommand(action: BulkVerb, select: Selection): string {
   const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
   const others = Object.entries({ prefix, search, namespace, status, queue, type, "last-status": last, owner, "next-run": start });
   const options = [...pairs, ...others.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))];
-  return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...(options.length === 0 ? ["--all"] : options)]);
+  if (options.length === 0) options.push("--all");
+  if (select.paused === false) options.push("--skip-paused");
+  return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...options]);
 }
 
 /** Like "jobs with team=a, in queue etl", or "all jobs". */
 export function describeSelection(select: Operation["select"]): string {
   const { labels, prefix, search, status, queue, job_type: type, namespace, owner } = select as Selection;
-  const { last_status: last, start_time: start } = select as Selection;
+  const { last_status: last, start_time: start, paused } = select as Selection;
   const [from, to] = start?.split("/").map((at) => at && `${at.slice(0, 16).replace("T", " ")} UTC`) ?? [];
   const pairs = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
   const parts = [
@@ -64,6 +66,7 @@ export function describeSelection(select: Operation["select"]): string {
     ...(prefix === undefined ? [] : [`whose ID starts with ${prefix}`]),
     ...(search === undefined ? [] : [`that contain "${search}"`]),
     ...(status === undefined ? [] : [`that are ${status}`]),
+    ...(paused === undefined ? [] : [paused ? "that are paused" : "that aren't paused"]),
     ...(last === undefined ? [] : [`whose last result is ${last}`]),
     ...(owner === undefined ? [] : [`owned by ${owner}`]),
     ...(start === undefined ? [] : [`next due${from ? ` from ${from}` : ""}${to ? ` until ${to}` : ""}`]),

@@ -16,7 +16,7 @@ import type { JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { cancel, current, findJob, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
+import { cancel, current, findJob, hasDependants, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
 import { redrive } from "./applyfailures.ts";
 import { makeExecution, origin } from "./executions.ts";
 import { copiesReached, copyRefusal } from "./operationcopies.ts";
@@ -132,14 +132,15 @@ class Step {
     }
   }
 
-  private countRun({ first, count }: JobRange): void {
+  private countRun({ first, count, value }: JobRange): void {
     const {
       state,
       operation: { action },
     } = this;
-    if (state.everyNode.isEmpty) return void (this.done += count);
+    const isKept = action === "cancel" && value === 1;
+    if (state.everyNode.isEmpty && !isKept) return void (this.done += count);
     for (let job = first; job < first + count; job++) {
-      const refusal = copyRefusal(state, job, action);
+      const refusal = isKept && state.links.followersOf(job).length > 0 ? hasDependants(state, job) : copyRefusal(state, job, action);
       if (refusal === undefined) this.done += 1 + copiesReached(state, job, action);
       else this.note(refusal, job);
     }
@@ -165,15 +166,11 @@ class Step {
   private changeJob(ref: JobRef, dueMs: number): Reply | undefined {
     const {
       state,
-      operation: { action, running, dependants },
+      operation: { action },
       index,
     } = this;
-    if (action === "trigger") return trigger(state, { ...ref }, index);
-    if (action === "cancel") {
-      const bits = (running === "cancel" ? 1 : 0) | (dependants === "cancel" ? 2 : 0);
-      const refusal = state.jobs.is(ref.job, ref.generation, ref.revision) ? copyRefusal(state, ref.job, action) : undefined;
-      return refusal ?? cancel(state, { ...ref }, bits, "", index);
-    }
+    if (action === "trigger") return isLeftOut(state, this.operation, ref.job) ? stale : trigger(state, { ...ref }, index);
+    if (action === "cancel") return this.cancelJob(ref);
     const problem = current(state, ref);
     if (problem !== undefined) return problem;
     if (action === "pause") pauseRow(state, ref.job);
@@ -181,6 +178,18 @@ class Step {
     else resumeRow(state, ref.job, dueMs);
     state.jobs.rows.touch(ref.job);
     return undefined;
+  }
+
+  /** Deletes a job, and counts the dependents that go with it. */
+  private cancelJob(ref: JobRef): Reply {
+    const { state, operation, index } = this;
+    const bits = (operation.running === "cancel" ? 1 : 0) | (operation.dependants === "cancel" ? 2 : 0);
+    const refusal = state.jobs.is(ref.job, ref.generation, ref.revision) ? copyRefusal(state, ref.job, "cancel") : undefined;
+    const otherFollowers = (): number => state.links.size - Number(state.links.followerOf(ref.job) !== undefined);
+    const before = otherFollowers();
+    const reply = refusal ?? cancel(state, { ...ref }, bits, "", index);
+    if (state.version > 3 && operation.dependants === "cancel") this.done += before - otherFollowers();
+    return reply;
   }
 
   /** Counts a job as done or refused. Returns false to stop the step if the job has changed or has dependents left to cancel (W2). */
@@ -210,7 +219,7 @@ class Step {
   redrive(items: Uint8Array): void {
     for (const { isForbidden, jobId, sequence } of decodeLetters(items)) {
       if (isForbidden) this.forbid(() => jobId);
-      else {
+      else if (!isLeftOut(this.state, this.operation, findJob(this.state, jobId))) {
         const { isDry, steps } = this.operation;
         const reply = isDry === true ? stepsRefusal(this.state, jobId, steps) : redrive(this.state, jobId, sequence, this.index, steps);
         if (reply?.kind === "refused") this.refuse(() => jobId, reply.code, reply.message);
@@ -236,6 +245,11 @@ class Step {
     }
     this.stoppedAt = at === count ? undefined : String(at);
   }
+}
+
+/** Whether `select.paused` excludes the job. Apply checks this again, because the job may have been paused since the leader read it. */
+export function isLeftOut({ jobs }: State, { select }: Pick<OperationFields, "select">, job: number): boolean {
+  return select.paused !== undefined && select.paused !== jobs.has(job, jobFlags.paused);
 }
 
 /** Returns the refusal that a redrive of this dead letter would get because of its stored steps, so that a dry run can report it. */

@@ -25,6 +25,8 @@ export type Selection = {
   readonly status?: string | undefined;
   readonly queue?: string | undefined;
   readonly jobType?: string | undefined;
+  /** For a trigger or redrive. Requires state version 4. */
+  readonly paused?: boolean | undefined;
 };
 
 export type RefusedChange = { readonly jobId: string; readonly code: string; readonly message: string };

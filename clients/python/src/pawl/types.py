@@ -1994,6 +1994,7 @@ class OperationsStartSelect(TypedDict, total=False):
             "unknown", "retrying", "sleeping", "cancelling"]
     queue: str
     job_type: str
+    paused: bool
 
 
 class _OperationsPreviewResponseRequired(TypedDict):

@@ -2,6 +2,7 @@
 
 import type { Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
+import { isLeftOut } from "../../../jobs/apply/applyoperations.ts";
 import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { RedriveStepItem } from "../../../jobs/operationitems.ts";
@@ -16,10 +17,11 @@ import { JobScan } from "../../../jobs/views/jobscan.ts";
 import { isSelected } from "../../../jobs/views/manychanges.ts";
 import { searchBy } from "../../../jobs/views/searchtext.ts";
 import { jobStatus } from "../../../jobs/views/show.ts";
+import { limits } from "../../../limits.ts";
 import { hasTraits } from "./tablesearch.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 
-type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index">;
+type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants">;
 
 export class JobSelector {
   readonly filter: JobFilter;
@@ -65,6 +67,7 @@ export class JobSelector {
     if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
+    if (isLeftOut(this.state, this.operation, job)) return false;
     const { namespaces } = this.filter;
     if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
     // Exclude jobs that were created after the operation began. New jobs take the lowest free row, so any new job in the scanned range must
@@ -79,15 +82,35 @@ export class JobSelector {
   private goesWithParent(job: number): boolean {
     const parent = this.state.everyNode.copies.get(job)?.parent;
     if (parent === undefined) return false;
-    const isChanged = this.parents.get(parent) ?? this.changesParent(parent);
+    const isChanged = this.parents.get(parent) ?? this.changes(parent);
     this.parents.set(parent, isChanged);
     return isChanged;
   }
 
-  private changesParent(parent: number): boolean {
+  /**
+   * Whether a deletion would refuse the job, because others still run after it. A deletion goes by row, so each dependent must be selected
+   * and have an earlier row. The search ends after a page of such dependents, and takes the rest as deleted.
+   */
+  isKeptForFollowers(job: number): boolean {
+    const { state, operation } = this;
+    if (operation.action !== "cancel" || operation.dependants === "cancel" || !state.jobs.has(job, jobFlags.followed)) return false;
+    const deleted = new Set([job]);
+    for (const upstream of deleted) {
+      const followers = state.links.followersOf(upstream);
+      if ((followers.last() ?? 0) > upstream) return true;
+      for (const follower of followers.first(limits.pageMax)) {
+        if (!deleted.has(follower) && !this.changes(follower)) return true;
+        if (deleted.add(follower).size > limits.pageMax) return false;
+      }
+    }
+    return false;
+  }
+
+  /** Checks a job that the table search hasn't found against the whole selection. */
+  private changes(job: number): boolean {
     const { state, filter, operation, rights } = this;
-    if (new JobScan(state, filter).next(parent, parent + 1) !== parent || !this.fits(parent) || !this.mayChange(parent)) return false;
-    const definition = definitionOf(state, parent);
+    if (new JobScan(state, filter).next(job, job + 1) !== job || !this.fits(job) || !this.mayChange(job)) return false;
+    const definition = definitionOf(state, job);
     return isSelected(operation, definition.jobId, specOf(definition), rights);
   }
 
@@ -115,6 +138,7 @@ export class JobSelector {
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;
     if (job === 0 && ended === undefined) return undefined;
+    if (isLeftOut(state, operation, job)) return undefined;
     const definition = ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition);
     const spec = specOf(definition);
     const status = ended === undefined ? jobStatus(state, job) : ended.status;

@@ -35,9 +35,9 @@ type Preview = {
 
 export async function previewOperation(sources: PreviewSources, read: Read, query: PreviewQuery): Promise<SurveyAnswer> {
   const { state } = sources;
-  const { kind, action, select, reader = 0 } = query;
+  const { kind, action, select, dependants, reader = 0 } = query;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
-  const operation = { action, select, byWords: selectsByWords(state, query), index: state.appliedIndex };
+  const operation = { action, select, dependants, byWords: selectsByWords(state, query), index: state.appliedIndex };
   const counts = { total: 0, refused: 0, paused: 0, managed: 0 };
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
@@ -63,11 +63,11 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
 function scanJobs({ state, jobs }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
   const { query, counts, selector } = preview;
   const { action } = query;
-  const isKept = action === "cancel" && query.dependants !== "cancel" ? keptForFollowers(state, query.cursor) : undefined;
   return jobs.scan(read, selector().filter, query.cursor, {
     active: (job, table) => {
       if (!selector().fits(job)) return undefined;
-      if (!selector().mayChange(job) || copyRefusal(state, job, action) !== undefined || isKept?.(job)) return void counts.refused++;
+      const isKept = copyRefusal(state, job, action) !== undefined || selector().isKeptForFollowers(job);
+      if (isKept || !selector().mayChange(job)) return void counts.refused++;
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
       // The selector reads the definition of a job in a reused row.
@@ -76,21 +76,6 @@ function scanJobs({ state, jobs }: PreviewSources, read: Read, preview: Preview)
       return void preview.name(jobId, uid);
     },
   });
-}
-
-/**
- * A deletion goes by row, and refuses a job that others still run after. Call the result with the selected jobs in that order.
- * Rows that an earlier request scanned are taken as deleted, so the total is never too low.
- */
-function keptForFollowers({ jobs, links }: State, cursor: string | undefined): (job: number) => boolean {
-  const scanned = Number(cursorOf(cursor, "n")[1] ?? 0);
-  const deleted = new Set<number>();
-  return (job) => {
-    const followers = jobs.has(job, jobFlags.followed) ? links.followersOf(job).first(limits.pageMax) : [];
-    if (followers.some((each) => each > scanned && !deleted.has(each))) return true;
-    if (jobs.has(job, jobFlags.follows)) deleted.add(job);
-    return false;
-  };
 }
 
 /** How many paused jobs the action reaches through this one. Only a deletion reaches the paused copies of a job that isn't paused. */
