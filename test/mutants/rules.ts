@@ -28,7 +28,7 @@ export const timelines: readonly string[] = [
   ...lettered("H19", "f"),
   ...lettered("H20", "d"),
   ...lettered("H21", "b"),
-  ...lettered("H22", "f"),
+  ...lettered("H22", "g"),
   ...lettered("H23", "f"),
   ...lettered("H24", "f"),
   ...lettered("H25", "h"),
