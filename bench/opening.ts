@@ -1,5 +1,5 @@
 // Measures how long the dashboard takes to load in a local browser, starting when a sign-in link is opened. Two times are reported: when
-// the headline shows its statistics, and when the whole overview is rendered.
+// the headline shows its statistics, and when the overview's last section is rendered.
 // (P1) The page records the render times itself, using its own clock.
 // (P2) Each page load simulates a new visitor, with an empty cache and no session.
 
@@ -18,7 +18,7 @@ const DRAWN = `globalThis.drawn = Promise.all([".facts b", ".two section"].map((
   look();
 })));`;
 
-type LoadTimes = readonly [figuresMs: number, allMs: number];
+type LoadTimes = readonly [figuresMs: number, sectionMs: number];
 
 /** Returns no results if Chromium isn't installed. */
 export async function timePageLoads(cluster: BenchCluster, node: BenchNode, times: number): Promise<Figure[]> {
@@ -66,8 +66,8 @@ function summarize(name: string, all: readonly LoadTimes[]): Figure[] {
     known([
       { figure: "headline and figures, p50", value: of(0, 0.5), unit: "ms", aim: "<= 1000" },
       { figure: "headline and figures, longest", value: of(0, 1), unit: "ms", aim: "<= 1000" },
-      { figure: "all of the overview, p50", value: of(1, 0.5), unit: "ms", aim: "<= 1000" },
-      { figure: "all of the overview, longest", value: of(1, 1), unit: "ms", aim: "<= 1000" },
+      { figure: "last section, p50", value: of(1, 0.5), unit: "ms", aim: "<= 1000" },
+      { figure: "last section, longest", value: of(1, 1), unit: "ms", aim: "<= 1000" },
     ]),
   );
 }
