@@ -106,6 +106,11 @@ export class Flow {
     this.isReady = isReady;
   }
 
+  /** Whether its due runs must wait for an unapplied entry that queues earlier ones. */
+  get isBehindQueueing(): boolean {
+    return !this.isReady && (this.share.queueing[this.priority] as number) > 0;
+  }
+
   /** The heap that holds this flow while it has runs that can start. */
   get group(): Heap<Flow> {
     const { ready, due, resumed } = this.share.groups[this.priority] as FlowGroup;

@@ -371,8 +371,7 @@ export class Planner {
 
   /** A session with a free slot and what those of the line need, taken in turn; 0 for none. */
   private place(line: Line, isBarred = this.isClaimed): number {
-    const { share, priority, isReady } = line.flow;
-    if (!isReady && (share.queueing[priority] as number) > 0) return 0;
+    if (line.flow.isBehindQueueing) return 0;
     this.asking = line;
     const session = this.pools.take(line, isBarred);
     if (session === 0) return 0;
@@ -463,6 +462,8 @@ export class Planner {
     const session = this.place(line);
     const isFullSkip = state.version > 1 && overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
     if (session === 0 && !isFullSkip && (!this.isToQueue(nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
+    // With slots free, it waits only for those ahead to be queued. If it were queued too, later runs would overtake it (P4).
+    if (session === 0 && !isFullSkip && this.pools.free > 0 && line.flow.isBehindQueueing) return 0;
     if (session === 0 && !isFullSkip) this.countQueueing(line);
     const isNewest = !isCaughtUp && (overlap === "queue" || overlap === "cancel_running");
     const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;

@@ -226,8 +226,13 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H9", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
-    find: "    if (!isReady && (share.queueing[priority] as number) > 0) return 0;\n",
+    find: "    if (line.flow.isBehindQueueing) return 0;\n",
     put: "",
+  }),
+  mutant("H9", "a run is queued although a slot is free, and loses its place", "test/planner/burst.test.ts", {
+    file: "src/planner/planner.ts",
+    find: "this.pools.free > 0 && line.flow.isBehindQueueing",
+    put: "false",
   }),
   mutant("H8d", "a late acknowledgement from an old process restores a member's vote", "test/raft/membership.test.ts", {
     file: "src/raft/core.ts",

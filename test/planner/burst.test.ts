@@ -7,6 +7,7 @@ import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import { limits } from "../../src/limits.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { HOUR, Machine, NOON, SECOND, at, everySecond, spec } from "../jobs/machine.ts";
+import fc from "../support/fc.ts";
 import { Leader } from "./leader.ts";
 
 const priorities = ["high", "medium", "low"] as const;
@@ -40,8 +41,7 @@ function complete({ machine }: Leader, left: number): void {
   if (writer.count > 0) machine.entry([{ kind: "results", items: writer.take() }]);
 }
 
-/** Plans, with two entries on their way at a time, and completes until nothing is due. Priorities and due times in the order of starts. */
-function drain(leader: Leader, each: (step: number) => void, most?: number, stepMs = 10): Started[] {
+function watchStarts(leader: Leader): Started[] {
   const { state } = leader.machine;
   const started: Started[] = [];
   state.watcher = {
@@ -51,6 +51,13 @@ function drain(leader: Leader, each: (step: number) => void, most?: number, step
       started.push({ rank, dueMs: state.live.scheduledAtMs[slot] as number });
     },
   };
+  return started;
+}
+
+/** Plans, with two entries on their way at a time, and completes until nothing is due. Priorities and due times in the order of starts. */
+function drain(leader: Leader, each: (step: number) => void, most?: number, stepMs = 10): Started[] {
+  const { state } = leader.machine;
+  const started = watchStarts(leader);
   for (let step = 0; state.jobs.pool.count > 0; step++) {
     assert.ok(step < 100_000, "the burst finds no end");
     const first = leader.plan(undefined, most);
@@ -66,13 +73,17 @@ function drain(leader: Leader, each: (step: number) => void, most?: number, step
 
 type Started = { readonly rank: number; readonly dueMs: number };
 
-/** Within a priority in due order; and as long as all priorities wait, each has its share of any 21 starts in a row. */
-function assertInOrder(started: readonly Started[]): void {
+function assertInDueOrder(started: readonly Started[]): void {
   const lastMs = [0, 0, 0];
   for (const [i, { rank, dueMs }] of started.entries()) {
     assert.ok(dueMs >= (lastMs[rank] as number), `start ${i} of ${priorities[rank]}: due at ${dueMs}, behind ${lastMs[rank]}`);
     lastMs[rank] = dueMs;
   }
+}
+
+/** Within a priority in due order; and as long as all priorities wait, each has its share of any 21 starts in a row. */
+function assertInOrder(started: readonly Started[]): void {
+  assertInDueOrder(started);
   const shared = started.slice(0, Math.min(...priorities.map((_, rank) => started.findLastIndex((each) => each.rank === rank))));
   for (let from = 0; from + 21 <= shared.length; from++) {
     const counts = [0, 0, 0];
@@ -117,7 +128,28 @@ test("P4: what is on its way to be queued is not overtaken by what is due behind
   assert.equal(started.length, jobs - SLOTS - startedBy(behind, later));
   assertInOrder(started);
   assert.equal(startedBy(behind), 0, "nothing starts that is behind what is queued");
-  assert.ok((behind?.count ?? 0) > 0, "but it is queued as well");
+});
+
+test("P4: a burst keeps its order when it stalls with several entries in flight", () => {
+  const moves = fc.array(fc.constantFrom("plan", "plan", "apply", "complete", "stall"), { maxLength: 30 });
+  const property = fc.property(moves, (drawn) => {
+    const leader = burst(400);
+    const started = watchStarts(leader);
+    const inFlight: (Planned | undefined)[] = [];
+    leader.settle();
+    leader.pass(limits.queueAfterMs);
+    for (const move of drawn) {
+      if (move === "plan") inFlight.push(leader.plan(undefined, 20));
+      else if (move === "apply") leader.apply(inFlight.shift());
+      else if (move === "complete") complete(leader, 0);
+      else leader.pass(limits.rereadMs);
+    }
+    for (const planned of inFlight) leader.apply(planned);
+    started.push(...drain(leader, () => undefined));
+    assert.equal(started.length, 400);
+    assertInDueOrder(started);
+  });
+  fc.assert(property, { numRuns: 20, examples: [[["plan", "complete", "plan", "apply", "plan", "plan"]]] });
 });
 
 test("P4: what is due later with a higher priority overtakes all that waits", () => {
