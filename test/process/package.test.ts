@@ -77,10 +77,11 @@ test("a clone that was never built builds itself before it is packed", async (t)
   symlinkSync(join(root, "node_modules"), join(clone, "node_modules"));
   mkdirSync(join(clone, "src"));
   writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
+  writeFileSync(join(clone, "src", "limits.ts"), "export const limits: object = {};\n");
   for (const name of ["dashboard", "base/native"]) cpSync(join(root, "src", name), join(clone, "src", name), { recursive: true });
   writeFileSync(join(clone, "src", "dashboard", "main.tsx"), 'document.title = "Pawl";');
   const { stdout } = await run("tar", ["-tzf", await pack(clone, clone)]);
-  const compiled = ["dist/index.d.ts", "dist/index.js"];
+  const compiled = ["dist/index.d.ts", "dist/index.js", "dist/limits.d.ts", "dist/limits.js"];
   const native = readdirSync(join(root, "src/base/native")).map((name) => `dist/base/native/${name}`);
   const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, ...native, "package.json"].sort();
   const [pages, others] = [true, false].map((isPage) => {
