@@ -430,6 +430,8 @@ export class Planner {
     const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared, job));
     const isCaughtUp = state.version > 1 && dueMs <= judgedAtMs;
     if (this.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
+    // With slots free, it waits only for those ahead to be queued. If it were queued too, later runs would overtake it (P4).
+    if (this.pools.free > 0 && line.flow.isBehindQueueing) return 0;
     let written = 0;
     if (isMisfire(state, job, dueMs, judgedAtMs, spec)) {
       const fire = (atMs: number, nextMs: number): void => this.fire(line, job, atMs, nextMs, this.placeOrQueue(line), isCaughtUp);
@@ -462,8 +464,6 @@ export class Planner {
     const session = this.place(line);
     const isFullSkip = state.version > 1 && overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
     if (session === 0 && !isFullSkip && (!this.isToQueue(nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
-    // With slots free, it waits only for those ahead to be queued. If it were queued too, later runs would overtake it (P4).
-    if (session === 0 && !isFullSkip && this.pools.free > 0 && line.flow.isBehindQueueing) return 0;
     if (session === 0 && !isFullSkip) this.countQueueing(line);
     const isNewest = !isCaughtUp && (overlap === "queue" || overlap === "cancel_running");
     const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;

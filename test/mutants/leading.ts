@@ -226,7 +226,7 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H9", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
-    find: "    if (line.flow.isBehindQueueing) return 0;\n",
+    find: "    if (session === 0 && !isFullSkip) this.countQueueing(line);\n",
     put: "",
   }),
   mutant("H9", "a run is queued although a slot is free, and loses its place", "test/planner/burst.test.ts", {

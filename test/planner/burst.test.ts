@@ -12,6 +12,7 @@ import { Leader } from "./leader.ts";
 
 const priorities = ["high", "medium", "low"] as const;
 const SLOTS = 50;
+const MISFIRE_MS = 61_000;
 
 /** A leader over so many one-shots, due within one second in no order, every third of each priority. */
 function burst(jobs: number): Leader {
@@ -19,7 +20,7 @@ function burst(jobs: number): Leader {
   const { machine } = leader;
   for (let i = 0; i < jobs; i++) {
     const dueMs = NOON + 1 + ((i * 617) % 1000);
-    machine.create(`j${i}`, spec(at(dueMs), { priority: priorities[i % 3] as "low" }), dueMs);
+    machine.create(`j${i}`, spec(at(dueMs), { priority: priorities[i % 3] as "low", timeoutMs: HOUR }), dueMs);
   }
   for (const node of ["a", "b"]) machine.up(node, { slots: SLOTS / 2 });
   leader.pass(SECOND);
@@ -130,14 +131,14 @@ test("P4: what is on its way to be queued is not overtaken by what is due behind
   assert.equal(startedBy(behind), 0, "nothing starts that is behind what is queued");
 });
 
-test("P4: a burst keeps its order when it stalls with several entries in flight", () => {
+test("P4: a burst keeps its order when it stalls or misfires with several entries in flight", () => {
   const moves = fc.array(fc.constantFrom("plan", "plan", "apply", "complete", "stall"), { maxLength: 30 });
-  const property = fc.property(moves, (drawn) => {
+  const property = fc.property(moves, fc.constantFrom(limits.queueAfterMs, MISFIRE_MS), (drawn, lateMs) => {
     const leader = burst(400);
     const started = watchStarts(leader);
     const inFlight: (Planned | undefined)[] = [];
     leader.settle();
-    leader.pass(limits.queueAfterMs);
+    leader.pass(lateMs);
     for (const move of drawn) {
       if (move === "plan") inFlight.push(leader.plan(undefined, 20));
       else if (move === "apply") leader.apply(inFlight.shift());
@@ -149,7 +150,8 @@ test("P4: a burst keeps its order when it stalls with several entries in flight"
     assert.equal(started.length, 400);
     assertInDueOrder(started);
   });
-  fc.assert(property, { numRuns: 20, examples: [[["plan", "complete", "plan", "apply", "plan", "plan"]]] });
+  const overtaking = ["plan", "complete", "plan", "apply", "plan", "plan"] as const;
+  fc.assert(property, { numRuns: 20, examples: [[[...overtaking], limits.queueAfterMs], [[...overtaking], MISFIRE_MS]] });
 });
 
 test("P4: what is due later with a higher priority overtakes all that waits", () => {
