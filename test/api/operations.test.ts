@@ -56,6 +56,8 @@ test("invalid requests, and those that would hit all jobs by mistake, are reject
     [{ action: "pause", select: {} }, 422, "select"],
     [{ action: "cancel", select: { labels: {} } }, 422, "select"],
     [{ action: "redrive", select: { last_status: "failed" } }, 422, "select.last_status"],
+    [{ action: "trigger", select: { paused: false } }, 422, "select"],
+    [{ action: "pause", select: { queue: "a", paused: false } }, 422, "select.paused"],
     [{ action: "cancel", select: { search: "" } }, 400, "select.search"],
     [{ action: "cancel", select: { search: "a\nb" } }, 400, "select.search"],
     [{ action: "pause" }, 400, "select"],

@@ -31,6 +31,16 @@ export const operating: readonly Mutant[] = [
     find: "!isLeftOut(this.state, this.operation, findJob(this.state, jobId))",
     put: "true",
   }),
+  mutant("H22b", "a job is triggered although a bulk pause has reached it since", steps, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "isLeftOut(state, this.operation, ref.job) ? stale : ",
+    put: "",
+  }),
+  mutant("H22b", "an operation runs the paused jobs that it should leave out", SEEDS, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "select.paused !== undefined && select.paused !== jobs.has(job, jobFlags.paused)",
+    put: "false",
+  }),
   mutant("H22g", "a dry run counts a job that its dependents keep", copies, {
     file: "src/cluster/upkeep/operations.ts",
     find: "isKept ? 1 : dueMs",

@@ -9,7 +9,7 @@ import { dueTimes } from "../../src/cluster/answers/duetimes.ts";
 import { operationViews } from "../../src/cluster/answers/operationviews.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
-import { findJob } from "../../src/jobs/apply/applychanges.ts";
+import { findJob, pauseRow } from "../../src/jobs/apply/applychanges.ts";
 import { endExecution } from "../../src/jobs/apply/executions.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { endings } from "../../src/jobs/history.ts";
@@ -187,7 +187,8 @@ for (const action of ["trigger", "redrive"] as const) {
     const request = { action, select: { paused: false } };
     const number = cluster.begin(request);
     const seen = (await cluster.step()) as Command[];
-    cluster.change({ kind: "pause", jobId: "job-2" });
+    // Like a bulk pause, this keeps the job's revision.
+    pauseRow(state, 2);
     cluster.apply(seen);
     const { done, refused } = await cluster.finish(number);
     assert.deepEqual([done, refused, Array.from(state.jobs.liveCount.slice(1, 4))], [1, 0, [0, 0, 1]]);

@@ -71,6 +71,9 @@ export class ManyJobs {
     this.asked = operations.rows.size + 1;
     const action = operations.rows.size % 2 === 0 ? "pause" : "resume";
     const select = version >= 3 && operations.rows.size % 3 !== 0 ? { search: PREFIX.slice(1).toUpperCase() } : { prefix: PREFIX };
+    if (version >= 4 && operations.rows.size % 5 === 1) {
+      return { kind: "operate", action: "trigger", select: { ...select, paused: false }, rate: PER_SECOND };
+    }
     return { kind: "operate", action, select, rate: PER_SECOND };
   }
 
@@ -91,8 +94,15 @@ export class ManyJobs {
       if (!isOwn(operation) || operation.endedAtMs === 0 || this.seen.has(operation.number)) continue;
       this.seen.add(operation.number);
       this.ended++;
-      this.whole(operation);
+      if (operation.action === "trigger") this.checkTrigger(operation);
+      else this.whole(operation);
     }
+  }
+
+  private checkTrigger({ number, done, refused }: OperationRow): void {
+    const own = Array.from({ length: JOBS }, (_, at) => findJob(this.state, `${PREFIX}${at}`));
+    const { length } = own.filter((job) => job !== 0 && !this.state.jobs.has(job, jobFlags.paused));
+    demand(done + refused === length, "I16", `operation ${number} tried to run ${done + refused} jobs, but ${length} aren't paused`);
   }
 
   private whole({ number, action, done, refused }: OperationRow): void {

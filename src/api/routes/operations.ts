@@ -113,8 +113,9 @@ function throwNotFound(id: string): never {
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
   const { action, all, rate, dry_run: isDry, running, dependants, steps } = body;
   const select = selectionOf(body);
-  if (Object.keys(select).length === 0 && all !== true) {
-    throw new PawlError("unprocessable", 'select: is empty; to select all jobs, set "all": true', { field: "select" });
+  if (Object.keys(select).every((name) => name === "paused") && select.paused !== true && all !== true) {
+    const problem = select.paused === undefined ? "is empty" : "only leaves out paused jobs";
+    throw new PawlError("unprocessable", `select: ${problem}; to select all jobs, set "all": true`, { field: "select" });
   }
   if (action !== "cancel" && (running ?? dependants) !== undefined) {
     const field = running === undefined ? "dependants" : "running";

@@ -42,7 +42,7 @@ export function selectionOf(filters: Filters, nowMs: number): Selection | undefi
 }
 
 export function bulkRequest(action: BulkVerb, select: Selection): object {
-  return { action, select, ...(Object.keys(select).length === 0 ? { all: true } : {}) };
+  return { action, select, ...(Object.keys(select).every((name) => name === "paused") ? { all: true } : {}) };
 }
 
 export function bulkCommand(action: BulkVerb, select: Selection): string {
