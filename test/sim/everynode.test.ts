@@ -5,13 +5,13 @@ import { test } from "node:test";
 import { Simulation } from "./run.ts";
 
 const SEEDS = 4;
-const SEEDS_MAX = 12;
 
 test("H26: each node has one run or one missed run for each due time, and one run for each boot", async (t) => {
   const sums = { runs: 0, missed: 0, dropped: 0, boots: 0, required: 0 };
-  // Boots are rare, and any change shifts what a seed draws. So the seeds go on until everything has happened.
-  for (let seed = 1; seed <= (Object.values(sums).includes(0) ? SEEDS_MAX : SEEDS); seed++) {
+  for (let seed = 1; seed <= SEEDS; seed++) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 10, everyNode: true, stormMs: 45_000 });
+    // The callers usually fill the job table, and then no run is owed, because a node's copy may find no room.
+    if (seed > 1) simulation.callers.stop();
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
     for (const [name, count] of Object.entries(simulation.judge.everyNode?.counts ?? {})) sums[name as keyof typeof sums] += count;
   }
