@@ -43,7 +43,7 @@ type Point = readonly [x: number, y: number];
 export function estimateNeeds(workload: Workload, records: Records = readRecord): Needs {
   const read = readerOf(records);
   const drained = read("burst", "drained");
-  const load = (workload.runsPerDay / read("peak", "due") + workload.oneShotsPerDay / drained) / DAY_SECONDS;
+  const load = (workload.runsPerDay / read("sustained", "due") + workload.oneShotsPerDay / drained) / DAY_SECONDS;
   const clusters = Math.ceil(Math.max(workload.jobs / limits.jobsGrownMax, load));
   const { jobs, runsPerDay, oneShotsPerDay, peak } = workload;
   const share = {
@@ -131,7 +131,6 @@ function estimateLateness(workload: Workload, read: Read): number {
   return Math.max(
     read("quiet", "lateness p95"),
     rate > read("quiet", "due") ? read("sustained", "lateness p95") : 0,
-    rate > read("sustained", "due") ? read("peak", "lateness p95") : 0,
     workload.jobs > MILLION ? read("scale-3", firing) : 0,
     workload.jobs > read("scale-3", "schedules") ? read("grown", firing) : 0,
   );
