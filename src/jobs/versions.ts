@@ -7,6 +7,7 @@
 // (V2) An entry that needs more than this build understands is never skipped nor applied in part: the node stops and says so.
 
 import { PawlError } from "../base/errors.ts";
+import { NEWEST_STATE_VERSION } from "../base/state-versions.ts";
 import { Bulk } from "./bulk.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { planType, planTypesIn, resultsAreWhole } from "./items.ts";
@@ -38,7 +39,7 @@ export const GROW_VERSION = 3;
 
 /** What this build knows. A kind that is added later goes behind the others, with the version that it came with. */
 export const ownVersions: Versions = {
-  max: 4,
+  max: NEWEST_STATE_VERSION,
   commands: new Map(since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)))
     .set(commandKind.copies, 3)
     .set(commandKind.grow, GROW_VERSION)
