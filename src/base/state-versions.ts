@@ -6,7 +6,52 @@ export const NEWEST_STATE_VERSION = 5;
 
 /** The state version that introduced each behaviour. */
 export const introducedIn = {
+  deadLetters: 2,
+  namespaces: 2,
+  certificateNotices: 2,
+  secrets: 2,
+  nodeOffers: 2,
+  remoteWorkers: 2,
+  alerts: 2,
+  /** Runs that catch up wait for each other, whatever the overlap policy. */
+  orderedCatchUp: 2,
+
+  growth: 3,
+  archiving: 3,
+  /** The outcomes `warned` and `gaveUp`. */
+  warnedOutcomes: 3,
+  /** An alert keeps the events of a message that failed. */
+  alertRedelivery: 3,
+  numberedChainRuns: 3,
+  runInputs: 3,
+  /** A person's unrestricted token has that person's grants. */
+  ownerGrants: 3,
+  /** Workers understand the payload fields that `older-workers.ts` lists. */
+  workerFields: 3,
+
   steps: 4,
+  pods: 4,
+  scopedWorkers: 4,
+  progress: 4,
+  healthReports: 4,
+  searchByWords: 4,
+  sealedCursors: 4,
+  /** Workers and stopped nodes know the members' API addresses. */
+  memberLists: 4,
+  applyFeatures: 4,
+  deletedDependantCounts: 4,
+  /** A job keeps its due times, counts and limits when it becomes an every-node job, or stops being one. */
+  everyNodeConversion: 4,
+  /** An every-node job accounts for copies that are overdue, finished or waiting for room. */
+  trackedCopies: 4,
+  upserts: 4,
+  countedAlertEvents: 4,
+  /** A job's due times wait through a change while its queue is paused or its node is away. */
+  changesDuringBreaks: 4,
+  /** Concurrency keys can't take all the room for policies. */
+  classReserve: 4,
+  /** A restored cluster knows where it branched off. */
+  lineage: 4,
 
   /** An accepted one-off job waits for room, a cancellation is final, and a pause creates no runs. */
   lifeCycleRules: 5,

@@ -1,6 +1,7 @@
 // Tracks the attempts assigned to one HTTP worker session, and reports their results to the leader. The list of attempts is derived from
 // the replicated state, so any member can rebuild it at any time, in the same order.
 
+import { supports } from "../base/state-versions.ts";
 import { executionId } from "../base/token.ts";
 import { specFrom } from "../definition/stored.ts";
 import type { HeldAttempt } from "../jobs/attach.ts";
@@ -130,7 +131,8 @@ export class Assignments {
         continue;
       }
       assigned.sinceMs ??= clocks.nowMs;
-      if (state.version > 2 && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot)) assigned.jobId = definition.jobId;
+      if (supports(state, "archiving") && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot))
+        assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
       bytes += definition.specJson.length + aboutBytes(state, assigned.slot, definition, recordOf);
@@ -167,7 +169,7 @@ export class Assignments {
 
   /** Whether the leader may be an older version, which would drop any result batch that contains `warned` or `gaveUp`. */
   private get mayHaveOlderLeader(): boolean {
-    return this.state.version < 3;
+    return !supports(this.state, "warnedOutcomes");
   }
 
   private startOf({ slot }: Assignment, durationMs: number | undefined, { wallMs }: CallClocks): number {

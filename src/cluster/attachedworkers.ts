@@ -5,9 +5,10 @@
 // (G4) In each event loop turn, the workers' messages go to the leader as one batch. The replies are batched too.
 // (G5) Attempts that a worker ran for another cluster are ignored, since their tokens mean nothing here.
 
+import { supports } from "../base/state-versions.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { HistoryRow } from "../jobs/history.ts";
-import { PODS_PENDING, PODS_VERSION } from "../jobs/pods.ts";
+import { PODS_PENDING } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -114,7 +115,7 @@ export class AttachedWorkers {
     const state = this.behind()?.replica.state;
     // If this node isn't ready, don't respond. The worker will then try another member.
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;
-    if (state.version < PODS_VERSION) {
+    if (!supports(state, "pods")) {
       if (told.offer.pool !== undefined) return this.post({ kind: "refused", connection, refusal: PODS_PENDING });
       // Drop `withdrawn`, the list of job types that the worker can't run right now. Older members would ignore the list, so they would
       // start runs that newer members refuse, and the replicas would diverge.

@@ -4,7 +4,7 @@
 // - Anything that this member keeps between calls is only a cache.
 
 import { PawlError } from "../base/errors.ts";
-import { STEPS_VERSION } from "../definition/steps.ts";
+import { supports } from "../base/state-versions.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import { OUTDATED } from "../jobs/apply/applysteps.ts";
 import type { State } from "../jobs/state.ts";
@@ -16,7 +16,6 @@ import type { System } from "../system.ts";
 import type { CallingWorker, CallMessage, CallReply, CallVerdict, StepVerdict, TakeCall } from "../worker/remote/calls.ts";
 import { Assignments, type CallClocks } from "./assignments.ts";
 import { scopeRefusal } from "../dispatch/attaching.ts";
-import { PROGRESS_VERSION } from "./answers/results/progress.ts";
 import type { Answering } from "./leading/proposals.ts";
 
 export type CallingHost = {
@@ -161,7 +160,7 @@ export class HttpWorkers {
 
   private answer({ id }: OpenCall, verdict: CallVerdict): void {
     this.close(id);
-    const takesProgress = verdict.kind === "taken" && (this.io.state()?.version ?? 0) >= PROGRESS_VERSION;
+    const takesProgress = verdict.kind === "taken" && supports(this.io.state() ?? 0, "progress");
     this.io.reply(takesProgress ? { id, ...verdict, takesProgress } : { id, ...verdict });
   }
 
@@ -219,7 +218,7 @@ export class HttpWorkers {
     // A worker announces its support for steps only after a member has offered the feature. Its session is already open by then, so we
     // record that support with a separate, empty write.
     const declares = caller.about.offer.steps === true && !caller.isDeclaring;
-    if (declares && state.version >= STEPS_VERSION && state.nodes.withSession(session)?.worker?.offer.steps !== true) {
+    if (declares && supports(state, "steps") && state.nodes.withSession(session)?.worker?.offer.steps !== true) {
       caller.isDeclaring = true;
       this.io.submit({ kind: "store_steps", writes: [], session }, 0, (reply) => {
         if (reply instanceof PawlError) caller.isDeclaring = false;
@@ -255,7 +254,7 @@ export class HttpWorkers {
     if (call.highest > state.tokenCounter) return nowMs - call.arrivedAtMs < limits.takeBehindMs ? undefined : { kind: "ahead" };
     // Refuse steps and snoozes until the cluster is upgraded, since an older leader would drop a snooze and any results sent with it. The
     // error is retryable, because this member may simply not have applied the upgrade yet.
-    if (state.version < STEPS_VERSION && usesSteps(call)) return rejection("unavailable", "steps and snoozes need every member upgraded");
+    if (!supports(state, "steps") && usesSteps(call)) return rejection("unavailable", "steps and snoozes need every member upgraded");
     if (call.stepsReply instanceof PawlError) return rejection("unavailable", "the steps may not be stored yet; repeat the call");
     const { assignments } = caller;
     // If this call's session has ended, don't open a new one. The worker may have said in another call that it is leaving.

@@ -3,9 +3,6 @@
 
 import { stepLimits } from "../limits/steps.ts";
 
-/** The first state version that supports steps. */
-export const STEPS_VERSION = 4;
-
 /** A "failure" is a step that threw an error, which the handler caught. Don't reorder this list: stored data depends on the order. */
 export const stepKinds = ["step", "failure", "sleep"] as const;
 export type StepKind = (typeof stepKinds)[number];

@@ -1,12 +1,13 @@
 // Decides whether a standalone worker may attach under a name. Only one process can hold a name at a time (H6), so a second process is
 // refused until the first has been silent for a short time. A worker can never take a member's name.
 
+import { supports } from "../base/state-versions.ts";
 import type { AttachFields } from "../jobs/attach.ts";
 import type { State } from "../jobs/state.ts";
 import { rulesOf } from "../jobs/versions.ts";
 import { limits } from "../limits.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
-import { SCOPED_WORKERS_VERSION, isForeignName, namesAtQuota, quotaNamespaceOf } from "../jobs/scopedworkers.ts";
+import { isForeignName, namesAtQuota, quotaNamespaceOf } from "../jobs/scopedworkers.ts";
 
 /**
  * A worker's request to attach, which a member relays to the leader. `known` is the connection's latest session, according to the log
@@ -19,7 +20,7 @@ export function attachRefusal(state: State, { node, birth, offer }: AttachMessag
   const { nodes, version } = state;
   const refusal = scopeRefusal(state, { node, offer });
   if (refusal !== undefined) return refusal;
-  if (version === 1) {
+  if (!supports(version, "remoteWorkers")) {
     const text = "workers can't connect until a few seconds after every member is upgraded to the same newer version of Pawl";
     return { code: "upgrade_pending", text };
   }
@@ -41,7 +42,7 @@ export function attachRefusal(state: State, { node, birth, offer }: AttachMessag
 
 /** If a worker's token is limited to some namespaces, checks that it may attach under this name (H6n). Returns the refusal, if any. */
 export function scopeRefusal({ nodes, version }: State, { node, offer }: Pick<AttachFields, "node" | "offer">): AttachRefusal | undefined {
-  if (offer.granted !== undefined && version < SCOPED_WORKERS_VERSION) {
+  if (offer.granted !== undefined && !supports(version, "scopedWorkers")) {
     return { code: "upgrade_pending", text: "workers need worker:run@* until every member runs the same newer version of Pawl" };
   }
   if (!isForeignName(nodes.find(node), offer)) return undefined;

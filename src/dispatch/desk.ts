@@ -12,11 +12,10 @@
 // (D6) Workers that are no members are spoken to through the member that they are attached to, their gate: where that is, is known from
 //      their last beat.
 
-import { STEPS_VERSION } from "../definition/steps.ts";
+import { supports } from "../base/state-versions.ts";
 import type { Command, HeldAttempt } from "../jobs/command.ts";
 import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { retryBeyondLast } from "../jobs/alertretry.ts";
-import { PODS_VERSION } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { orphansOf } from "../jobs/views/pods.ts";
@@ -422,8 +421,8 @@ export class LeaderDesk {
 /** Only a worker that strayed from another cluster warns before version 3. Older members couldn't apply that. */
 function logAs(item: ResultCursor, version: number): void {
   if (item.outcome === resultOutcome.gaveUp) item.outcome = resultOutcome.failed;
-  else if (item.outcome === resultOutcome.lost && version < PODS_VERSION) item.outcome = resultOutcome.failed;
-  else if (item.outcome === resultOutcome.snoozed && version < STEPS_VERSION) item.outcome = resultOutcome.notStarted;
+  else if (item.outcome === resultOutcome.lost && !supports(version, "pods")) item.outcome = resultOutcome.failed;
+  else if (item.outcome === resultOutcome.snoozed && !supports(version, "steps")) item.outcome = resultOutcome.notStarted;
   else if (version < 3) [item.outcome, item.text] = [resultOutcome.completed, splitWarned(item.text).result];
 }
 

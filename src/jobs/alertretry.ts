@@ -2,6 +2,7 @@
 // keeps retrying for a day, with the usual delays. This longer limit isn't stored in the alert, so it also applies to alerts created by
 // older versions.
 
+import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 import { decodeAbout, type News } from "./about.ts";
 import { origins } from "./history.ts";
@@ -51,7 +52,7 @@ function hasLongRetry(state: State, slot: number): boolean {
 
 /** Returns the job's policies, with extended retries if this execution is an alert message that qualifies. */
 export function withPatience(state: State, slot: number, spec: ClassSpec): ClassSpec {
-  if (state.version < 3 || !hasLongRetry(state, slot)) return spec;
+  if (!supports(state, "alertRedelivery") || !hasLongRetry(state, slot)) return spec;
   // Shorten the default timeout. Otherwise, a receiver that accepts the connection but never answers would block events for an hour.
   const capsTimeout = spec.jobType === "http" && spec.timeoutMs === limits.timeoutDefaultMs;
   const retry = { ...spec.retry, maxAttempts: limits.attemptsMax };
@@ -64,7 +65,7 @@ export function withPatience(state: State, slot: number, spec: ClassSpec): Class
  * attempt, so the retries continue.
  */
 export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
-  if (state.version !== 2 || !hasLongRetry(state, slot)) return undefined;
+  if (!supports(state, "alerts") || supports(state, "alertRedelivery") || !hasLongRetry(state, slot)) return undefined;
   const { retry } = state.classOf(state.live.job[slot] as number).spec;
   const attempts = (state.live.attempt[slot] as number) - state.live.lossesOf(slot);
   return attempts < retry.maxAttempts ? undefined : { ...retry, maxAttempts: limits.requeuesMax };

@@ -2,6 +2,7 @@
 // or the whole cluster is paused. For a copy of an every-node job, it also counts as a break when its node is down. After the break, we
 // know how late the pending runs are, and the misfire policy handles them. The leader and the state machine must reach the same decision.
 
+import { supports } from "../base/state-versions.ts";
 import { specFrom } from "../definition/stored.ts";
 import { specOf } from "./definition.ts";
 import { readyNodeOf, selectsNode } from "./everynode.ts";
@@ -15,7 +16,7 @@ export type SpecAfter = Uint8Array | "unchanged";
 /** Whether the job's queue or the cluster is paused. Always false for dependent jobs and alerts, which never miss runs. */
 export function isInPausedQueue(state: State, job: number): boolean {
   const isPaused = state.settings.halt !== undefined || state.classOf(job).queue.halt !== undefined;
-  return isPaused && state.version > 3 && !state.jobs.has(job, jobFlags.follows);
+  return isPaused && supports(state, "changesDuringBreaks") && !state.jobs.has(job, jobFlags.follows);
 }
 
 export function isNodeAway(state: State, job: number): boolean {
@@ -25,7 +26,7 @@ export function isNodeAway(state: State, job: number): boolean {
 /** Whether the job's overdue runs stay pending when the job is changed. For a copy, `after` is the parent's new definition. */
 export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
   const isAway = isNodeAway(state, job);
-  if (after === undefined || state.version < 4 || !(isAway || isInPausedQueue(state, job))) return false;
+  if (after === undefined || !supports(state, "changesDuringBreaks") || !(isAway || isInPausedQueue(state, job))) return false;
   if (after === "unchanged") return true;
   const copy = state.everyNode.copies.get(job);
   const [before, spec] = [specOf(definitionOf(state, copy?.parent ?? job)), specFrom(after)];

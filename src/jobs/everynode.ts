@@ -1,6 +1,7 @@
 // Read-only rules for every-node jobs, shared by the state machine, the leader and the views.
 
 import { hashText } from "../base/checksum.ts";
+import { supports } from "../base/state-versions.ts";
 import { copyId, copySpec } from "../definition/copies.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
@@ -116,7 +117,7 @@ export function runsOnEveryNode(text: string): boolean {
 
 /** Refuses an every-node job if `count` more jobs would exceed the namespace or cluster limit. `count` includes the first copy. */
 export function firstCopyProblem(state: State, text: string, count: number): Reply | undefined {
-  if (state.version < 4 || !runsOnEveryNode(text) || state.everyNode.isPassingOn) return undefined;
+  if (!supports(state, "trackedCopies") || !runsOnEveryNode(text) || state.everyNode.isPassingOn) return undefined;
   const { namespace = "default" } = JSON.parse(text) as ClassSpec;
   const { jobs, most } = state.groups.quotas === 0 ? { jobs: 0, most: Number.POSITIVE_INFINITY } : state.groups.space(namespace);
   const why = "each node's copy counts as a job, and there is no room for one";

@@ -3,6 +3,7 @@
 // branch that issued it, and the state records where each earlier branch's log was cut off (H28h).
 
 import { hashText } from "../base/checksum.ts";
+import { supports } from "../base/state-versions.ts";
 import { tokenText } from "../base/token.ts";
 import { RESTORED_PREFIX } from "./loginstate.ts";
 import type { Receipt } from "./results.ts";
@@ -17,12 +18,13 @@ export function branchOf({ clusterId }: State): number {
 
 /** Records where the old cluster's log ends. `index` is the new cluster's first log index. Call this before the cluster id changes. */
 export function endBranch(state: State, index: number): void {
-  if (state.version > 3) state.settings.put(settingNames.branches, JSON.stringify({ ...branchEnds(state), [branchOf(state)]: index }));
+  if (supports(state, "lineage"))
+    state.settings.put(settingNames.branches, JSON.stringify({ ...branchEnds(state), [branchOf(state)]: index }));
 }
 
 /** Call this once a restore or recovery has raised the token counter. */
 export function noteInheritedTokens(state: State): void {
-  if (state.version > 3) state.settings.put(settingNames.inheritedTokens, String(state.tokenCounter));
+  if (supports(state, "lineage")) state.settings.put(settingNames.inheritedTokens, String(state.tokenCounter));
 }
 
 /**
@@ -54,7 +56,7 @@ export function isPausedSinceRestore(state: State): boolean {
  */
 export function notePause(state: State, { by }: StoredHalt): void {
   const hasRun = state.settings.halt === undefined && by !== PAUSED_BY_RESTORE;
-  if (hasRun && state.version > 3 && branchOf(state) !== 0) state.settings.put(settingNames.activeBranch, String(branchOf(state)));
+  if (hasRun && supports(state, "lineage") && branchOf(state) !== 0) state.settings.put(settingNames.activeBranch, String(branchOf(state)));
 }
 
 function branchEnds({ settings }: State): Record<number, number> {

@@ -6,8 +6,6 @@ import type { WorkerOffer } from "./attach.ts";
 import type { NodeRegistry, NodeRow } from "./tables/nodes.ts";
 import { settingNames, type Settings } from "./tables/settings.ts";
 
-export const SCOPED_WORKERS_VERSION = 4;
-
 /** Returns undefined if the worker isn't scoped. */
 export function quotaNamespaceOf({ granted, namespaces }: WorkerOffer): string | undefined {
   return granted === undefined ? undefined : namespaces[0];

@@ -1,8 +1,9 @@
 // Read-only rules for runs that store steps (H30): which attempts count toward the retry policy, whether the quotas let a run use steps,
 // and which stored steps are passed to the run's next attempt.
 
+import { supports } from "../base/state-versions.ts";
 import { executionId } from "../base/token.ts";
-import { STEPS_VERSION, type StepsAtStart } from "../definition/steps.ts";
+import type { StepsAtStart } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import { durableMax } from "./capacity.ts";
 import type { State } from "./state.ts";
@@ -48,7 +49,7 @@ export function stepsObstacle({ steps, capacity }: State, { name, stepQuota }: S
  */
 function mustAsk(state: State, slot: number): boolean {
   const { live, steps, capacity } = state;
-  if (state.version < STEPS_VERSION || live.kindOf(slot) === runKind.durable) return false;
+  if (!supports(state, "steps") || live.kindOf(slot) === runKind.durable) return false;
   return (
     state.classOf(live.job[slot] as number).space.stepQuota !== undefined || steps.total.runs + capacity.liveMax > durableMax(capacity)
   );

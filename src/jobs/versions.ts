@@ -7,7 +7,7 @@
 // (V2) An entry that needs more than this build understands is never skipped nor applied in part: the node stops and says so.
 
 import { PawlError } from "../base/errors.ts";
-import { NEWEST_STATE_VERSION } from "../base/state-versions.ts";
+import { NEWEST_STATE_VERSION, introducedIn } from "../base/state-versions.ts";
 import { Bulk } from "./bulk.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { planType, planTypesIn, resultsAreWhole } from "./items.ts";
@@ -34,15 +34,12 @@ const since = (kinds: Readonly<Record<string, number>>, later: readonly number[]
 
 const LAST_OF_FIRST = commandKind.createMany;
 
-/** The version from which a cluster can grow. */
-export const GROW_VERSION = 3;
-
 /** What this build knows. A kind that is added later goes behind the others, with the version that it came with. */
 export const ownVersions: Versions = {
   max: NEWEST_STATE_VERSION,
   commands: new Map(since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)))
     .set(commandKind.copies, 3)
-    .set(commandKind.grow, GROW_VERSION)
+    .set(commandKind.grow, introducedIn.growth)
     .set(commandKind.manageBegin, 3).set(commandKind.manageStep, 3)
     .set(commandKind.triggerWith, 3)
     .set(commandKind.skip, 3)

@@ -2,6 +2,7 @@
 // (J1) A job in a namespace that the caller can't see gets the same response as a job that doesn't exist.
 
 import { PawlError } from "../base/errors.ts";
+import { supports } from "../base/state-versions.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";
 import { everything, parseGrant, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
@@ -299,7 +300,7 @@ class Authorizer {
    */
   private grantsOf(row: PrincipalFields | undefined): readonly string[] {
     const { version, principals } = this.state;
-    const isUnlimited = version >= 3 && row?.owner !== undefined && row.grants.join() === "admin@*";
+    const isUnlimited = supports(version, "ownerGrants") && row?.owner !== undefined && row.grants.join() === "admin@*";
     return (isUnlimited ? principals.rows.get(row.owner) : row)?.grants ?? [];
   }
 

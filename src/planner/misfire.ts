@@ -4,6 +4,7 @@
 //   were due by then. Otherwise they all start in order (H9).
 // - In state version 1, the policy applies only to runs more than `within` late, because the plan items for newer runs need version 2.
 
+import { supports } from "../base/state-versions.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import { liveRowsUsed } from "../jobs/steps.ts";
@@ -48,7 +49,7 @@ export function misfireItems(
   const generation = jobs.generation[job] as number;
   const revision = jobs.revision[job] as number;
   const { policy, max, withinMs } = spec.misfire;
-  const coversAll = state.version > 1 && policy !== "skip";
+  const coversAll = supports(state, "orderedCatchUp") && policy !== "skip";
   const missed = book.missed(job, dueMs, coversAll ? judgedAtMs : judgedAtMs - withinMs - 1);
   const fireAll = policy === "fire_all" && missed.count <= max && !missed.more;
   if (fireAll || (policy === "fire_once" && missed.count === 1)) {

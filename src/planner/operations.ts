@@ -1,5 +1,6 @@
 // Turns a bulk operation request into a command, and computes the due times of the jobs that it resumes.
 
+import { supports } from "../base/state-versions.ts";
 import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
@@ -10,7 +11,6 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { OperationFields, Selection } from "../jobs/tables/operations.ts";
 import type { Change } from "../jobs/views.ts";
-import { WORDS_VERSION } from "../jobs/views/searchtext.ts";
 import { firstDue } from "./schedulebook.ts";
 
 type OperationChange = Extract<Change, { kind: "operate" | "backfill" | "end_operation" }>;
@@ -30,7 +30,7 @@ export function operationCommand(state: State, change: OperationChange, key: Key
 
 /** A deletion matches one literal text. Words match more jobs, so a script written for an older release would delete too many. */
 export function selectsByWords(state: State, { action, select }: Pick<OperationFields, "action" | "select">): true | undefined {
-  return select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
+  return select.search !== undefined && action !== "cancel" && supports(state, "searchByWords") ? true : undefined;
 }
 
 function backfillCommand(

@@ -1,6 +1,7 @@
 // Updates the data directory's list of members whenever the membership changes.
 
 import { messageOf } from "../base/errors.ts";
+import { supports } from "../base/state-versions.ts";
 import { decodePlace } from "../cluster/members/members.ts";
 import type { Replica } from "../cluster/replica.ts";
 import { writeKnownMembers } from "../config/known-members.ts";
@@ -9,7 +10,7 @@ import { writeKnownMembers } from "../config/known-members.ts";
 export function memberNotes(dataDir: string, warn: (fields: object, message: string) => void): (replica: Replica | undefined) => void {
   let notedIndex = -1;
   return (replica) => {
-    if (replica === undefined || replica.state.version < 4) return;
+    if (replica === undefined || !supports(replica.state, "memberLists")) return;
     const { index, membership } = replica.raft.membership();
     if (index === notedIndex || index > replica.state.appliedIndex || !replica.hasCaughtUp) return;
     notedIndex = index;

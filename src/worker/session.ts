@@ -10,7 +10,7 @@
 // (W5) What this node was told of too long ago does not begin either, though the node lives: the leader gives up an attempt of which it
 //      hears nothing, and then another one may run.
 
-import { STEPS_VERSION } from "../definition/steps.ts";
+import { supports } from "../base/state-versions.ts";
 import type { HeldAttempt } from "../jobs/command.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { findDefinition } from "../jobs/tables/definitionrows.ts";
@@ -436,7 +436,7 @@ export function startBatch(
     count,
     notAfterMs,
     mayGiveBack: state.version > 1,
-    takesSteps: state.version >= STEPS_VERSION,
+    takesSteps: supports(state, "steps"),
     sequences: new Float64Array(count),
     tokens: new Float64Array(count),
     attempts: new Uint16Array(count),

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { STEPS_VERSION } from "../../src/definition/steps.ts";
+import { introducedIn } from "../../src/base/state-versions.ts";
 import { limits } from "../../src/limits.ts";
 import type { CallStep, CallVerdict } from "../../src/worker/remote/calls.ts";
 import { detailsOf } from "../../src/worker/startdetails.ts";
@@ -12,7 +12,7 @@ import { Cluster, offer, tokensIn, worker } from "./callcluster.ts";
 const stepper = { ...worker, offer: { ...offer, steps: true } };
 const step = (token: number, name = "charge", value = "7"): CallStep => ({ token, step: { name, kind: "step", value, durationMs: 0 } });
 
-function running(version = STEPS_VERSION): { cluster: Cluster; token: number } {
+function running(version = introducedIn.steps): { cluster: Cluster; token: number } {
   const cluster = new Cluster(version);
   cluster.call();
   const token = cluster.assign("j");
@@ -101,7 +101,7 @@ test("a worker can declare steps in an open session, even if the first try fails
 });
 
 test("an older leader is never sent a step or a snooze", () => {
-  const { cluster, token } = running(STEPS_VERSION - 1);
+  const { cluster, token } = running(introducedIn.steps - 1);
   assert.equal(codesIn(cluster.open({ worker: stepper, steps: [step(token)] })()), "unavailable");
   assert.equal(codesIn(cluster.open({ results: [{ token, outcome: "snoozed", snooze: { forMs: 1 } }] })()), "unavailable");
   assert.deepEqual([cluster.submitted, cluster.sent.filter(({ kind }) => kind === "results")], [[], []]);

@@ -52,11 +52,11 @@ export const everyNode: readonly Mutant[] = [
   }),
   mutant("H27e", "a resumed copy is due while it runs", combined, editCopy("  holdInterval(state, copy);\n", "")),
   mutant("H26h", "a parent ends while nodes wait for room", promises, {
-    file: "src/jobs/tables/everynode.ts", find: "version < 4 ? parent.ended", put: "version < 9 ? parent.ended",
+    file: "src/jobs/tables/everynode.ts", find: '!supports(version, "trackedCopies")', put: "true",
   }),
   mutant("H26h", "what a node missed for lack of room has no record", promises, editJob("waitedSinceMs ?? clockMs", "clockMs")),
   mutant("H26i", "finished copies outlive their parent", promises,
-    editJob("state.version < 4 ? [] : state.nodes.rows", "state.nodes.rows.slice(9)")),
+    editJob('!supports(state, "trackedCopies") ? [] : state.nodes.rows', "state.nodes.rows.slice(9)")),
   mutant("H26i", "a deleted copy's retry waits forever", promises, {
     file: "src/jobs/apply/executions.ts", find: ".everyNode === true) cancelLive(state, slot);", put: ".everyNode === true) return;",
   }),
@@ -68,7 +68,7 @@ export const everyNode: readonly Mutant[] = [
   }),
   mutant("H26k", "a copy counts its runs from zero", "test/sim/conversions.test.ts", editJob("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
-    file: "src/jobs/apply/admission.ts", find: "spec.everyNode === true && version > 3", put: "version > 9",
+    file: "src/jobs/apply/admission.ts", find: 'supports(version, "everyNodeConversion")', put: "false",
   }),
   mutant("H25g", "a replacement that can't succeed deletes the old job", "test/sim/applies.test.ts", {
     file: "src/jobs/apply/applyreplace.ts", find: "if (problem) return problem;",

@@ -82,8 +82,8 @@ export const followers: readonly Mutant[] = [
   }),
   mutant("H18e", "the events of a skipped message are lost", messages, {
     file: "src/jobs/apply/messages.ts",
-    find: "if (state.version > 2 && news !== undefined) putBack",
-    put: "if (state.version > 3 && news !== undefined) putBack",
+    find: 'supports(state, "alertRedelivery") && news !== undefined',
+    put: "state.version > 3 && news !== undefined",
   }),
   mutant("H18e", "a message that failed before the upgrade is never sent", messages, {
     file: "src/jobs/apply/apply.ts",
@@ -92,7 +92,7 @@ export const followers: readonly Mutant[] = [
   }),
   mutant("H18e", "version 2 takes events back, which older members don't", messages, {
     file: "src/jobs/apply/messages.ts",
-    find: "if (state.version < 3 || !state.alerts.rows.has(job)) return;",
+    find: 'if (!supports(state, "alertRedelivery") || !state.alerts.rows.has(job)) return;',
     put: "if (!state.alerts.rows.has(job)) return;",
   }),
   mutant("H18e", "a redrive sends events that the next message sends too", outage, {
@@ -122,12 +122,12 @@ export const followers: readonly Mutant[] = [
   }),
   mutant("H18e", "a job that keeps failing crowds out its own recovery", listing, {
     file: "src/jobs/tables/alerts.ts",
-    find: "if (version >= 4) return this.set(",
+    find: 'if (supports(version, "countedAlertEvents")) return this.set(',
     put: "if (version >= 5) return this.set(",
   }),
   mutant("H18e", "version 3 marks unknown outcomes, which older members don't", listing, {
     file: "src/jobs/apply/outcomes.ts",
-    find: 'event === "failed" && state.version >= 4',
+    find: 'event === "failed" && supports(state, "countedAlertEvents")',
     put: 'event === "failed"',
   }),
   mutant("H18e", "a restarted replica stores an alert in another order", messages, {

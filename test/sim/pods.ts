@@ -6,9 +6,9 @@
 //   or a timeout.
 // - Losing a worker never loses a run. At the end, every run has finished, and no pod or row is left over.
 
+import { supports } from "../../src/base/state-versions.ts";
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import { PODS_VERSION } from "../../src/jobs/pods.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { at, spec } from "../jobs/machine.ts";
@@ -52,7 +52,7 @@ export class SimKubernetes {
     world.at(world.between(0, 300), () => this.begin(world, nodes, isOver));
     if (world.chance(0.01)) this.downUntilMs = world.nowMs + world.between(0, 9_000);
     if (world.chance(0.03)) this.counts.evicted += Number(this.pods.delete(world.pick([...this.pods.keys()])));
-    const change = this.around.judge.reference.state.version < PODS_VERSION ? undefined : this.next(world);
+    const change = !supports(this.around.judge.reference.state, "pods") ? undefined : this.next(world);
     const node = world.pick(nodes);
     if (change !== undefined && node.up) node.assembled?.replica.submit(change, undefined, 200, () => undefined);
   }

@@ -2,8 +2,8 @@
 // runs. HTTP workers execute the programs (stepface.ts), and a ledger checks them (stepledger.ts). At the end, every run must have finished
 // and left nothing behind.
 
+import { supports } from "../../src/base/state-versions.ts";
 import { executionId } from "../../src/base/token.ts";
-import { STEPS_VERSION } from "../../src/definition/steps.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
@@ -56,7 +56,7 @@ export class StepPrograms {
     if (!isOver()) this.stormEndMs = world.nowMs;
     this.isCalm = world.nowMs > this.stormEndMs + AFTERMATH_MS;
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
-    const change = state.version < STEPS_VERSION || up.length === 0 ? undefined : this.next(world);
+    const change = !supports(state, "steps") || up.length === 0 ? undefined : this.next(world);
     if (change !== undefined) world.pick(up).assembled?.replica.submit(change, undefined, 200, () => undefined);
     world.at(world.between(0, this.isCalm ? 600 : 200), () => this.begin(world, nodes, isOver));
   }

@@ -19,6 +19,7 @@ const shortLines = "lines are short";
 const headers = "files of src begin with a comment";
 const types = "types are not switched off";
 const typeNames = "exported types have names of their own";
+const versions = "state versions are asked by name";
 const catches = "no catch is empty";
 const comments = "comments promise nothing and silence nobody";
 const running = "every test runs";
@@ -133,6 +134,8 @@ export const examples: readonly Example[] = [
   example(types, 3, { "src/raft/a.ts": "const a: any = b as any; const c = d as unknown as E;" }),
   example(types, 0, { "src/raft/a.ts": 'const a: unknown = Promise.any(b); const many = "any"; /* any */ f(c as unknown, d as E);' }),
 
+  example(versions, 1, { "src/jobs/a.ts": "if (state.version > 3) a();" }),
+  example(versions, 0, { "src/jobs/a.ts": 'if (supports(state, "steps") && state.version > needed) a();' }),
   example(catches, 2, { "src/raft/a.ts": "try { a(); } catch { } try { a(); } catch (error) { /* fine */ }" }),
   example(catches, 2, { "src/raft/a.ts": "a().catch(() => {}); b().catch((error) => {});" }),
   example(catches, 0, { "src/raft/a.ts": "try { a(); } catch { return 1; } a().catch(tell); b().catch(() => { c(); });" }),

@@ -213,6 +213,12 @@ function sharedTypeNames(files: readonly SourceFile[]): Finding[] {
   });
 }
 
+function bareStateVersions({ path, lines }: SourceFile): Finding[] {
+  if (roomOf(path) === undefined || OLDER.has(`/${path}`)) return [];
+  const advice = "ask for the behaviour by name, with `supports` from src/base/state-versions.ts.";
+  return lines.flatMap((text, i) => (/\b(v|stateV)ersion (<=?|>=?|[!=]==) \d/.test(text) ? [{ path, line: i + 1, advice }] : []));
+}
+
 export const rules: readonly Rule[] = [
   { name: "rooms import only what lies below them", check: checkLayers },
   { name: "folders of a room import one way", check: checkFolders },
@@ -227,6 +233,7 @@ export const rules: readonly Rule[] = [
   { name: "files of src begin with a comment", check: perFile(header) },
   { name: "types are not switched off", check: perFile((file) => perToken(file, typeEscapes)) },
   { name: "exported types have names of their own", check: sharedTypeNames },
+  { name: "state versions are asked by name", check: perFile(bareStateVersions) },
   { name: "no catch is empty", check: perFile((file) => perToken(file, emptyCatches)) },
   { name: "comments promise nothing and silence nobody", check: perFile(commentWords) },
   { name: "every test runs", check: perFile(testSwitches) },

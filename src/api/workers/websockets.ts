@@ -16,14 +16,7 @@ import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
-import {
-  MEMBERS_VERSION,
-  OFFER_HEADER,
-  olderVersionIn,
-  siftForOlder,
-  STATE_VERSION_HEADER,
-  STEPS_HEADER,
-} from "../../worker/remote/older-workers.ts";
+import { OFFER_HEADER, olderVersionIn, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
 import type { Access } from "../access/access.ts";
@@ -35,6 +28,7 @@ import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
 import { parseHello, parseOffer, parsePod, parseSteps, parseTokens } from "./hello.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
+import { supports } from "../../base/state-versions.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
 import { progressJson } from "../../worker/progress.ts";
 import { jsonOrText } from "../../worker/output/result.ts";
@@ -293,7 +287,7 @@ export class WorkerSockets {
     if (conn === undefined) return;
     if (message.kind === "refused") return this.refuse(conn, message.refusal);
     if (message.kind === "welcome") {
-      conn.followsMembers = !conn.isProxied && (conn.olderVersion ?? MEMBERS_VERSION) >= MEMBERS_VERSION;
+      conn.followsMembers = !conn.isProxied && (conn.olderVersion === undefined || supports(conn.olderVersion, "memberLists"));
       return this.send(conn, {
         kind: "welcome",
         clusterId: message.clusterId,

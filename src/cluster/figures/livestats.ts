@@ -1,5 +1,6 @@
 // Live cluster statistics, read from existing counters without scanning any tables.
 
+import { supports } from "../../base/state-versions.ts";
 import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
 import { lane, type State } from "../../jobs/state.ts";
@@ -21,7 +22,7 @@ export function liveStatsOf({ replica, wheel }: StatsSource): FiguresView {
     dueWaiting: dueWaiting(wheel),
     jobs: jobs.pool.count,
     failing: jobs.failing,
-    ...(version > 1 && { deadLetters }),
+    ...(supports(version, "deadLetters") && { deadLetters }),
     started: events.counts[eventCode["execution.started"]] as number,
     lateMs: startDelayP99Ms(replica.state),
   };

@@ -2,9 +2,9 @@
 // Followers ask the leader for its judgement, so every member gives the same answer. Nothing is sent to builds that predate these messages.
 
 import type { FreeSpace } from "../../base/freespace.ts";
+import { supports } from "../../base/state-versions.ts";
 import { isObject, orElse } from "../../base/values.ts";
 import type { HealthReport, NodeSettings } from "../../jobs/health/facts.ts";
-import { HEALTH_VERSION } from "../../jobs/health/troubles.ts";
 import { limits } from "../../limits.ts";
 import type { LinkIdentity } from "../../net/identity.ts";
 import type { System } from "../../system.ts";
@@ -56,7 +56,7 @@ export class HealthExchange implements HealthSources {
   }
 
   up(id: string, { version, capabilities }: LinkIdentity): void {
-    this.peers.set(id, { version, isCapable: capabilities.stateVersion >= HEALTH_VERSION });
+    this.peers.set(id, { version, isCapable: supports(capabilities.stateVersion, "healthReports") });
     this.share();
   }
 

@@ -1,6 +1,7 @@
 // Decides when finished one-off jobs are archived to disk. A job is normally archived by the log entry that ends it. Under peak load,
 // archiving is delayed to leave the CPU free for starting jobs. The delay is limited, so that the job table can't keep growing.
 
+import { supports } from "../../base/state-versions.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { limits } from "../../limits.ts";
@@ -33,7 +34,7 @@ export class Archiving {
   command(nowMs: number, results: number): Extract<Command, { kind: "archive" }> | undefined {
     if (results >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
     const backlog = this.isReady(nowMs) ? this.pace.archiveJobs : 0;
-    if (this.state.version < 3 || results + backlog === 0 || !this.isTime(nowMs)) return undefined;
+    if (!supports(this.state, "archiving") || results + backlog === 0 || !this.isTime(nowMs)) return undefined;
     // Archive two jobs for every result that comes in, so that the backlog shrinks even under load.
     return { kind: "archive", most: Math.min(2 * results + backlog, limits.archiveJobsMax) };
   }

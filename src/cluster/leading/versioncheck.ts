@@ -9,6 +9,7 @@ import type { State } from "../../jobs/state.ts";
 import { upgradePending } from "../../jobs/versions.ts";
 import type { Capabilities } from "../../net/identity.ts";
 import type { PawlError } from "../../base/errors.ts";
+import { supports } from "../../base/state-versions.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { Change } from "../../jobs/views.ts";
 import { oldLeaderRefusal } from "../members/jobcapacity.ts";
@@ -30,7 +31,7 @@ export class VersionCheck {
 
   /** Strips the fields that older members don't know (G3). */
   fitted(change: Change | Order): Change | Order {
-    const isOld = this.state.version === 1 && this.state.clusterId !== "";
+    const isOld = !supports(this.state, "namespaces") && this.state.clusterId !== "";
     return isOld ? withoutAuthor(withoutQueues(change)) : change;
   }
 

@@ -1,5 +1,6 @@
 // Tracks when each member's certificate expires. The date is kept for disconnected members, since expiry may be why they can't connect.
 
+import { supports } from "../../base/state-versions.ts";
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
@@ -25,7 +26,7 @@ export class CertificateTerms {
 
   /** Tells a newly connected peer when this node's certificate expires, if the peer's version understands the message. */
   up(id: string, stateVersion: number): void {
-    if (stateVersion < 2) return;
+    if (!supports(stateVersion, "certificateNotices")) return;
     this.linked.add(id);
     this.tell(id);
   }

@@ -8,6 +8,7 @@
 
 import { digest } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
+import { supports } from "../../base/state-versions.ts";
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -98,7 +99,7 @@ export class ClusterKey {
 
   private look(): void {
     const replica = this.parts.keeper();
-    if (replica === undefined || replica.state.clusterId === "" || replica.state.version < 2) return;
+    if (replica === undefined || replica.state.clusterId === "" || !supports(replica.state, "secrets")) return;
     const setting = replica.state.settings.get(settingNames.key);
     if (setting !== "" && setting === this.settled && this.offered === undefined && this.awaited === undefined) return;
     const { fingerprint: active, forgotten = [] } = readKeySetting(replica);
@@ -126,7 +127,7 @@ export class ClusterKey {
   renew(step: "replace" | "drop_earlier", done: Done): void {
     const replica = this.parts.keeper();
     const active = replica && readKeySetting(replica).fingerprint;
-    if (replica !== undefined && replica.state.version < 2) {
+    if (replica !== undefined && !supports(replica.state, "secrets")) {
       return done(new PawlError("upgrade_pending", "there is no cluster key until every member runs the same newer version of Pawl"));
     }
     if (replica === undefined || !active || this.offered !== undefined) {

@@ -4,9 +4,9 @@
 // (R2) A new member with too little capacity is never promoted, because it would exit and the cluster would lose a voter.
 
 import { PawlError } from "../../base/errors.ts";
+import { supports } from "../../base/state-versions.ts";
 import { CAPACITY_SETTING, roomIn } from "../../jobs/capacity.ts";
 import type { State } from "../../jobs/state.ts";
-import { GROW_VERSION } from "../../jobs/versions.ts";
 import type { Capabilities } from "../../net/identity.ts";
 import type { Raft } from "../../raft/raft.ts";
 
@@ -37,7 +37,7 @@ export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undef
       lacking.map((id) => describeShortfall(parts, id)),
       jobs,
     );
-  if (parts.state.version >= GROW_VERSION) return undefined;
+  if (supports(parts.state, "growth")) return undefined;
   return new PawlError("upgrade_pending", "the cluster is still finishing its upgrade; try again in a few seconds");
 }
 

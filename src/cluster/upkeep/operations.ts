@@ -4,6 +4,7 @@
 // (P2) A lost step is harmless, because the operation's row records where to resume.
 // The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
 
+import { supports } from "../../base/state-versions.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 import { backfilling } from "../../jobs/apply/applyoperations.ts";
 import type { Command } from "../../jobs/command.ts";
@@ -237,7 +238,7 @@ export class OperationRunner {
       if (job !== 0 && job < operation.end && selector.fits(job)) {
         const isForbidden = !selector.mayChange(job);
         const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
-        const isKept = operation.isDry === true && state.version > 3 && selector.isKeptForFollowers(job);
+        const isKept = operation.isDry === true && supports(state, "deletedDependantCounts") && selector.isKeptForFollowers(job);
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }

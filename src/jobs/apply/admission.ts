@@ -1,6 +1,7 @@
 // Decides whether an execution may start. The state machine enforces the limits. The planner also checks them, but only to avoid proposing
 // runs that would be refused. State version 1 checks only slots, tags and its own overlap policies.
 
+import { supports } from "../../base/state-versions.ts";
 import { DEFAULT_TEMPLATE, isTemplateTag, templateTag } from "../../definition/pod-templates.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import { stepsObstacle, uncountedAttempts } from "../steps.ts";
@@ -79,7 +80,7 @@ export function runningOf(state: State, job: number): number {
  * it was an ordinary job.
  */
 export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
-  const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;
+  const parent = spec.everyNode === true && supports(version, "everyNodeConversion") ? everyNode.copies.get(job)?.parent : undefined;
   return parent === undefined ? 0 : (jobs.liveCount[parent] as number);
 }
 
@@ -89,7 +90,12 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
   if (awaitsReplaced(state, job)) return true;
   if (spec.everyNode && runsOfParent(state, job, spec) >= ownMax(spec)) return true;
   if (isStrict) return (state.jobs.running[job] as number) + sleepersAhead(state, slot, spec) >= ownMax(spec);
-  return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && wouldOverlap(state, job, slot);
+  return (
+    spec.overlap === "skip" &&
+    (state.jobs.liveCount[job] as number) > 1 &&
+    supports(state, "orderedCatchUp") &&
+    wouldOverlap(state, job, slot)
+  );
 }
 
 /**
@@ -121,7 +127,7 @@ export function needsOf(state: State, slot: number): ClassSpec {
   const { placement } = state.classOf(state.live.job[slot] as number).spec;
   if (pinned.placement === placement) return pinned;
   const hasOtherTemplate = pinned.placement.tags.find(isTemplateTag) !== placement.tags.find(isTemplateTag);
-  return hasOtherTemplate && state.version > 3 ? pinned : { ...pinned, placement };
+  return hasOtherTemplate && supports(state, "pods") ? pinned : { ...pinned, placement };
 }
 
 /** Whether a node may run the job and has a free slot and enough resources. */

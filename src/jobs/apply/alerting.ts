@@ -1,6 +1,7 @@
 // Schedules alert messages: the first event is sent after a short quiet period, and later events are batched.
 
 import type { ByteReader } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../about.ts";
 import type { State } from "../state.ts";
@@ -31,7 +32,7 @@ export function notifyAlert(state: State, job: number, events: readonly StoredNe
 }
 
 export function countDropped(state: State, job: number, count: number): void {
-  if (state.version > 2) state.alerts.drop(job, count);
+  if (supports(state, "alertRedelivery")) state.alerts.drop(job, count);
 }
 
 /** Notifies alerts when cluster problems appear or clear. `before` and `now` are the old and new problem lists, as JSON. */

@@ -2,6 +2,7 @@
 // so a second request for the same dead letter is refused.
 
 import type { ByteReader } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { takeRef } from "../command.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
@@ -91,7 +92,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
 
 /** Refuses to redrive an every-node parent or an orphaned copy. State version 3 could leave dead letters for both. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
-  if (state.version < 4) return undefined;
+  if (!supports(state, "trackedCopies")) return undefined;
   const aside = "set the dead letter aside instead";
   const isParent = state.everyNode.isParent(findJob(state, jobId));
   if (isParent) return refused("conflict", `${jobId} now runs on every node; trigger it, or ${aside}`);
@@ -124,7 +125,7 @@ export function applyAside(state: State, body: ByteReader, index: number): Reply
  * payload too early, and the payload would run twice (H28).
  */
 function hasRunToCome(state: State, job: number): boolean {
-  if (job === 0 || state.version < 4) return false;
+  if (job === 0 || !supports(state, "upserts")) return false;
   const definition = definitionOf(state, job);
   const { schedule } = specOf(definition);
   if (definition.firstSetAtMs === undefined || schedule.kind !== "at") return false;

@@ -7,6 +7,7 @@
 
 import { DAY_MS } from "../../base/duration.ts";
 import type { ByteReader } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -188,7 +189,7 @@ class Step {
     const otherFollowers = (): number => state.links.size - Number(state.links.followerOf(ref.job) !== undefined);
     const before = otherFollowers();
     const reply = refusal ?? cancel(state, { ...ref }, bits, "", index);
-    if (state.version > 3 && operation.dependants === "cancel") this.done += before - otherFollowers();
+    if (supports(state, "deletedDependantCounts") && operation.dependants === "cancel") this.done += before - otherFollowers();
     return reply;
   }
 
@@ -234,7 +235,7 @@ class Step {
     let at = Number(operation.at);
     // Treat job number 0 ("no job") as deleted, because leaders on older versions could start a backfill with that number.
     if (job === 0 || !isThere(state, job, generation)) this.reason = "its job was deleted";
-    else if (state.version > 3 && state.everyNode.isParent(job)) this.reason = "its job now runs on every node";
+    else if (supports(state, "everyNodeConversion") && state.everyNode.isParent(job)) this.reason = "its job now runs on every node";
     const stored = state.cold.get(coldKeys.backfill(operation.number));
     if (this.reason === undefined && stored !== undefined && !state.jobs.has(job, jobFlags.paused)) {
       const times = new DataView(stored.buffer, stored.byteOffset, stored.byteLength);

@@ -2,6 +2,7 @@
 // span (spans.ts). The span is stored in the run's `about` row. A run with no upstream job covers only itself, so its span isn't stored.
 // Since state version 3.
 
+import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { unnumbered, type DueSpan } from "../spans.ts";
 import { countingEnds } from "../../definition/spec.ts";
@@ -15,7 +16,7 @@ import type { Chain, Edge } from "../tables/linkrows.ts";
 export function chainOf(state: State, job: number): Chain | undefined {
   const { links } = state;
   const follower = links.followerOf(job);
-  if (follower === undefined || follower.chain !== undefined || state.version < 3) return follower?.chain;
+  if (follower === undefined || follower.chain !== undefined || !supports(state, "numberedChainRuns")) return follower?.chain;
   const lacksChain = (each: number): boolean => links.followerOf(each) !== undefined && links.followerOf(each)?.chain === undefined;
   // Iterative, because a long chain could overflow the call stack.
   for (const path = [job]; path.length > 0;) {
@@ -47,7 +48,7 @@ function rootKey(state: State, job: number): string {
 
 export function spanOf(state: State, job: number, sequence: number): DueSpan {
   const { links, jobs, live, cold } = state;
-  if (state.version < 3) return unnumbered;
+  if (!supports(state, "numberedChainRuns")) return unnumbered;
   const isInMemory = sequence > links.unnotedSequence && live.find(sequence) !== 0 && jobs.has(job, jobFlags.followed);
   const stored = isInMemory ? undefined : cold.get(coldKeys.about(sequence));
   const known = links.spans.get(sequence) ?? (stored && decodeAbout(stored).spans?.[0]);

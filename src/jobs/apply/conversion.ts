@@ -2,6 +2,7 @@
 // its own row, but an every-node job tracks them in the rows of its per-node copies. A conversion must therefore carry over the last due
 // time, the run count and the runs in progress. Since state version 4.
 
+import { supports } from "../../base/state-versions.ts";
 import { copyId } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import { firstCopyProblem, runsOnEveryNode } from "../everynode.ts";
@@ -16,7 +17,7 @@ import { CopyTimes } from "./copyskips.ts";
 /** Refuses an update that turns `every_node` on or off before it is safe to do so. `text` is the job's new class as JSON. */
 export function conversionProblem(state: State, job: number, text: string): Reply | undefined {
   const isParent = state.everyNode.isParent(job);
-  if (state.version < 4 || state.everyNode.isPassingOn || isParent === runsOnEveryNode(text)) return undefined;
+  if (!supports(state, "everyNodeConversion") || state.everyNode.isPassingOn || isParent === runsOnEveryNode(text)) return undefined;
   const problem = backfillProblem(state, isParent ? state.everyNode.copiesOf(job) : [job]);
   return problem ?? (isParent ? runningProblem(state, job, JSON.parse(text) as ClassSpec) : firstCopyProblem(state, text, 1));
 }
@@ -39,7 +40,7 @@ function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | 
 
 /** Returns the most recent due time among the job's copies, or 0. The time is adjusted to use the parent job's jitter. */
 export function lastDueOfCopies(state: State, parent: number): number {
-  const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
+  const row = !supports(state, "everyNodeConversion") ? undefined : state.everyNode.parents.get(parent);
   if (row === undefined) return 0;
   const times = new CopyTimes(state, parent);
   const { jobId } = definitionOf(state, parent);
@@ -50,7 +51,7 @@ export function lastDueOfCopies(state: State, parent: number): number {
 
 /** Each node counts its own runs of the job. Returns the highest of those counts. */
 export function runsOfCopies(state: State, parent: number): number {
-  const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
+  const row = !supports(state, "everyNodeConversion") ? undefined : state.everyNode.parents.get(parent);
   if (row === undefined) return 0;
   const ofLive = state.everyNode.copiesOf(parent).map((copy) => runCountOf(state, copy)?.made ?? 0);
   return Math.max(row.earlierRuns ?? 0, ...ofLive, ...(row.runCounts ?? []).map(([, count]) => count));

@@ -2,6 +2,7 @@
 // times because of jitter, so each stores the skip under its own due time. Only the copies' skips take effect. The parent keeps its skips
 // so that copies created later can inherit them.
 
+import { supports } from "../../base/state-versions.ts";
 import { delayOf, jitterOf } from "../../definition/jitter.ts";
 import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
@@ -41,7 +42,7 @@ export class CopyTimes {
  * because an overdue job hasn't reached that skip yet.
  */
 export function recordedUntilMs({ version, jobs, clockMs }: State, job: number): number {
-  return version < 4 ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[job] as number) || Number.POSITIVE_INFINITY) - 1);
+  return !supports(version, "trackedCopies") ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[job] as number) || Number.POSITIVE_INFINITY) - 1);
 }
 
 /** Adds the parent's skip at `atMs` to all copies, or removes it from them. The copies' past due times must already be recorded. */

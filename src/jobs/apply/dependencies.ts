@@ -8,6 +8,7 @@
 //      replace an older outcome.
 // (F2) If an upstream job's final run doesn't satisfy a dependency, the dependent job waits only as long as that run can be redriven.
 
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { KEPT, type EndRef } from "../about.ts";
 import { endings } from "../history.ts";
@@ -83,7 +84,9 @@ function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased
  * condition.
  */
 function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): boolean {
-  return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && satisfies(on, FAILED) === false));
+  return (
+    jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (supports(version, "numberedChainRuns") && satisfies(on, FAILED) === false))
+  );
 }
 
 /**
@@ -95,7 +98,7 @@ export function spansByHand(state: State, job: number, repeated: number, isRedri
   const chain = chainOf(state, job);
   if (chain?.first && isRedrive && repeated !== 0) return [spanOf(state, job, repeated)];
   if (chain?.first) return [chain.skippedFrom === 0 ? chain.last : { from: chain.skippedFrom, to: chain.done }];
-  return state.version > 2 && repeated !== 0 && isOver(state, job) ? [spanOf(state, job, repeated)] : undefined;
+  return supports(state, "numberedChainRuns") && repeated !== 0 && isOver(state, job) ? [spanOf(state, job, repeated)] : undefined;
 }
 
 /** Links a new job to a finished upstream job. If the condition isn't met and `isRedrivable` is set, the job waits for a redrive (F2). */

@@ -4,6 +4,7 @@
 
 import { ByteReader } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
+import { supports } from "../../base/state-versions.ts";
 import { copyId, splitCopyId } from "../../definition/copies.ts";
 import { splitText } from "../../definition/stored.ts";
 import { waitsThrough, type SpecAfter } from "../breaks.ts";
@@ -74,7 +75,7 @@ export class Copier {
     const { runCounts, earlierRuns }: Partial<ParentRow> = state.jobs.has(job, jobFlags.counted) ? counts : {};
     const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
     everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
-    if (state.version > 3 && state.jobs.has(job, jobFlags.dead)) {
+    if (supports(state, "everyNodeConversion") && state.jobs.has(job, jobFlags.dead)) {
       // The job is now an every-node parent, so drop its dead letter. Only its copies will run, so nothing would clear the dead letter
       // later.
       dropDeadLetter(state, definitionOf(state, job).jobId);
@@ -129,7 +130,7 @@ export class Copier {
     // The update fails if there is no capacity for the new policies. In that case, drop the copy rather than run it with the old policies.
     if (reply.kind === "done") return;
     const dueMs = jobs.dueAtMs[copy] as number;
-    if (state.version > 3 && dueMs !== 0 && dueMs <= state.clockMs) {
+    if (supports(state, "trackedCopies") && dueMs !== 0 && dueMs <= state.clockMs) {
       // The copy is overdue because its node is down. Save its due time, so that the node's next copy can continue from that time.
       jobs.dueAtMs[copy] = 0;
       noteWaiting(state, parent, node, dueMs - 1);
@@ -156,7 +157,7 @@ export class Copier {
 
   /** Deletes a parent's finished copies so that they can't be redriven. Also deletes copies that a redrive has already revived. */
   dropFinished(state: State, parentId: string, cancelRunning: boolean): void {
-    for (const node of state.version < 4 ? [] : state.nodes.rows) {
+    for (const node of !supports(state, "trackedCopies") ? [] : state.nodes.rows) {
       const jobId = copyId(parentId, node.id);
       const redriven = this.own.findJob(state, jobId);
       const ref = redriven === 0 ? noJob : refOfJob(state, redriven);
@@ -216,7 +217,7 @@ function applyToCopy(state: State, apply: Applier, command: Command): Reply {
 export function noteWaiting(state: State, parent: number, node: string, sinceMs = state.clockMs): void {
   const { version, everyNode, jobs } = state;
   const { waiting } = everyNode.parents.get(parent) as ParentRow;
-  if (version < 4 || jobs.has(parent, jobFlags.paused) || valueOn(waiting, node) !== undefined) return;
+  if (!supports(version, "trackedCopies") || jobs.has(parent, jobFlags.paused) || valueOn(waiting, node) !== undefined) return;
   everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, sinceMs) });
 }
 
@@ -229,7 +230,7 @@ export function endWaiting(state: State, parent: number, node: NodeRow): void {
 
 /** The job's last due time before it became an every-node job, shifted by this copy's jitter. */
 function lastDueOn(state: State, parent: number, copy: number): number {
-  const lastMs = state.version < 4 ? 0 : (state.jobs.lastAtMs[parent] as number);
+  const lastMs = !supports(state, "everyNodeConversion") ? 0 : (state.jobs.lastAtMs[parent] as number);
   return lastMs === 0 ? 0 : new CopyTimes(state, parent).on(copy, lastMs);
 }
 

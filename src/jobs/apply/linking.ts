@@ -1,6 +1,7 @@
 // Links a new job to its upstream jobs, or a new alert to its events. An upstream job's outcome counts even if it ends just before the link
 // is made. Cycles are impossible, because a job can only depend on existing jobs and can't gain dependencies later.
 
+import { supports } from "../../base/state-versions.ts";
 import { KEPT, type EndRef } from "../about.ts";
 import { lastEndingOf, type Ended } from "../definition.ts";
 import { endings } from "../history.ts";
@@ -72,7 +73,7 @@ export function tie(state: State, job: number, when: AfterSpec | AlertSpec | und
   jobs.mark(job, jobFlags.follows, true);
   if (when.kind === "alert") return alerts.define(job, when, clockMs);
   const edges = when.upstreams.map((each) => edgeTo(state, each, find));
-  links.add(job, { edges, chain: state.version < 3 ? undefined : newChain(state, edges) });
+  links.add(job, { edges, chain: !supports(state, "numberedChainRuns") ? undefined : newChain(state, edges) });
   for (const { upstream } of edges) {
     if (upstream === 0 || jobs.has(upstream, jobFlags.followed)) continue;
     if (jobs.liveCount[upstream] !== 0) links.unnotedSequence = state.lastSequence;
@@ -94,7 +95,7 @@ function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: JobFinder): Edg
 
 /** Returns a finished job's outcome. Prefers the dead letter, because the job's last history record may not describe a run. */
 function lastEnd(state: State, jobId: string, ordinal: number, ending: number): EndRef {
-  if (state.version < 3) return [ordinal, ending];
+  if (!supports(state, "numberedChainRuns")) return [ordinal, ending];
   const letter = findDeadLetter(state, jobId);
   if (letter !== undefined) return [letter.ordinal, letter.ending];
   // We can't tell here whether a result was kept, so assume it was. The node that starts the run will check.
@@ -104,7 +105,7 @@ function lastEnd(state: State, jobId: string, ordinal: number, ending: number): 
 /** Builds an edge to a finished job. If the edge must wait for a redrive, brings the finished job back into the table. */
 function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const ended = findEnded(state, jobId) as Ended;
-  const ordinal = state.version < 3 ? Math.max(1, ended.ordinal) : ended.ordinal;
+  const ordinal = !supports(state, "numberedChainRuns") ? Math.max(1, ended.ordinal) : ended.ordinal;
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
   const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
   if (edge.ends.length > 0 || !isRedrivable) return edge;

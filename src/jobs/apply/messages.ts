@@ -3,6 +3,7 @@
 //      message fails, its events go back to the alert. They don't stay in the dead letter.
 
 import { utf8Text } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { countEvents, type News } from "../about.ts";
 import { endings } from "../history.ts";
@@ -23,7 +24,7 @@ export function lastErrorOf({ cold }: State, sequence: number): string | undefin
 
 /** When an alert's execution ends, records the delivery or requeues the events. Reads the outcome from `state.record`. */
 export function noteMessage(state: State, job: number): void {
-  if (state.version < 3 || !state.alerts.rows.has(job)) return;
+  if (!supports(state, "alertRedelivery") || !state.alerts.rows.has(job)) return;
   const { sequence, ending, note } = state.record;
   const news = messageOf(state, sequence);
   if (news === undefined) return;
@@ -45,7 +46,8 @@ function noteDelivered({ alerts, record, clockMs }: State, job: number, news: Ne
 
 /** Requeues the events of an alert that was due but didn't run. `how` is the status and reason from its history record. */
 export function noteUnsent(state: State, job: number, news: News | undefined, how: string): void {
-  if (state.version > 2 && news !== undefined) putBack(state, job, news, news.undelivered?.error ?? `the message ended as ${how}`);
+  if (supports(state, "alertRedelivery") && news !== undefined)
+    putBack(state, job, news, news.undelivered?.error ?? `the message ended as ${how}`);
 }
 
 /** Puts events back in the queue. The delay grows with their age, so an alert that keeps failing backs off. */
@@ -59,7 +61,7 @@ function putBack(state: State, job: number, news: News, error: string): void {
 
 /** Whether a failed message's events were requeued (M1). `sequence` is 0 if the run was marked unknown after a restore. */
 export function wasPutBack(state: State, job: number, sequence: number): boolean {
-  return state.version > 2 && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
+  return supports(state, "alertRedelivery") && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
 }
 
 /** Takes all of an alert's pending events without waiting for its due time. */

@@ -2,6 +2,7 @@
 // - An ordinary successful run costs only a few flag checks. The expensive work is reserved for failures.
 // - An alert's own executions never raise events, because two failing alerts would then trigger each other forever.
 
+import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
 import { decodeAbout } from "../about.ts";
 import { specOf, type Definition } from "../definition.ts";
@@ -36,7 +37,7 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
   const wasDead = jobs.has(job, jobFlags.dead);
   const warned = isWarned(record.ending, record.note !== "") && state.alerts.hears("warned");
   if (!failed && !wasDead && !warned && record.origin !== REDRIVE) return;
-  if (state.version === 1 || jobs.has(job, jobFlags.deleted)) return;
+  if (!supports(state, "deadLetters") || jobs.has(job, jobFlags.deleted)) return;
   const definition = leaving ?? definitionOf(state, job);
   if (failed && state.alerts.rows.has(job)) state.alerts.lost++;
   if (failed) recordDeadLetter(state, job, definition.jobId, wasDead);
@@ -52,7 +53,7 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
 /** Called when a due time is recorded as missed, skipped or unknown. */
 export function noteUnrun(state: State, job: number, leaving: Definition | undefined): void {
   const { record, jobs } = state;
-  if (state.version === 1 || jobs.has(job, jobFlags.deleted)) return;
+  if (!supports(state, "deadLetters") || jobs.has(job, jobFlags.deleted)) return;
   const isLost = isFailure(record.ending);
   const isMissed = record.ending === MISSED || record.note === "capacity";
   if (!isLost && !(isMissed && state.alerts.hears("missed"))) return;
@@ -65,17 +66,17 @@ function recordDeadLetter(state: State, job: number, jobId: string, wasDead: boo
   const { jobs, record } = state;
   // Don't record a dead letter if the job became an every-node parent during this run. A parent never runs, so no later run would clear the
   // dead letter.
-  if (state.version > 3 && state.everyNode.isParent(job)) return;
+  if (supports(state, "everyNodeConversion") && state.everyNode.isParent(job)) return;
   const before = wasDead ? findDeadLetter(state, jobId) : undefined;
   const { sequence, ordinal, ending, note: error, jobType, attempts, scheduledAtMs, endAtMs: endedAtMs } = record;
   const series = { failures: (before?.failures ?? 0) + 1, sinceMs: before?.sinceMs ?? endedAtMs };
-  const about = state.version > 2 && record.origin !== SCHEDULED ? state.cold.get(coldKeys.about(sequence)) : undefined;
+  const about = supports(state, "runInputs") && record.origin !== SCHEDULED ? state.cold.get(coldKeys.about(sequence)) : undefined;
   const inputs = about && decodeAbout(about).inputs;
   const letter = { sequence, ordinal, ending, error, jobType, attempts, scheduledAtMs, endedAtMs, ...series, ...(inputs && { inputs }) };
   if (before?.steps !== undefined) state.steps.drop(before.sequence);
   // Store a fingerprint of the payload, so that a redrive can't reuse the steps' idempotency keys with a different payload. Do this even if
   // the run stored no steps, because it may have used a key before it failed.
-  const slot = state.version > 3 ? state.live.find(sequence) : 0;
+  const slot = supports(state, "steps") ? state.live.find(sequence) : 0;
   const ranWith = slot === 0 ? undefined : findDefinition(state, job, state.live.version[slot] as number);
   putDeadLetter(state, jobId, { ...letter, ...(ranWith && { fingerprint: fingerprintOf(specOf(ranWith), letter) }) }, before === undefined);
   jobs.mark(job, jobFlags.dead, true);
@@ -93,7 +94,7 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const text = event === "recovered" ? "" : note;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
   const { owner } = subject.spec;
-  const ending = event === "failed" && state.version >= 4 ? { isUnknown: record.ending === UNKNOWN } : {};
+  const ending = event === "failed" && supports(state, "countedAlertEvents") ? { isUnknown: record.ending === UNKNOWN } : {};
   for (const [alert, { spec }] of alerts.rows) {
     if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;
     notifyAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text, ...(owner && { owner }) }]);

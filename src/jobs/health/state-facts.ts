@@ -1,5 +1,6 @@
 // Reads health facts from the replicated state. It uses counters and small tables only, so its cost doesn't depend on the number of jobs.
 
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { mayRun } from "../apply/admission.ts";
@@ -36,7 +37,7 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
 /** The cluster-wide limits at which the state machine refuses a change. */
 function limitUses(state: State): LimitUse[] {
   const { jobs, jobsMax, capacity, classes, schedules, everyNode } = state;
-  const classesMax = classes.most - (state.version > 3 ? limits.classesWithoutKeysReserve : 0);
+  const classesMax = classes.most - (supports(state, "classReserve") ? limits.classesWithoutKeysReserve : 0);
   const use = (what: string, used: number, max: number, command: string): LimitUse => ({ what, used, max, command });
   const vital = [
     use("jobs", jobs.pool.count, jobsMax, "pawl cluster grow --help"),

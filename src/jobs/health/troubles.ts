@@ -1,20 +1,18 @@
 // Turns health findings into the problems that the `cluster` alert reports. An alert in any namespace receives them, so their texts never
 // have private names.
 
+import { supports } from "../../base/state-versions.ts";
 import { formatInstant } from "../../base/time.ts";
 import { healthLimits } from "../../limits/health.ts";
 import type { Trouble } from "../tables/settings.ts";
 import type { Finding, HealthReport } from "./facts.ts";
-
-/** The state version from which alerts report every condition, and members exchange health messages. */
-export const HEALTH_VERSION = 4;
 
 /** Nothing can be sent without a majority, and a pause is somebody's decision. */
 const SILENT: ReadonlySet<string> = new Set(["no_majority", "paused", "queue_paused"]);
 
 /** `known` lists the problems that were already reported. They keep their text, because PagerDuty finds an incident by it. */
 export function troublesOf(report: HealthReport, known: readonly Trouble[], version: number): Trouble[] {
-  if (version < HEALTH_VERSION) return report.findings.flatMap((finding) => original(finding, report) ?? []);
+  if (!supports(version, "healthReports")) return report.findings.flatMap((finding) => original(finding, report) ?? []);
   const problems = report.findings.filter((finding) => finding.class !== "note" && !SILENT.has(finding.code) && !finding.isPlanned);
   const knownTexts = new Map(known.map(({ name, text }) => [name, text]));
   const texts = new Map<string, string>();

@@ -2,6 +2,7 @@
 // (N1) A message keeps a few events in full and only counts the rest, so a flood of events takes constant space.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { countEvents, type News, type StoredNewsEvent, type Undelivered } from "../about.ts";
 import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/spec.ts";
@@ -82,7 +83,7 @@ export class Alerts {
   add(job: number, event: StoredNewsEvent, { clockMs: nowMs, version }: Now): void {
     const alert = this.rows.get(job) as AlertRow;
     const sinceMs = alert.sinceMs === 0 ? nowMs : alert.sinceMs;
-    if (version >= 4) return this.set(job, { ...alert, sinceMs, ...withEvent(alert, event) });
+    if (supports(version, "countedAlertEvents")) return this.set(job, { ...alert, sinceMs, ...withEvent(alert, event) });
     const hasRoom = alert.events.length < limits.alertEventsMax;
     this.set(job, hasRoom ? { ...alert, sinceMs, events: [...alert.events, event] } : { ...alert, sinceMs, more: alert.more + 1 });
   }
@@ -101,7 +102,7 @@ export class Alerts {
     const events = [...news.events, ...alert.events].sort((a, b) => a.atMs - b.atMs).slice(0, limits.alertEventsMax);
     const more = countEvents(news) + countEvents(alert) - events.length;
     const undelivered = { count: countEvents(news) + (alert.undelivered?.count ?? 0), error };
-    const listing = version >= 4 ? mergeEvents(news, alert) : { events, more };
+    const listing = supports(version, "countedAlertEvents") ? mergeEvents(news, alert) : { events, more };
     this.set(job, { ...alert, ...listing, sinceMs: alert.sinceMs || nowMs, undelivered, resendAtMs });
   }
 

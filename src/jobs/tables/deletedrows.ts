@@ -1,6 +1,7 @@
 // Finds a deleted job by id while its last attempt is still running. Such a job keeps its row, but is no longer in the job id index.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
 type Rows = { readonly cold: ColdRows; readonly version: number };
@@ -12,9 +13,9 @@ export function findDeleted({ cold }: Rows, jobId: string): number {
 }
 
 export function rememberDeleted({ cold, version }: Rows, jobId: string, job: number): void {
-  if (version > 3) cold.put(coldKeys.deleted(jobId), utf8Bytes(String(job)));
+  if (supports(version, "upserts")) cold.put(coldKeys.deleted(jobId), utf8Bytes(String(job)));
 }
 
 export function forgetDeleted(rows: Rows, jobId: string, job: number): void {
-  if (rows.version > 3 && findDeleted(rows, jobId) === job) rows.cold.del(coldKeys.deleted(jobId));
+  if (supports(rows, "upserts") && findDeleted(rows, jobId) === job) rows.cold.del(coldKeys.deleted(jobId));
 }

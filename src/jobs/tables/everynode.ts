@@ -2,6 +2,7 @@
 // machine must only iterate over the sorted lists that this table returns.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
@@ -106,7 +107,8 @@ export class EveryNodeTable {
   keeps(job: number, version: number): boolean {
     if (this.isEmpty) return false;
     const parent = this.parents.get(job);
-    if (parent !== undefined) return this.countOf(job) > 0 || (version < 4 ? parent.ended.length === 0 : parent.isOver !== true);
+    if (parent !== undefined)
+      return this.countOf(job) > 0 || (!supports(version, "trackedCopies") ? parent.ended.length === 0 : parent.isOver !== true);
     const copy = this.copies.get(job);
     return copy !== undefined && (copy.undatedSinceMs !== 0 || this.parents.get(copy.parent)?.isAtBoot === true);
   }

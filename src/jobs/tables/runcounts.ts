@@ -2,6 +2,7 @@
 // (N1) Every scheduled execution counts, whatever its outcome. Missed, skipped and manually started runs don't.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import { jobFlags, type JobTable } from "./jobtable.ts";
 
@@ -20,7 +21,7 @@ export function runCountOf({ jobs, cold }: Rows, job: number): RunCount | undefi
 
 /** The run count to pass on to a job or per-node copy that takes this job's place. Undefined before state version 4. */
 export function runsToCarry(rows: Rows & { readonly version: number }, job: number): number | undefined {
-  return rows.version < 4 ? undefined : runCountOf(rows, job)?.made;
+  return !supports(rows, "everyNodeConversion") ? undefined : runCountOf(rows, job)?.made;
 }
 
 /** Raises the job's run count to `made`, the count inherited from the job or copy that it replaces. */

@@ -2,6 +2,7 @@
 
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, KEPT, type About, type UpstreamRun } from "../about.ts";
 import { specOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
@@ -42,7 +43,7 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const upstream = after && upstreamRuns(state, definition, after, recordOf);
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
-  const clockMs = news !== undefined && state.version > 3 ? state.clockMs : undefined;
+  const clockMs = news !== undefined && supports(state, "countedAlertEvents") ? state.clockMs : undefined;
   return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative });
 }
 

@@ -7,9 +7,6 @@ import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { JobFilter } from "../views.ts";
 
-/** Before this state version, bulk operations treat a search as one literal string. Job lists do too, so that the two agree. */
-export const WORDS_VERSION = 4;
-
 /** A job's searchable text, both as written and after `foldText`. Each field has its own line, so no match spans two fields. */
 export type SearchedTexts = {
   readonly open: string;

@@ -4,6 +4,7 @@
 // Workers send their version in an HTTP header, because older members would reject an unknown field in the hello message.
 
 import { ByteWriter } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
 import { resultOutcome } from "../../jobs/items.ts";
 import { maxStateVersion, newContainerField } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
@@ -19,9 +20,6 @@ export const STEPS_HEADER = "pawl-steps";
  * response.
  */
 export const OFFER_HEADER = "pawl-offer";
-const FIELDS_VERSION = 3;
-/** From this state version on, workers understand the "members" frame. */
-export const MEMBERS_VERSION = 4;
 
 /** Returns the worker's state version if it is older than ours. */
 export function olderVersionIn(header: unknown): number | undefined {
@@ -57,10 +55,10 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number, 
 /** If the batch's attempt at index `i` needs a feature that older workers lack, returns the feature's name. */
 function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number, version: number): string | undefined {
   const type = typeNames[types[i] as number];
-  if (version >= FIELDS_VERSION && type !== "container") return undefined;
+  if (supports(version, "workerFields") && type !== "container") return undefined;
   const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
   const need = newContainerField(type, payload);
-  if (version >= FIELDS_VERSION) return need !== undefined && need.version > version ? need.field : undefined;
+  if (supports(version, "workerFields")) return need !== undefined && need.version > version ? need.field : undefined;
   if (codes !== undefined) return type === "http" ? "status_codes" : "exit_codes";
   if (inputs !== undefined) return "inputs";
   if (keepOutputMs !== undefined) return "keep_output";

@@ -2,14 +2,13 @@
 // A report can arrive before this member has applied its attempt's start, so the fencing token is checked when progress is read.
 
 import { hashText } from "../../../base/checksum.ts";
+import { supports } from "../../../base/state-versions.ts";
 import { parseExecutionId } from "../../../base/token.ts";
 import type { OutcomeView, ProgressReport } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
 import { limits } from "../../../limits.ts";
 import type { System, Timer } from "../../../system.ts";
 
-/** From this state version on, every member understands progress. */
-export const PROGRESS_VERSION = 4;
 const FRAME = "progress";
 
 type Kept = { readonly report: ProgressReport; readonly seen: string; readonly isOwn: boolean };
@@ -79,7 +78,7 @@ export class ProgressBoard {
   }
 
   private share(executionId: string): void {
-    if (this.broadcast === undefined || this.state.version < PROGRESS_VERSION) return;
+    if (this.broadcast === undefined || !supports(this.state, "progress")) return;
     this.unsent.add(executionId);
     if (this.timer === undefined) this.flush();
   }

@@ -1,5 +1,6 @@
 // Counts jobs by whether they can run on time. It reads only columns, in short steps, and evaluates each job class once.
 
+import { supports } from "../../../base/state-versions.ts";
 import { countingEnds } from "../../../definition/spec.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isStopped } from "../../../jobs/refresh.ts";
@@ -95,7 +96,7 @@ export class JobCensus {
     this.leftRows -= CLASS_ROWS;
     const hasNode = eligibleNodes(state, shared.spec).length > 0;
     const condition = !hasNode ? "without_node" : shared.queue.halt === undefined ? "on_time" : "queue_paused";
-    const isMixed = state.version === 1 || (this.isBySpace && !state.tellsSpace(shared));
+    const isMixed = !supports(state, "deadLetters") || (this.isBySpace && !state.tellsSpace(shared));
     return (this.classes[ref] = { shared, condition, isMixed, tally: this.tallyIn(shared.space.name), ordinary: 0 });
   }
 
@@ -119,7 +120,7 @@ export class JobCensus {
     const waitedMs = this.nowMs - this.readyAtMs(job);
     // A per-node copy can only be waiting for its own node, which is already shown as down.
     if (condition === "without_node" && waitedMs >= 0 && !everyNode.copies.has(job)) return "stranded";
-    if (version === 1 ? isFailure(jobs.lastEnding(job)) : jobs.has(job, jobFlags.dead)) return "failing";
+    if (!supports(version, "deadLetters") ? isFailure(jobs.lastEnding(job)) : jobs.has(job, jobFlags.dead)) return "failing";
     if (jobs.has(job, jobFlags.held)) return "idle";
     if (isStopped(this.state, job)) return "never_due";
     if (jobs.has(job, jobFlags.follows) ? alerts.rows.has(job) : !this.hasRun(job)) return "idle";
