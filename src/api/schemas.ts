@@ -12,6 +12,7 @@ import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
 import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";
 import { BACKUP_JOB, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 import { jobSorts } from "../jobs/views/filters.ts";
+import { consistency } from "../protocol/schema-parts.ts";
 
 const JOB_ID_CHARS = "[A-Za-z0-9._:-]{1,128}";
 const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;
@@ -253,7 +254,7 @@ const lastStatus = Type.Enum(["completed", "failed", "cancelled", "unknown", "mi
 const RECENT = `Include this many recent executions of each job. Limits a page to ${limits.recentPageMax} jobs`;
 const IDS = `Up to ${limits.listedIdsMax} job ids, separated by commas. Unknown ids are ignored`;
 const LABEL = "A label, like team=a. Without =, any value matches";
-export const consistency = optional(Type.Enum(["linearizable", "stale"]));
+export { consistency };
 
 export const readQuery = input({ consistency });
 const page = {

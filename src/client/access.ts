@@ -1,11 +1,11 @@
 // Client calls and types for access control: users, tokens, logins and the audit log.
 
 import type * as answers from "../api/answers.ts";
-import type * as schemas from "../api/access/schemas.ts";
+import type * as schemas from "../protocol/access.ts";
 import type { Caller, ClientCall } from "./caller.ts";
 import { oidcCalls, type CompanyCalls } from "./oidc.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
-import type { AddedLater, Input, Override, Shape } from "./derive.ts";
+import type { AddedLater, Input, Override, Shape } from "../protocol/derive.ts";
 
 const API = "/api/v1";
 

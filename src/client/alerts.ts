@@ -2,7 +2,7 @@
 
 import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/schemas.ts";
-import type { Override, Shape, WithHints } from "./derive.ts";
+import type { Override, Shape, WithHints } from "../protocol/derive.ts";
 
 export type AlertEvent = Shape<typeof answers.alerts>[number]["on"][number];
 /** The events that an alert reports. Every field in `match` must match, and * is a wildcard in `job_id`. */

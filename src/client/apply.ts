@@ -1,45 +1,8 @@
 // Client calls for `pawl apply`. They list the items that are managed under a given name, plan changes to those items, and carry out the
 // plan in steps.
 
-import type { Static } from "typebox";
-import type * as schemas from "../api/apply/schemas.ts";
-import type { ErrorCode } from "../base/errors.ts";
+import type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, ItemError, PlanResult } from "../protocol/apply.ts";
 import type { ClientCall } from "./caller.ts";
-import type { Input, Override } from "./derive.ts";
-
-type ServerResult = Required<Static<typeof schemas.planResponse>["results"][number]>;
-
-export type ApplyCommit = NonNullable<Static<typeof schemas.beginBody>["commit"]>;
-
-/** `version` increases whenever `pawl apply` makes a change. `last_apply.by` is empty unless you can read the audit log. */
-export type AppliedName = Static<typeof schemas.appliedResponse>;
-
-export type ApplyItem = Readonly<Input<Static<typeof schemas.planBody>["items"][number]>>;
-
-/** `from` or `to` is absent if the field isn't set on that side. `drift` means the current value was set manually. */
-export type FieldChange = Override<NonNullable<ServerResult["plan"]["changes"]>[number], { drift?: true }>;
-
-export type PlanAction = PlannedItem["action"];
-
-export type ItemError = Override<ServerResult["error"], { code: ErrorCode }>;
-
-/**
- * For a job that is replaced or removed, `after` lists its upstream jobs, and `is_follower` says whether it still waits for them.
- * `followers` counts the jobs that depend on it. This count is also set when `every_node` changes, because an every-node job can't have
- * dependents.
- * To see whether a plan fits within the job limits, add up `frees` and `needs` over all of its items.
- */
-export type PlannedItem = Override<ServerResult["plan"], { changes?: FieldChange[]; adopted?: true }>;
-
-export type RoomUse = NonNullable<PlannedItem["frees"]>;
-/** The namespace's job count and limit, and the cluster's remaining capacity. */
-export type Room = NonNullable<PlannedItem["needs"]>["room"];
-
-/** `at` is the item's index in the request. Unchanged items are omitted. */
-export type PlanResult = Override<ServerResult, { plan?: PlannedItem; error?: ItemError }>;
-
-/** To replace a job in one step, set `replace` and `atomic`. To do it in two, delete the job with `replace` set, then create it. */
-export type ApplyStepItem = Readonly<Input<Static<typeof schemas.stepsBody>["items"][number]>>;
 
 export type ApplyCalls = {
   get(name: string, cursor?: string): Promise<AppliedName>;

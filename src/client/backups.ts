@@ -3,7 +3,7 @@
 import type { backupSchedule, newBackupSchedule } from "../api/backups/schemas.ts";
 import { BACKUP_JOB } from "../definition/backup-job.ts";
 import type { ClientCall } from "./caller.ts";
-import type { Input, Shape } from "./derive.ts";
+import type { Input, Shape } from "../protocol/derive.ts";
 import type { ChangeOptions, ReadOptions, Triggered } from "./types.ts";
 
 export type BackupSchedule = Shape<typeof backupSchedule>;

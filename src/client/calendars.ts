@@ -5,7 +5,7 @@ import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/schemas.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions, ReadOptions } from "./types.ts";
-import type { Input, Override, Shape } from "./derive.ts";
+import type { Input, Override, Shape } from "../protocol/derive.ts";
 
 export type Weekday = NonNullable<schemas.NewCalendarBody["weekend"]>[number];
 /** `date` has the form "2026-12-25". */

@@ -11,7 +11,7 @@ import { downloadBackup } from "./backup-download.ts";
 import { calendarCalls } from "./calendars.ts";
 import { Caller, textOf } from "./caller.ts";
 import type { ClientCall } from "./caller.ts";
-import { definitionOf } from "./definition.ts";
+import { definitionOf } from "../protocol/definition.ts";
 import { withDefaultTime } from "./duenow.ts";
 import { sentEvents } from "./eventstream.ts";
 import { findJobs } from "./find-jobs.ts";
@@ -34,7 +34,7 @@ import type {
   Dated, PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
   Upserted, UpsertOptions, NamespaceChange, RedriveOptions, WokenExecution,
 } from "./types.ts";
-import type { JobDiff, JobRevisions } from "./revisions.ts";
+import type { JobDiff, JobRevisions } from "../protocol/revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
 import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
 import { resultCalls } from "./results.ts";

@@ -1,7 +1,7 @@
 // API types for the per-node status of a job that runs on every node.
 
 import type * as answers from "../api/answers.ts";
-import type { Shape } from "./derive.ts";
+import type { Shape } from "../protocol/derive.ts";
 
 /** One node's copy of the job. If the node has no copy, `reason` says why. */
 export type JobCopy = NonNullable<JobCopies["nodes"]>[number];

@@ -6,9 +6,9 @@ export type {
   AccessToken, AuditFilter, AuditRecord, LoggedIn, MadeToken, Me, NewAccessToken, User, UserCode,
 } from "./access.ts";
 export type { CompanyBegun, CompanyFinished, MappedGroup } from "./oidc.ts";
-export { alertForms } from "./alert-channels.ts";
-export type { AlertForm } from "./alert-channels.ts";
-export type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, FieldChange, PlannedItem, PlanResult } from "./apply.ts";
+export { alertForms } from "../protocol/alert-channels.ts";
+export type { AlertForm } from "../protocol/alert-channels.ts";
+export type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, FieldChange, PlannedItem, PlanResult } from "../protocol/apply.ts";
 export type { BackupSchedule, NewBackupSchedule } from "./backups.ts";
 export type { Calendar, Holiday, ListedCalendar, NewCalendar, Weekday } from "./calendars.ts";
 export { createClient } from "./client.ts";
@@ -19,7 +19,7 @@ export type { Demand, DemandOptions, Node, NodeState } from "./nodes.ts";
 export type { TakeAnswer, TakeRequest, TakeResult, TakenAttempt } from "./take.ts";
 export type { Skip, SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
-export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "./revisions.ts";
+export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "../protocol/revisions.ts";
 export type { StaleAnswer, StaleReads } from "./stale-reads.ts";
 export type { ExecutionCounts, JobCounts, OperationPreview, Suggestions } from "./surveys.ts";
 export { TransportError } from "./transport.ts";

@@ -6,7 +6,7 @@ import { parseDuration } from "../base/time.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
 import type { NodeSetting, ReadOptions } from "./types.ts";
-import type { AddedLater } from "./derive.ts";
+import type { AddedLater } from "../protocol/derive.ts";
 
 type Deps = {
   readonly json: <T>(call: ClientCall) => Promise<T>;

@@ -1,9 +1,9 @@
 // Client calls for OIDC login and for mapping groups to grants.
 
-import type * as schemas from "../api/oidc/schemas.ts";
+import type * as schemas from "../protocol/oidc.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions } from "./types.ts";
-import type { Override, Shape } from "./derive.ts";
+import type { Override, Shape } from "../protocol/derive.ts";
 
 export type MappedGroup = Shape<typeof schemas.group>;
 export type CompanyBegun = Override<Shape<typeof schemas.begun>, { pending: string }>;

@@ -4,7 +4,7 @@ import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/schemas.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions, ExecutionStatus, JobStatus } from "./types.ts";
-import type { Input, Override, Shape } from "./derive.ts";
+import type { Input, Override, Shape } from "../protocol/derive.ts";
 import { limits } from "../limits.ts";
 import { completed, type OperationPreview } from "./surveys.ts";
 

@@ -2,7 +2,7 @@
 
 import type * as answers from "../api/answers.ts";
 import type { LastStatus } from "./types.ts";
-import type { Shape } from "./derive.ts";
+import type { Shape } from "../protocol/derive.ts";
 
 export type Output = Shape<typeof answers.outputs>[number];
 

@@ -3,7 +3,7 @@
 import type { outcomeResponse, resultsRequest, resultsResponse } from "../api/results/schemas.ts";
 import { limits } from "../limits.ts";
 import type { ClientCall } from "./caller.ts";
-import type { Input, Shape } from "./derive.ts";
+import type { Input, Shape } from "../protocol/derive.ts";
 
 /** How a job's run ended or, while `done` is false, how far it has got. */
 export type JobOutcome = Shape<typeof outcomeResponse>;

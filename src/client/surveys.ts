@@ -3,7 +3,7 @@
 import type * as schemas from "../api/responses/survey-schemas.ts";
 import { limits } from "../limits.ts";
 import type { ClientCall } from "./caller.ts";
-import type { Shape } from "./derive.ts";
+import type { Shape } from "../protocol/derive.ts";
 
 export type JobCounts = Shape<typeof schemas.jobCounts>;
 export type ExecutionCounts = Shape<typeof schemas.executionCounts>;

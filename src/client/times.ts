@@ -2,7 +2,7 @@
 
 import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/schemas.ts";
-import type { Shape, WithHints } from "./derive.ts";
+import type { Shape, WithHints } from "../protocol/derive.ts";
 
 export type Dst = NonNullable<ScheduleRule["dst"]>;
 

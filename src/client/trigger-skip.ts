@@ -1,7 +1,7 @@
 // Client types for triggering a run with inputs and for skipping runs.
 
 import type * as answers from "../api/answers.ts";
-import type { Shape } from "./derive.ts";
+import type { Shape } from "../protocol/derive.ts";
 
 type Keyed = { readonly idempotencyKey?: string };
 

@@ -3,15 +3,15 @@
 
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
-import type { jobTypeList } from "../api/responses/job-type-schemas.ts";
+import type { jobTypeList } from "../protocol/job-types.ts";
 import type * as schemas from "../api/schemas.ts";
 import type { ChangeableFields, NewFields, ShownFields } from "../definition/table.ts";
 import type { Alert } from "./alerts.ts";
 import type { Schedule } from "./times.ts";
 import type { Skip } from "./trigger-skip.ts";
 import type { JobCopies } from "./copies.ts";
-import type { AddedLater, Input, Override, Shape } from "./derive.ts";
-import type { clusterHealth, nodeSettings } from "../api/responses/health-schemas.ts";
+import type { AddedLater, Input, Override, Shape } from "../protocol/derive.ts";
+import type { clusterHealth, nodeSettings } from "../protocol/health.ts";
 
 export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./alerts.ts";
 export type { JobCopies, JobCopy } from "./copies.ts";

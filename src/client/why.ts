@@ -3,7 +3,7 @@
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
 import type { Execution, ReadOptions } from "./types.ts";
-import type { Override } from "./derive.ts";
+import type { Override } from "../protocol/derive.ts";
 
 export type Why = Override<Static<typeof answers.why>, { execution: Execution | null; waiting_for?: Execution["waiting_for"] }>;
 

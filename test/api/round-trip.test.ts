@@ -6,7 +6,7 @@ import fc from "../support/fc.ts";
 import { newFollowers, newJobs } from "../support/newjobs.ts";
 import { job } from "../../src/api/answers.ts";
 import { newJob } from "../../src/api/schemas.ts";
-import { stateFields } from "../../src/client/definition.ts";
+import { stateFields } from "../../src/protocol/definition.ts";
 import { createClient, type NewJob } from "../../src/client/index.ts";
 import { embeddedTransport } from "../../src/api/embedded.ts";
 import type { Api } from "../../src/api/server.ts";

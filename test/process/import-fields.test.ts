@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { definitionOf } from "../../src/client/definition.ts";
+import { definitionOf } from "../../src/protocol/definition.ts";
 import type { NewJob } from "../../src/client/index.ts";
 import { layOut, until } from "../support/processes.ts";
 import { after, Project, yearly } from "./project.ts";

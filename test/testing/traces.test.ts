@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { jobFields } from "../../src/api/apply/desired-state.ts";
 import { linesWithoutTraces } from "../../src/api/job-input/traces.ts";
 import { jobSpecOf } from "../../src/api/parse.ts";
-import { definitionOf } from "../../src/client/definition.ts";
+import { definitionOf } from "../../src/protocol/definition.ts";
 import type { Client } from "../../src/client/index.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import { simulate } from "../../src/testing/index.ts";

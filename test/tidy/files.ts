@@ -79,3 +79,9 @@ function specifierAfter(tokens: readonly Token[], at: number): string | undefine
 function stringAt(tokens: readonly Token[], at: number): string | undefined {
   return tokens[at]?.kind === "string" ? tokens[at].text : undefined;
 }
+
+const OLDER = new Set(readFileSync(new URL("before-the-linter.txt", import.meta.url), "utf8").split("\n"));
+
+export function isOlder(path: string): boolean {
+  return OLDER.has(`/${path}`);
+}

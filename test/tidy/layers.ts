@@ -2,6 +2,7 @@
 // A room is the first name under src without ending: src/raft/core.ts is in raft, src/node.ts in node.
 
 import { posix } from "node:path";
+import { isOlder } from "./files.ts";
 import type { Import, SourceFile } from "./files.ts";
 
 export type Finding = { readonly path: string; readonly line: number; readonly advice: string };
@@ -12,6 +13,7 @@ export const pureRooms = ["definition", "raft", "wheel", "schedule", "jobs", "pl
 const everywhere = ["limits", "system"];
 const below = [
   "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", "cluster", "client", "api",
+  "protocol",
 ];
 const top = [...below, "limitchecks", "cli", "config", "threads", "node", "core", "embed", "workernode", ...everywhere];
 
@@ -35,12 +37,13 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   worker: ["base", "definition", "jobs", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
-  client: ["base", "definition", "jobs", "api:types", ...everywhere],
-  api: ["base", "definition", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
+  protocol: ["base", "definition", "jobs", ...everywhere],
+  client: ["base", "definition", "jobs", "protocol", "api:types", ...everywhere],
+  api: ["base", "definition", "jobs", "schedule", "protocol", "worker", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
     "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts",
-    "worker/kubernetes/executor.ts", "worker/http/trusted-cas.ts", ...everywhere,
+    "worker/kubernetes/executor.ts", "worker/http/trusted-cas.ts", "protocol", ...everywhere,
   ],
   library: [
     "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "worker/retry-errors.ts", "worker/handler-errors.ts",
@@ -50,7 +53,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   config: ["base", ...everywhere],
   packed: ["base:types"],
   dashboard: [
-    "definition", "api:types", "client/alert-channels.ts", "client/audit-labels.ts", "jobs/access.ts", "base/duration.ts", "base/values.ts",
+    "definition", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts",
     "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "schedule/fields.ts", "schedule/firstreading.ts",
   ],
   threads: top,
@@ -62,6 +65,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   testing: [...top, "library"],
   index: top,
 };
+
+/** What only files older than the linter may import besides: they stay where they are. */
+const olderLayers: Readonly<Record<string, readonly string[]>> = { api: ["client"] };
 
 /** Sub-folder of a room -> others of the same room that it may import. What stands at the top of a room all of its folders may use. */
 export const folders: Readonly<Record<string, readonly string[]>> = {
@@ -131,15 +137,15 @@ export function checkLayers(files: readonly SourceFile[]): Finding[] {
       const advice = `${room} is no room: put the file into one, or give the new room a row in test/tidy/layers.ts.`;
       return [{ path: file.path, line: 1, advice }];
     }
+    const allowed = [...layers[room], ...(isOlder(file.path) ? (olderLayers[room] ?? []) : [])];
     return file.imports.flatMap((each) => {
-      const advice = each.path === undefined ? packageAdvice(room, each.specifier) : roomAdvice(room, each);
+      const advice = each.path === undefined ? packageAdvice(room, each.specifier) : roomAdvice(room, allowed, each);
       return advice === undefined ? [] : [{ path: file.path, line: each.line, advice }];
     });
   });
 }
 
-function roomAdvice(room: string, each: Import): string | undefined {
-  const allowed = layers[room] ?? [];
+function roomAdvice(room: string, allowed: readonly string[], each: Import): string | undefined {
   const target = roomOf(each.path ?? "");
   if (target === undefined) return `src never imports ${each.path}: move what is needed into src.`;
   if (target === room || allowed.includes(target) || allowed.some((path) => `src/${path}` === each.path)) return undefined;

@@ -1,8 +1,8 @@
 // Owns: the rules about the text of one file: sizes, words with a ban, comments that must or must not be there.
 // The rules about the import graph are in layers.ts. There is no list of exemptions.
 
-import { readFileSync } from "node:fs";
 import { functions, topFunctions } from "./functions.ts";
+import { isOlder } from "./files.ts";
 import { browserRoom, checkCycles, checkFolders, checkDeadFiles, checkLayers, pureRooms, roomOf } from "./layers.ts";
 import type { Finding } from "./layers.ts";
 import type { SourceFile } from "./files.ts";
@@ -195,8 +195,6 @@ function shortLists({ path, imports }: SourceFile): Finding[] {
   return imports.filter(({ specifier }) => specifier === "fast-check").map(({ line }) => ({ path, line, advice }));
 }
 
-const OLDER = new Set(readFileSync(new URL("before-the-linter.txt", import.meta.url), "utf8").split("\n"));
-
 /** The dashboard and the client name the API's answers again, each for itself. Files older than the linter keep their names. */
 function sharedTypeNames(files: readonly SourceFile[]): Finding[] {
   const exported = files.flatMap(({ path, text }) => {
@@ -208,7 +206,7 @@ function sharedTypeNames(files: readonly SourceFile[]): Finding[] {
   const byKey = Map.groupBy(exported, ({ key }) => key);
   return exported.flatMap(({ path, name, key }) => {
     const other = byKey.get(key)?.find((each) => each.path !== path);
-    if (other === undefined || OLDER.has(`/${path}`)) return [];
+    if (other === undefined || isOlder(path)) return [];
     return [{ path, line: 1, advice: `${other.path} exports ${name} too: give it a name that says which one it is.` }];
   });
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alertForms } from "../../src/client/alert-channels.ts";
+import { alertForms } from "../../src/protocol/alert-channels.ts";
 import type { News, StoredNewsEvent } from "../../src/jobs/about.ts";
 import { limits } from "../../src/limits.ts";
 import { alertPayload } from "../../src/worker/alerts/webhook.ts";

@@ -8,7 +8,7 @@ import { after, test } from "node:test";
 import { Type } from "typebox";
 import { Value } from "typebox/value";
 import type { News } from "../../src/jobs/about.ts";
-import { alertForms, type AlertForm } from "../../src/client/alert-channels.ts";
+import { alertForms, type AlertForm } from "../../src/protocol/alert-channels.ts";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { OutputPart } from "../../src/api/backend.ts";
-import { alertForms } from "../../src/client/alert-channels.ts";
+import { alertForms } from "../../src/protocol/alert-channels.ts";
 import type { News, StoredNewsEvent } from "../../src/jobs/about.ts";
 import type { Answer } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { after, test } from "node:test";
-import { alertForms, type AlertForm } from "../../src/client/alert-channels.ts";
+import { alertForms, type AlertForm } from "../../src/protocol/alert-channels.ts";
 import type { StoredNewsEvent } from "../../src/jobs/about.ts";
 import type { Briefing } from "../../src/worker/alerts/context.ts";
 import type { RunContext } from "../../src/worker/executor.ts";

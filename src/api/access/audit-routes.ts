@@ -4,7 +4,7 @@ import { nextLink, pageLimit, pagesSummary, read, span } from "../reading.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import * as forms from "./schemas.ts";
+import * as forms from "../../protocol/access.ts";
 
 export function auditRoutes(backend: Backend): readonly Route[] {
   return [

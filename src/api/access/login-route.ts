@@ -11,7 +11,7 @@ import { HttpRefusal } from "../problem.ts";
 import type { BackOff } from "./login-backoff.ts";
 import type { Callers, NamedSession } from "./authentication.ts";
 import { matchesHash, isCode } from "./credentials.ts";
-import type { LoginBody } from "./schemas.ts";
+import type { LoginBody } from "../../protocol/access.ts";
 import type { Passwords } from "./passwords.ts";
 import type { LoginRefusal, Refusals } from "./auth-failures.ts";
 import { updatePrincipal, editableFields, awaitFresh, trustedOrigin, type PrincipalRows } from "./principal-changes.ts";

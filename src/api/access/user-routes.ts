@@ -14,7 +14,7 @@ import { PREFIX, route, type Route } from "../registry.ts";
 import { readQuery } from "../schemas.ts";
 import type { Requester } from "./authentication.ts";
 import { newCode } from "./credentials.ts";
-import * as forms from "./schemas.ts";
+import * as forms from "../../protocol/access.ts";
 import { updatePrincipal, editableFields, awaitFresh, createPrincipal, unknownName, type PrincipalRows } from "./principal-changes.ts";
 
 export function userRoutes(rows: PrincipalRows, system: System): readonly Route[] {

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
-import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../client/apply.ts";
+import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../protocol/apply.ts";
 import { isTimed, keyIn, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
 import { allFields, policyFields, propertyFields, type Field, type FieldValues } from "../../definition/table.ts";
 import { EVERYWHERE, type ApplyStep, type ManagedItemState, type ManagedJobState } from "../../jobs/managed.ts";

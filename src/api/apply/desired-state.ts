@@ -4,7 +4,7 @@
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant } from "../../base/time.ts";
-import type { ApplyItem } from "../../client/apply.ts";
+import type { ApplyItem } from "../../protocol/apply.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { specFrom, specText } from "../../definition/stored.ts";
 import type { FieldValues } from "../../definition/table.ts";

@@ -1,7 +1,7 @@
 // Compares two definitions field by field, and uses the last applied definition to detect manual changes (drift).
 
 import { isDeepStrictEqual } from "node:util";
-import type { FieldChange } from "../../client/apply.ts";
+import type { FieldChange } from "../../protocol/apply.ts";
 import type { FieldValues } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
 import { isObject } from "../../base/values.ts";

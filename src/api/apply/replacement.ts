@@ -2,7 +2,7 @@
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
-import type { PlannedItem, RoomUse } from "../../client/apply.ts";
+import type { PlannedItem, RoomUse } from "../../protocol/apply.ts";
 import { isTimed, type JobSpec } from "../../definition/spec.ts";
 import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
 import type { ManagedJobState } from "../../jobs/managed.ts";

@@ -3,7 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { supports } from "../../base/state-versions.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
-import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../client/apply.ts";
+import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../protocol/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import { EVERYWHERE, sourceDigest, type ClassHeadroom, type ItemLookup, type ManagedItemState, type SetRow } from "../../jobs/managed.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
@@ -19,7 +19,7 @@ import { PREFIX, route, type Route } from "../registry.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { decide, type ItemDecision, type ItemCase } from "./decide.ts";
 import { capacityUse, rowsNeeded } from "./replacement.ts";
-import * as schemas from "./schemas.ts";
+import * as schemas from "../../protocol/apply.ts";
 import { checkName, parseItem, type WantedItem } from "./desired-state.ts";
 import { asRefusal, refusalOf } from "../responses/change-result.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";

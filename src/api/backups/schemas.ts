@@ -4,7 +4,7 @@ import Type from "typebox";
 import { backupStates } from "../../jobs/backups.ts";
 import { limits } from "../../limits.ts";
 import { duration } from "../job-input/field-schemas.ts";
-import { count, input, instant, text } from "../schema-parts.ts";
+import { count, input, instant, text } from "../../protocol/schema-parts.ts";
 import { MEMBER_ID, schedule } from "../schemas.ts";
 
 const { Optional: optional } = Type;

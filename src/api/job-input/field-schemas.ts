@@ -5,7 +5,7 @@ import type { TOptional, TSchema, TUnsafe } from "typebox";
 import type { FieldKind } from "../../definition/row.ts";
 import { inputFields, shownFields, type ChangeableFields, type Field, type NewFields, type ShownFields } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
-import { closed, text } from "../schema-parts.ts";
+import { closed, text } from "../../protocol/schema-parts.ts";
 
 type Shapes<T> = {
   [Name in keyof T]-?: undefined extends T[Name] ? TOptional<TUnsafe<Exclude<T[Name], undefined>>> : TUnsafe<T[Name]>;

@@ -2,7 +2,7 @@
 // (A16) Response-only fields are tolerated if the request body looks like such output. In any other body, they are rejected.
 
 import { PawlError } from "../../base/errors.ts";
-import { definitionOf, stateFields, unusedFields } from "../../client/definition.ts";
+import { definitionOf, stateFields, unusedFields } from "../../protocol/definition.ts";
 
 function isResponse(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && "revision" in value && "status" in value;

@@ -7,7 +7,7 @@ import { groupGrantsIn, rowNameOfGroup } from "../../jobs/companygroups.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
-import { isPrincipalName } from "../access/schemas.ts";
+import { isPrincipalName } from "../../protocol/access.ts";
 import { editableFields, awaitFresh, trustedOrigin, type PrincipalRows } from "../access/principal-changes.ts";
 import type { OidcIdentity } from "./provider.ts";
 

@@ -14,7 +14,7 @@ import { awaitFresh, type PrincipalRows } from "../access/principal-changes.ts";
 import type { Call, Result } from "../registry.ts";
 import { securedFor } from "../http/session-cookie.ts";
 import { userFor } from "./accounts.ts";
-import type * as forms from "./schemas.ts";
+import type * as forms from "../../protocol/oidc.ts";
 import { PendingCookies, openPending, sealPending, type PendingLogin } from "./pending-logins.ts";
 import { Provider } from "./provider.ts";
 import { NotLoggedIn } from "./errors.ts";

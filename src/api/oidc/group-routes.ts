@@ -6,14 +6,14 @@ import { formatInstant } from "../../base/time.ts";
 import { groupOfRow, rowNameOfGroup } from "../../jobs/companygroups.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { Requester } from "../access/authentication.ts";
-import { deleted } from "../access/schemas.ts";
+import { deleted } from "../../protocol/access.ts";
 import { awaitFresh, changeWithRetry, type PrincipalRows } from "../access/principal-changes.ts";
 import { byName, checkGrants, visibleGrants, canSee } from "../access/user-routes.ts";
 import type { Json } from "../present.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { readQuery } from "../schemas.ts";
-import * as forms from "./schemas.ts";
+import * as forms from "../../protocol/oidc.ts";
 
 export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   const { backend, people } = rows;

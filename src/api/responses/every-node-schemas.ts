@@ -2,7 +2,7 @@
 
 import Type from "typebox";
 import { copyStatuses } from "../../jobs/views/statuses.ts";
-import { count, text } from "../schema-parts.ts";
+import { count, text } from "../../protocol/schema-parts.ts";
 
 const copy = Type.Object({
   node_id: text,

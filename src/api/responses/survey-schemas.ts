@@ -1,7 +1,7 @@
 // Request and response schemas of counts, suggestions and previews of bulk operations.
 
 import Type from "typebox";
-import { count, input, text } from "../schema-parts.ts";
+import { count, input, text } from "../../protocol/schema-parts.ts";
 import { executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
 
 const { limit, job_ids: _ids, recent: _recent, payload: _payload, sort: _sort, ...ofJobs } = jobsQuery.properties;

@@ -3,7 +3,7 @@
 import Type from "typebox";
 import { limits } from "../../limits.ts";
 import { jobStatus } from "../answers.ts";
-import { count, input, text } from "../schema-parts.ts";
+import { count, input, text } from "../../protocol/schema-parts.ts";
 
 const optional = Type.Optional;
 const wait = optional(Type.String({ maxLength: 32, description: "How long to wait for news, up to 30s. Default: 0s" }));

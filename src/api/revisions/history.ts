@@ -3,7 +3,7 @@
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { JobRevision, RevisionChange, RevisionChanges } from "../../client/revisions.ts";
+import type { JobRevision, RevisionChange, RevisionChanges } from "../../protocol/revisions.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { specFrom, specText } from "../../definition/stored.ts";
 import { onlyRevision, readChanges, type OldestRevision, type Turn } from "../../jobs/past.ts";

@@ -1,7 +1,7 @@
 // Routes for a job's revisions. A rollback is an ordinary update. Only callers who can read the audit log see who made a change.
 
 import { PawlError } from "../../base/errors.ts";
-import type { JobRevision, JobRevisions } from "../../client/revisions.ts";
+import type { JobRevision, JobRevisions } from "../../protocol/revisions.ts";
 import { splitCopyId } from "../../definition/copies.ts";
 import { isTimed, type JobPatch } from "../../definition/spec.ts";
 import { ownCommit } from "../../jobs/managed.ts";
@@ -26,7 +26,7 @@ import { checkSecrets } from "../routes/secrets.ts";
 import { checkFuture } from "../job-input/schedule.ts";
 import { checkCondition, parsePrecondition, etagOf, firstAnswer } from "../routes/update-job.ts";
 import { onlyCreator } from "./creators.ts";
-import { diffResponse, diffQuery, revisionsResponse, rollbackBody } from "./schemas.ts";
+import { diffResponse, diffQuery, revisionsResponse, rollbackBody } from "../../protocol/revisions.ts";
 import { changesBetween, specOfRevision, revisionHistory } from "./history.ts";
 import { refuseBackupJob } from "../job-input/backup-job.ts";
 

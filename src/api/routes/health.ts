@@ -7,7 +7,7 @@ import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { clusterHealth, nodeSettings } from "../responses/health-schemas.ts";
+import { clusterHealth, nodeSettings } from "../../protocol/health.ts";
 
 export function clusterHealthRoutes(backend: Backend): readonly Route[] {
   return [

@@ -6,7 +6,7 @@ import { limits } from "../../limits.ts";
 import type { MailSource } from "../backend.ts";
 import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { input, text } from "../schema-parts.ts";
+import { input, text } from "../../protocol/schema-parts.ts";
 
 const heading = {
   mail_id: Type.Integer({ minimum: 1 }),

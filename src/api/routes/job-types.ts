@@ -4,7 +4,7 @@ import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { jobTypeList } from "../responses/job-type-schemas.ts";
+import { jobTypeList } from "../../protocol/job-types.ts";
 import { readQuery } from "../schemas.ts";
 
 export function jobTypeRoutes(backend: Backend): readonly Route[] {

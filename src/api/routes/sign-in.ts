@@ -6,7 +6,7 @@ import { permissions } from "../../jobs/access.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import { limits } from "../../limits.ts";
 import type { Credential, Requester } from "../access/authentication.ts";
-import * as forms from "../access/schemas.ts";
+import * as forms from "../../protocol/access.ts";
 import { adminLogoutsIn, withoutLogin } from "../access/login-tokens.ts";
 import type { LogIn, LoginParts } from "../access/login-route.ts";
 import { ignoreUpgradePending, waitForAudit, type Warn } from "../access/audited-actions.ts";

@@ -17,7 +17,7 @@ import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { checkZone, parseMoment } from "../why/moment.ts";
-import { input } from "../schema-parts.ts";
+import { input } from "../../protocol/schema-parts.ts";
 
 const { at, timezone } = whyQuery.properties;
 const REASON = { maxLength: limits.skipReasonMaxChars, description: "Shown with the skip, and kept in the history" };

@@ -6,7 +6,7 @@ import { NAMESPACE } from "../../definition/fields.ts";
 import { stepKinds } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import { callOutcomes } from "../../worker/remote/calls.ts";
-import { input, text } from "../schema-parts.ts";
+import { input, text } from "../../protocol/schema-parts.ts";
 
 const optional = Type.Optional;
 const token = Type.String({ pattern: "^[0-9]{1,18}$", description: "A fencing token, as a decimal string" });

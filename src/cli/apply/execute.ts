@@ -2,7 +2,7 @@
 // interruption, the next plan finds the remaining work.
 
 import type { ApplyStepItem, Client } from "../../client/index.ts";
-import type { ItemError } from "../../client/apply.ts";
+import type { ItemError } from "../../protocol/apply.ts";
 import { createdJobs, waitsForDependents, upstreamsInFiles, type PlanInput, type FullPlan } from "./plan.ts";
 import { sendInBatches, requestItem, wavesOf, type PlanEntry } from "./requests.ts";
 

@@ -1,6 +1,6 @@
 // Decides which jobs can be replaced in one step, and checks the plan against namespace and cluster limits.
 
-import type { RoomUse } from "../../client/apply.ts";
+import type { RoomUse } from "../../protocol/apply.ts";
 import type { PlanEntry } from "./requests.ts";
 
 const clusterLimits = {

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { alertForms, alertWarnings } from "../../client/alert-channels.ts";
+import { alertForms, alertWarnings } from "../../protocol/alert-channels.ts";
 import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";

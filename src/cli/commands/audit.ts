@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import type { Command } from "commander";
 import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
-import { auditLabels } from "../../client/audit-labels.ts";
+import { auditLabels } from "../../protocol/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
 import { Rights } from "../../jobs/access.ts";
 import { hashRecord } from "../../jobs/tables/audit.ts";

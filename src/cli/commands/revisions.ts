@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { JobRevision, RevisionChanges } from "../../client/revisions.ts";
+import type { JobRevision, RevisionChanges } from "../../protocol/revisions.ts";
 import { changeText } from "../apply/print-plan.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";

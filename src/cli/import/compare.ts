@@ -9,7 +9,7 @@ import { checkedJobBody, jobSpecOf } from "../../api/parse.ts";
 import { presentJob } from "../../api/present.ts";
 import { newJob } from "../../api/schemas.ts";
 import { bodyCheck } from "../../api/validation.ts";
-import { definitionOf } from "../../client/definition.ts";
+import { definitionOf } from "../../protocol/definition.ts";
 import type { Job, NewJob } from "../../client/index.ts";
 import { allFields, groupNames, type FieldValues } from "../../definition/table.ts";
 import { everything, type Rights } from "../../jobs/access.ts";

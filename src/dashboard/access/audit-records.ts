@@ -1,7 +1,7 @@
 // Formats audit records as sentences, and builds the API query from the page's filters.
 
 import { typeable, joinWithAnd } from "../../base/values.ts";
-import { auditLabels } from "../../client/audit-labels.ts";
+import { auditLabels } from "../../protocol/audit-labels.ts";
 import { offsetMinutes } from "../format/timestamps.ts";
 import { describeGrant } from "./permissions.ts";
 import type { AuditRecord } from "../app/types.ts";

@@ -3,7 +3,7 @@
 import { typeable } from "../../base/values.ts";
 import type { Operation } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
-import type { Shape } from "../../client/derive.ts";
+import type { Shape } from "../../protocol/derive.ts";
 import type { newOperation } from "../../api/schemas.ts";
 
 /** An empty string means the filter is unset. */

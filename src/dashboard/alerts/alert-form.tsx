@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { option } from "../ui/filter.tsx";
-import { alertWarnings } from "../../client/alert-channels.ts";
+import { alertWarnings } from "../../protocol/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
 import { change } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";

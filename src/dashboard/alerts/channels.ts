@@ -1,6 +1,6 @@
 // Form labels and hints for each alert channel.
 
-import type { alertForms } from "../../client/alert-channels.ts";
+import type { alertForms } from "../../protocol/alert-channels.ts";
 
 export type AlertKind = keyof typeof alertForms;
 

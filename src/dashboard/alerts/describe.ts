@@ -1,7 +1,7 @@
 // Describes an alert's recipient, events and status, and builds the definition and command for a new alert.
 
 import { isObject, typeable } from "../../base/values.ts";
-import { alertForms } from "../../client/alert-channels.ts";
+import { alertForms } from "../../protocol/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
 import { toIsoDuration, shellScriptOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";

@@ -1,10 +1,10 @@
 // API response types, derived from the route schemas so that a changed response breaks the build.
 
 import type { Static } from "typebox";
-import type * as company from "../../api/oidc/schemas.ts";
-import type * as forms from "../../api/access/schemas.ts";
+import type * as company from "../../protocol/oidc.ts";
+import type * as forms from "../../protocol/access.ts";
 import type * as answers from "../../api/answers.ts";
-import type { AddedLater, Shape } from "../../client/derive.ts";
+import type { AddedLater, Shape } from "../../protocol/derive.ts";
 
 export type Job = Static<typeof answers.job>;
 export type ListedJob = Static<typeof answers.jobs>[number];

@@ -1,7 +1,7 @@
 // Builds a job's timeline from its revisions and runs, and finds the changes that preceded its failures.
 
 import type { Static } from "typebox";
-import type { revisionsResponse } from "../../api/revisions/schemas.ts";
+import type { revisionsResponse } from "../../protocol/revisions.ts";
 import { isBad, isOpen } from "./last-run.ts";
 import type { Execution } from "../app/types.ts";
 

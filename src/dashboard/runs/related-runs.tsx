@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { isObject } from "../../base/values.ts";
-import type { JobRevision } from "../../client/revisions.ts";
+import type { JobRevision } from "../../protocol/revisions.ts";
 import { useQuery } from "../app/use-query.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";

@@ -1,7 +1,7 @@
 // The response schema for the list of job types.
 
 import Type from "typebox";
-import { count, text } from "../schema-parts.ts";
+import { count, text } from "./schema-parts.ts";
 
 export const jobTypeList = Type.Array(
   Type.Object({

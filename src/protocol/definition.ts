@@ -3,7 +3,9 @@
 //      started.
 
 import { usualQueue } from "../definition/spec.ts";
-import type { NewJob } from "./types.ts";
+import type { NewFields } from "../definition/table.ts";
+
+type Submission = NewFields & { job_type: string; job_id?: string; depends_on?: readonly { job_id: string }[] };
 
 // oxfmt-ignore
 /** Fields that report a job's state or origin. All other fields are part of its definition. */
@@ -17,7 +19,7 @@ const states: ReadonlySet<string> = new Set(stateFields);
 const activeStatuses: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "paused", "queued"]);
 
 /** Returns undefined if the job must not be recreated (D1). */
-export function definitionOf(job: Readonly<Record<string, unknown>>): NewJob | undefined {
+export function definitionOf(job: Readonly<Record<string, unknown>>): Submission | undefined {
   const { status = "scheduled", schedule = null, namespace, queue } = job;
   // Skip the copies of an every-node job, because the cluster creates them automatically.
   if (job["copy_of"] !== undefined) return undefined;
@@ -27,7 +29,7 @@ export function definitionOf(job: Readonly<Record<string, unknown>>): NewJob | u
   // Omit the default queue, so that older clusters accept the job too.
   const isDefaultQueue = queue === (typeof namespace === "string" ? (usualQueue(namespace) ?? "default") : "default");
   const kept = Object.entries(job).filter(([name]) => !states.has(name) && !unused.includes(name) && !(isDefaultQueue && name === "queue"));
-  return { ...Object.fromEntries(kept), ...(status === "paused" ? { paused: true } : {}) } as NewJob;
+  return { ...Object.fromEntries(kept), ...(status === "paused" ? { paused: true } : {}) } as Submission;
 }
 
 /** Lists the scheduling fields that the API returns but that don't apply to this kind of job. */

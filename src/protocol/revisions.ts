@@ -1,8 +1,8 @@
-// Request and response schemas for the revision routes.
+// Request and response schemas and types for the revision routes.
 
 import Type from "typebox";
-import { consistency } from "../schemas.ts";
-import { input, text } from "../schema-parts.ts";
+import type { Static } from "typebox";
+import { consistency, input, text } from "./schema-parts.ts";
 
 const revisionActions = ["created", "changed", "paused", "resumed", "deleted"] as const;
 
@@ -43,3 +43,15 @@ export const revisionsResponse = Type.Object({
 });
 
 export const diffResponse = Type.Object({ job_id: text, from: number, to: number, ...differences });
+
+/** `from` or `to` is absent if the field wasn't set. `hidden` means the payload changed, but you lack permission to see it. */
+export type RevisionChange = JobDiff["changes"][number];
+
+/** `more` is the number of changed fields that aren't listed. */
+export type RevisionChanges = Pick<JobDiff, "changes" | "more">;
+
+export type JobRevision = JobRevisions["revisions"][number];
+
+export type JobRevisions = Static<typeof revisionsResponse>;
+
+export type JobDiff = Static<typeof diffResponse>;

@@ -1,10 +1,12 @@
-// Request and response schemas for the apply routes.
+// Request and response schemas and types for the apply routes.
 
 import Type from "typebox";
-import { itemKinds } from "../../jobs/managed.ts";
-import { limits } from "../../limits.ts";
-import { consistency } from "../schemas.ts";
-import { closed, count, input, text } from "../schema-parts.ts";
+import type { Static } from "typebox";
+import type { ErrorCode } from "../base/errors.ts";
+import { itemKinds } from "../jobs/managed.ts";
+import { limits } from "../limits.ts";
+import type { Input, Override } from "./derive.ts";
+import { closed, consistency, count, input, text } from "./schema-parts.ts";
 
 /** The features of `pawl apply` that a cluster advertises once all its members are upgraded. */
 export const applyFeatures = ["atomic_replace", "commit_details"] as const;
@@ -78,3 +80,37 @@ export const planResponse = Type.Object({
 });
 export const beginResponse = Type.Object({ apply_id: count });
 export const stepsResponse = Type.Object({ failed: Type.Array(Type.Object({ at: count, error })) });
+
+type ServerResult = Required<Static<typeof planResponse>["results"][number]>;
+
+export type ApplyCommit = NonNullable<Static<typeof beginBody>["commit"]>;
+
+/** `version` increases whenever `pawl apply` makes a change. `last_apply.by` is empty unless you can read the audit log. */
+export type AppliedName = Static<typeof appliedResponse>;
+
+export type ApplyItem = Readonly<Input<Static<typeof planBody>["items"][number]>>;
+
+/** `from` or `to` is absent if the field isn't set on that side. `drift` means the current value was set manually. */
+export type FieldChange = Override<NonNullable<ServerResult["plan"]["changes"]>[number], { drift?: true }>;
+
+export type PlanAction = PlannedItem["action"];
+
+export type ItemError = Override<ServerResult["error"], { code: ErrorCode }>;
+
+/**
+ * For a job that is replaced or removed, `after` lists its upstream jobs, and `is_follower` says whether it still waits for them.
+ * `followers` counts the jobs that depend on it. This count is also set when `every_node` changes, because an every-node job can't have
+ * dependents.
+ * To see whether a plan fits within the job limits, add up `frees` and `needs` over all of its items.
+ */
+export type PlannedItem = Override<ServerResult["plan"], { changes?: FieldChange[]; adopted?: true }>;
+
+export type RoomUse = NonNullable<PlannedItem["frees"]>;
+/** The namespace's job count and limit, and the cluster's remaining capacity. */
+export type Room = NonNullable<PlannedItem["needs"]>["room"];
+
+/** `at` is the item's index in the request. Unchanged items are omitted. */
+export type PlanResult = Override<ServerResult, { plan?: PlannedItem; error?: ItemError }>;
+
+/** To replace a job in one step, set `replace` and `atomic`. To do it in two, delete the job with `replace` set, then create it. */
+export type ApplyStepItem = Readonly<Input<Static<typeof stepsBody>["items"][number]>>;

@@ -2,11 +2,10 @@
 
 import Type from "typebox";
 import type { Static } from "typebox";
-import { roles } from "../../jobs/access.ts";
-import { books } from "../../jobs/auditrecord.ts";
-import { limits } from "../../limits.ts";
-import { consistency } from "../schemas.ts";
-import { input, instant, text } from "../schema-parts.ts";
+import { roles } from "../jobs/access.ts";
+import { books } from "../jobs/auditrecord.ts";
+import { limits } from "../limits.ts";
+import { consistency, input, instant, text } from "./schema-parts.ts";
 
 const instantOrNull = Type.Union([instant, Type.Null()]);
 

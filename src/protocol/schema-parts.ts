@@ -7,6 +7,7 @@ export const closed = { additionalProperties: false } as const;
 export const text = Type.String();
 export const count = Type.Integer({ minimum: 0 });
 export const instant = Type.String({ format: "date-time" });
+export const consistency = Type.Optional(Type.Enum(["linearizable", "stale"]));
 
 /** An object that a caller sends. Unknown fields are refused (A9). */
 export function input<T extends TProperties>(properties: T): TObject<T> {

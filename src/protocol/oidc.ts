@@ -1,8 +1,8 @@
 // Request and response schemas for OIDC login and group mappings.
 
 import Type from "typebox";
-import { limits } from "../../limits.ts";
-import { input, instant, text } from "../schema-parts.ts";
+import { limits } from "../limits.ts";
+import { input, instant, text } from "./schema-parts.ts";
 
 const optional = (description: string, maxLength = 3_000): Type.TOptional<Type.TString> =>
   Type.Optional(Type.String({ maxLength, description }));
