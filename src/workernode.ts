@@ -37,7 +37,7 @@ import { handingBack } from "./worker/remote/hand-back.ts";
 import { startGuardian } from "./worker/remote/start-guardian.ts";
 import { Runner } from "./worker/runner.ts";
 import { runtimeFolder } from "./worker/shell/pipes.ts";
-import { allRefused, type RefusedSteps } from "./worker/step-batches.ts";
+import { allRefused, type RefusedSteps } from "./handler/step-batches.ts";
 
 export { usualSocket };
 

@@ -2,13 +2,13 @@
 
 import { shareAcrossCopies } from "../base/brands.ts";
 import { PawlError } from "../base/errors.ts";
-import { GiveUp, Retry, StepError } from "../worker/retry-errors.ts";
+import { GiveUp, Retry, StepError } from "../handler/errors.ts";
 import { JobFailed } from "./errors.ts";
 
 export { GiveUp, JobFailed, PawlError, Retry, StepError };
 export type { ErrorCode, Outcome } from "../base/errors.ts";
-export type { RetryOptions } from "../worker/retry-errors.ts";
-export type { StepContext, StepFunctions } from "../worker/step-types.ts";
+export type { RetryOptions } from "../handler/errors.ts";
+export type { StepContext, StepFunctions } from "../handler/step-types.ts";
 export { defineJob } from "./define.ts";
 export { toHandlers } from "./handlers.ts";
 export type { AfterJson, JsonSafe, NotJson, StandardSchema } from "../base/json-types.ts";

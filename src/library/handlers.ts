@@ -1,7 +1,7 @@
 // Runs one attempt of a definition. `work`, embedded nodes, `createWorker` and tests all come through here, so a handler gets the same
 // context everywhere.
 
-import { GiveUp, SUPERVISE } from "../worker/retry-errors.ts";
+import { GiveUp, SUPERVISE } from "../handler/errors.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
 import { refusalOf, validated } from "./payload.ts";

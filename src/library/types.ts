@@ -1,7 +1,7 @@
 // The job library's public types. They are all structural, so values can pass between copies of the package.
 
 import type { StandardSchema } from "../base/json-types.ts";
-import type { StepFunctions } from "../worker/step-types.ts";
+import type { StepFunctions } from "../handler/step-types.ts";
 
 /** A text such as "30s", "1h30m" or "2 days", or a number of milliseconds. */
 export type Duration = string | number;

@@ -10,7 +10,7 @@ import type { OutputStore } from "../worker/outputs.ts";
 import { Runner, type RunnerOptions } from "../worker/runner.ts";
 import { WorkerSession, type SessionMessage } from "../worker/session.ts";
 import type { Vault } from "../worker/secrets/vault.ts";
-import { allRefused } from "../worker/step-batches.ts";
+import { allRefused } from "../handler/step-batches.ts";
 import type { SimulatedClock } from "./clock.ts";
 
 export type SimulatedMachine = { readonly id: string; readonly slots: number; readonly tags: readonly string[] };

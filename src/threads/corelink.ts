@@ -28,7 +28,7 @@ import { backupBytes } from "../storage/copies/backup.ts";
 import { decodeChunk } from "../storage/state/copychunk.ts";
 import type { Chunk } from "../storage/state/copychunk.ts";
 import type { System } from "../system.ts";
-import type { RefusedSteps } from "../worker/step-batches.ts";
+import type { RefusedSteps } from "../handler/step-batches.ts";
 import { actorOf, keyOf } from "./requester.ts";
 import { findOutput } from "./outputsearch.ts";
 import type { FoundOutput, OutputSources } from "./outputsearch.ts";

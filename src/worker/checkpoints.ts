@@ -3,24 +3,12 @@
 // (C3) If checkpoints can't be saved, the attempt continues, and a single warning is added to its output.
 
 import { PawlError, messageOf } from "../base/errors.ts";
-import { orElse } from "../base/values.ts";
 import type { SavedProgress } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 
 /** Resolves once the checkpoint is committed. */
 export type SendCheckpoint = (executionId: string, tokenCounter: number, progress: SavedProgress) => Promise<void>;
-
-/** Serializes a checkpoint as ASCII-only JSON, which is also safe in a header. */
-export function checkpointText(value: unknown): string {
-  const json = orElse(() => JSON.stringify(value), undefined);
-  const text = json?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
-  if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a JSON-serializable value", { field: "checkpoint" });
-  if (text.length <= limits.progressMaxBytes) return text;
-  const instead = "save only where to resume, such as a row number or a file name, and store the rest elsewhere";
-  const size = `checkpoint: ${text.length} bytes as JSON, but the limit is ${limits.progressMaxBytes}`;
-  throw new PawlError("too_large", `${size}; ${instead}`, { field: "checkpoint" });
-}
 
 /** If a checkpoint is rejected with one of these codes, all later checkpoints will be rejected too. */
 const FATAL_CODES: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found", "upgrade_pending"]);

@@ -3,19 +3,14 @@
 // (E1) An executor ends its run soon after `signal` aborts. It may ignore it, but then nobody waits for it.
 // (E2) What `run` throws is a failure of the attempt, never of the node; only a BugError ends the process.
 
-import type { FinishedStep, Snooze, StepsAtStart } from "../definition/steps.ts";
+import type { OutputSink, RunOutcome, StepHost } from "../handler/host.ts";
 import type { UpstreamRun } from "../jobs/about.ts";
 import type { Alternative, EndedTokens, PodRef } from "../jobs/pods.ts";
 import type { Usage } from "../jobs/views.ts";
-import type { System } from "../system.ts";
 import type { Briefing } from "./alerts/context.ts";
 import type { SecretOf } from "./secrets/references.ts";
 
-export const outputStreams = ["stdout", "stderr", "response", "log"] as const;
-export type OutputStream = (typeof outputStreams)[number];
-
-/** Takes what an attempt writes. Never waits and never throws: what does not fit is dropped and counted (outputs.ts). */
-export type OutputSink = { write(stream: OutputStream, data: Uint8Array | string): void };
+export { outputStreams, type OutputSink, type OutputStream, type RunOutcome, type StepHost } from "../handler/host.ts";
 
 /** The few calls that Pawl makes on a logger; a pino logger fits. */
 export interface Logger {
@@ -26,16 +21,6 @@ export interface Logger {
 
 /** What every log line about a run carries. The job is unknown only if its definition is missing, or an older version noted the run. */
 export type RunLogFields = { readonly jobId: string | undefined; readonly executionId: string };
-
-export type StepRefusal = { readonly code: string; readonly message: string };
-
-/** How an attempt's steps reach the cluster. */
-export type StepHost = {
-  readonly system: Pick<System, "monotonicMs">;
-  readonly atStart: StepsAtStart | undefined;
-  /** Resolves with undefined once the step is stored. A refusal aborts the attempt's signal. Without a step, it asks for room. */
-  store(step: FinishedStep | undefined): Promise<StepRefusal | undefined>;
-};
 
 /** What ties an attempt to its pod, which outlives the worker (H31). */
 export type PodHost = {
@@ -115,22 +100,6 @@ export type RunContext = {
   readonly output: OutputSink;
   readonly logger: Logger;
 };
-
-/** An executor that learns of an end late says whether the program exited by itself ("met"), or was stopped at its timeout ("missed"). */
-type Deadline = "met" | "missed";
-
-export type RunOutcome =
-  /** `result`: what it gives back, as JSON. `warning`: one line that marks the run. */
-  | { readonly ok: true; readonly result?: string; readonly warning?: string; readonly deadline?: Deadline }
-  /** `waitMs`: the next attempt, if there is one, comes no sooner. `isGivenBack`: nothing was done, and it does not count as a try. */
-  | {
-    readonly ok: false; readonly error: string; readonly waitMs?: number; readonly isGivenBack?: boolean; readonly isFinal?: true;
-    /** The run sleeps, or is retried without counting this attempt. */
-    readonly snooze?: Snooze;
-    /** It may have run, but its outcome is gone. An at-most-once run ends as unknown. Others start again without using a retry. */
-    readonly isLost?: true;
-    readonly deadline?: Deadline;
-  };
 
 export interface Executor {
   /** The job_type that it runs. */

@@ -14,7 +14,7 @@ import type { Sending } from "./http/exchange.ts";
 import type { System } from "../system.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { checkpointText } from "./checkpoints.ts";
+import { checkpointText } from "../handler/values.ts";
 import { failedWith, succeeded } from "./executor.ts";
 import { Guard } from "./guard.ts";
 import { Circuits } from "./http/circuit-breaker.ts";

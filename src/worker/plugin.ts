@@ -1,6 +1,6 @@
 // Owns: executors that users write: modules named in the configuration, and handlers of a process that embeds Pawl. They run on the
 // face's thread, never on the core's; what they throw fails their attempt only.
-// (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (output/result.ts).
+// (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (handler/values.ts).
 
 import path from "node:path";
 import { pathToFileURL } from "node:url";
@@ -9,20 +9,18 @@ import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
 import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
-import { checkpointText } from "./checkpoints.ts";
+import { checkpointText, progressJson, succeededWith } from "../handler/values.ts";
 import { succeeded } from "./executor.ts";
-import { succeededWith } from "./output/result.ts";
 import { unprocessable } from "./payload.ts";
 import { Template, wordsOf } from "./alerts/templates.ts";
 import type { TemplateValues } from "./alerts/templates.ts";
-import { thrownText } from "./handler-errors.ts";
-import { followedRun } from "./upstream.ts";
-import type { FollowedRun } from "./upstream.ts";
+import { thrownText } from "../handler/thrown.ts";
+import { followedRun } from "../handler/upstream.ts";
+import type { FollowedRun } from "../handler/upstream.ts";
 import { payloadWith } from "./inputs.ts";
-import { progressJson } from "./progress.ts";
-import { SUPERVISE } from "./retry-errors.ts";
-import type { StepFunctions } from "./step-types.ts";
-import { AttemptSteps } from "./steps.ts";
+import { SUPERVISE } from "../handler/errors.ts";
+import type { StepFunctions } from "../handler/step-types.ts";
+import { AttemptSteps } from "../handler/steps.ts";
 
 /** Lines that a handler writes; they are kept as the attempt's output, each with its level. */
 export type HandlerLogger = {

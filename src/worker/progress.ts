@@ -1,18 +1,7 @@
-// Checks the progress that a handler reports, and limits how often it is passed on.
+// Limits how often a handler's progress is passed on.
 
-import { PawlError } from "../base/errors.ts";
-import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
-
-export function progressJson(value: unknown): string {
-  const field = "progress";
-  const text = orElse(() => JSON.stringify(value), undefined);
-  if (text === undefined) throw new PawlError("invalid", `${field}: expected a JSON-serializable value`, { field });
-  const bytes = Buffer.byteLength(text);
-  if (bytes <= limits.progressMaxBytes) return text;
-  throw new PawlError("too_large", `${field}: ${bytes} bytes as JSON, but the limit is ${limits.progressMaxBytes}`, { field });
-}
 
 /** Sends the newest value once per interval. Each call checks the clock, as timers don't fire while a handler blocks the event loop. */
 export function throttledProgress(system: System, send: (text: string) => void): (text: string) => void {

@@ -39,7 +39,7 @@ import { ResultColumns, snoozeText } from "./results.ts";
 import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 import type { ProgressReport } from "../jobs/results.ts";
 import { throttledProgress } from "./progress.ts";
-import { StepBatches, type SendSteps } from "./step-batches.ts";
+import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
 
 export type RunnerOptions = {
   readonly executors: ReadonlyMap<string, Executor>;

@@ -15,7 +15,7 @@ const below = [
   "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", "cluster", "client", "api",
   "protocol",
 ];
-const top = [...below, "limitchecks", "cli", "config", "threads", "node", "core", "embed", "workernode", ...everywhere];
+const top = [...below, "handler", "limitchecks", "cli", "config", "threads", "node", "core", "embed", "workernode", ...everywhere];
 
 /** It runs in a browser, which no simulated cluster holds: its clock and timers are the browser's. */
 export const browserRoom = "dashboard";
@@ -34,21 +34,20 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   planner: ["base", "definition", "jobs", "schedule", ...everywhere],
   storage: ["base", "definition", "raft", "jobs", ...everywhere],
   net: ["base", "raft", ...everywhere],
-  worker: ["base", "definition", "jobs", "config/admin-token.ts", ...everywhere],
+  handler: ["base", "definition", "jobs", ...everywhere],
+  worker: ["base", "definition", "jobs", "handler", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
   protocol: ["base", "definition", "jobs", ...everywhere],
   client: ["base", "definition", "jobs", "protocol", "api:types", ...everywhere],
-  api: ["base", "definition", "jobs", "schedule", "protocol", "worker", "net/connections.ts", ...everywhere],
+  api: ["base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
     "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts",
     "worker/kubernetes/executor.ts", "worker/http/trusted-cas.ts", "protocol", ...everywhere,
   ],
   library: [
-    "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "worker/retry-errors.ts", "worker/handler-errors.ts",
-    "worker/checkpoints.ts", "worker/upstream.ts", "worker/steps.ts", "worker/step-batches.ts", "worker:types", "definition:types",
-    ...everywhere,
+    "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "handler", "definition:types", ...everywhere,
   ],
   config: ["base", ...everywhere],
   packed: ["base:types"],
@@ -95,7 +94,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
 /** Rooms that may import `node:` modules; the others see Node through base, system.ts or an interface handed to them. */
 const nodeRooms = [
   "base", "system", "worker", "api", "cli", "net", "storage", "config", "threads", "node", "offline", "core", "embed", "workernode",
-  "testing", "index", "packed", "library",
+  "testing", "index", "packed", "library", "handler",
 ];
 
 /** Packages and Node modules with one home. Rooms that are pure import no other package than those named for them here. */

@@ -6,7 +6,7 @@ import type { Investigate } from "../../src/worker/alerts/context.ts";
 import type { Executor, Logger, OutputStream, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import type { WritePod } from "../../src/worker/pod-link.ts";
 import type { DetailColumns, StartDetails } from "../../src/worker/startdetails.ts";
-import type { SendSteps } from "../../src/worker/step-batches.ts";
+import type { SendSteps } from "../../src/handler/step-batches.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../../src/worker/types.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import { realSystem } from "../../src/system.ts";

@@ -9,7 +9,7 @@ import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { handlerExecutor } from "../../src/worker/plugin.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
-import { GiveUp, Retry } from "../../src/worker/retry-errors.ts";
+import { GiveUp, Retry } from "../../src/handler/errors.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
 
 async function throwing(value: unknown) {

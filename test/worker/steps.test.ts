@@ -8,7 +8,7 @@ import { runInNewContext } from "node:vm";
 import type { StepWrite } from "../../src/definition/steps.ts";
 import { handlerExecutor, type Handler } from "../../src/worker/plugin.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
-import { allRefused, type RefusedSteps } from "../../src/worker/step-batches.ts";
+import { allRefused, type RefusedSteps } from "../../src/handler/step-batches.ts";
 import { runnerWith, settled, startBatch, type Start } from "./fixtures.ts";
 
 const vault = new Vault();

@@ -7,7 +7,7 @@ import { parseToken } from "../../base/token.ts";
 import type { Consistency, ExecutionView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { checkpointText } from "../../worker/checkpoints.ts";
+import { checkpointText } from "../../handler/values.ts";
 import type { Requester } from "../access/authentication.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";

@@ -5,9 +5,8 @@ import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { System, Timer } from "../../system.ts";
-import { checkpointText } from "../../worker/checkpoints.ts";
+import { checkpointText, progressJson, succeededWith } from "../../handler/values.ts";
 import type { OutputSink } from "../../worker/executor.ts";
-import { succeededWith } from "../../worker/output/result.ts";
 import type { CallDoor, CallMessage, CallReply, CallVerdict, OwnAttempt, TakeCall } from "../../worker/remote/calls.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { Access } from "../access/access.ts";
@@ -16,7 +15,6 @@ import type { Call } from "../registry.ts";
 import type { TakeBody, TakeReply } from "./take-schemas.ts";
 import { screenSteps } from "./take-steps.ts";
 import { callFrom, counterOf, replyFrom, showsProgress } from "./take-wire.ts";
-import { progressJson } from "../../worker/progress.ts";
 
 export type TakeParts = {
   readonly backend: Pick<Backend, "workers" | "workerCalls" | "query" | "heartbeat">;

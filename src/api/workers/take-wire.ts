@@ -9,7 +9,7 @@ import { limits } from "../../limits.ts";
 import { latenessOf, withoutFindings } from "../../worker/alerts/context.ts";
 import { hasFields, payloadWith } from "../../worker/inputs.ts";
 import type { CallingWorker, CallResult, CallStep, CallVerdict, TakeCall } from "../../worker/remote/calls.ts";
-import { succeededWith } from "../../worker/output/result.ts";
+import { succeededWith } from "../../handler/values.ts";
 import { presentUpstreamRun } from "../../worker/upstream.ts";
 import { cut } from "../../worker/results.ts";
 import { detailsOf } from "../../worker/startdetails.ts";

@@ -30,8 +30,7 @@ import { parseHello, parseOffer, parsePod, parseSteps, parseTokens } from "./hel
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
-import { progressJson } from "../../worker/progress.ts";
-import { jsonOrText } from "../../worker/output/result.ts";
+import { jsonOrText, progressJson } from "../../handler/values.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
 const CONNECTIONS = 2 ** 48 - 1;

@@ -6,12 +6,12 @@ import type { FinishedStep } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
 import type { System } from "../../system.ts";
-import { checkpointText } from "../../worker/checkpoints.ts";
-import type { StepRefusal } from "../../worker/executor.ts";
-import { SUPERVISE } from "../../worker/retry-errors.ts";
-import type { StepBatches } from "../../worker/step-batches.ts";
-import { AttemptSteps, type StepOptions, type Unfinished } from "../../worker/steps.ts";
-import { followedRun } from "../../worker/upstream.ts";
+import { checkpointText } from "../../handler/values.ts";
+import type { StepRefusal } from "../../handler/host.ts";
+import { SUPERVISE } from "../../handler/errors.ts";
+import type { StepBatches } from "../../handler/step-batches.ts";
+import { AttemptSteps, type StepOptions, type Unfinished } from "../../handler/steps.ts";
+import { followedRun } from "../../handler/upstream.ts";
 import { withSignalOf, type HostContext, type HostHandler } from "../handlers.ts";
 
 export type AttemptReport = TakeResult & { heartbeat?: true };

@@ -11,7 +11,7 @@ import type { TakeAnswer } from "../../client/take.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
 import type { System, Timer } from "../../system.ts";
-import { StepBatches, type RefusedSteps } from "../../worker/step-batches.ts";
+import { StepBatches, type RefusedSteps } from "../../handler/step-batches.ts";
 import { hasCode } from "../errors.ts";
 import type { HostHandler } from "../handlers.ts";
 import { API, readJson, type ClusterLink } from "../link.ts";

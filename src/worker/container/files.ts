@@ -4,7 +4,7 @@
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
-import { resultOmitted } from "../output/result.ts";
+import { resultOmitted } from "../../handler/values.ts";
 import type { RunFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../exit-codes.ts";

@@ -3,7 +3,7 @@
 
 import { domainToASCII } from "node:url";
 import type { MailAddress } from "../../base/mailaddress.ts";
-import { checkpointText } from "../checkpoints.ts";
+import { checkpointText } from "../../handler/values.ts";
 import type { RunContext } from "../executor.ts";
 
 export class Recipients {

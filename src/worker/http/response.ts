@@ -7,7 +7,7 @@ import type { Dispatcher } from "undici";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import { failedWith, succeeded, type OutputSink, type RunOutcome } from "../executor.ts";
-import { jsonOrText, resultOmitted, succeededWith } from "../output/result.ts";
+import { jsonOrText, resultOmitted, succeededWith } from "../../handler/values.ts";
 import type { HttpRequest } from "../request.ts";
 import { statusOutcome } from "../exit-codes.ts";
 

@@ -2,9 +2,8 @@
 // (F1) An attempt reads exactly the checkpoint that the previous attempt wrote, apart from whitespace around JSON.
 
 import { messageOf } from "../../base/errors.ts";
-import { checkpointText } from "../checkpoints.ts";
+import { checkpointText, jsonOrText, resultOmitted, succeededWith } from "../../handler/values.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
-import { jsonOrText, resultOmitted, succeededWith } from "./result.ts";
 
 export type WrittenText = { readonly text: string } | { readonly problem: string };
 

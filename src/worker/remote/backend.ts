@@ -4,7 +4,7 @@ import type { SavedProgress } from "../../jobs/about.ts";
 import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
 import type { Investigate } from "../alerts/context.ts";
 import type { OutputSink } from "../executor.ts";
-import type { SendSteps } from "../step-batches.ts";
+import type { SendSteps } from "../../handler/step-batches.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
 

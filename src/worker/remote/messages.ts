@@ -7,7 +7,7 @@ import type { AttachFields } from "../../jobs/attach.ts";
 import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
 import type { AlertFindings } from "../alerts/context.ts";
 import type { OutputStream } from "../executor.ts";
-import type { RefusedSteps } from "../step-batches.ts";
+import type { RefusedSteps } from "../../handler/step-batches.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
 

@@ -3,7 +3,7 @@
 import fs from "node:fs";
 import { messageOf } from "../../base/errors.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
-import { resultOmitted } from "../output/result.ts";
+import { resultOmitted } from "../../handler/values.ts";
 import { resultIn } from "../output/job-files.ts";
 import { readJobFile } from "./read-job-file.ts";
 

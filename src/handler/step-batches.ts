@@ -4,7 +4,7 @@
 import type { FinishedStep, StepWrite } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
-import type { StepRefusal } from "./executor.ts";
+import type { StepRefusal } from "./host.ts";
 
 /** The writes that the cluster refused to store. `at` is a write's index in its batch. */
 export type RefusedSteps = readonly (StepRefusal & { readonly at: number })[];

@@ -11,9 +11,9 @@ import { durationMsOf } from "../base/duration-option.ts";
 import { orElse } from "../base/values.ts";
 import { stepNameProblem, stepSizeProblem, type FinishedStep, type Snooze, type StoredStep } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
-import type { OutputSink, RunOutcome, StepHost } from "./executor.ts";
-import { thrownOutcome, thrownText } from "./handler-errors.ts";
-import { GiveUp, IS_UNCOUNTED, StepError } from "./retry-errors.ts";
+import type { OutputSink, RunOutcome, StepHost } from "./host.ts";
+import { thrownOutcome, thrownText } from "./thrown.ts";
+import { GiveUp, IS_UNCOUNTED, StepError } from "./errors.ts";
 import type { StepContext, StepFunctions } from "./step-types.ts";
 
 export type Unfinished = Extract<RunOutcome, { ok: false }>;

@@ -2,8 +2,8 @@
 
 import { inspect } from "node:util";
 import { orElse } from "../base/values.ts";
-import type { OutputSink, RunOutcome } from "./executor.ts";
-import { IS_FINAL, WAIT_MS } from "./retry-errors.ts";
+import type { OutputSink, RunOutcome } from "./host.ts";
+import { IS_FINAL, WAIT_MS } from "./errors.ts";
 
 const CAUSES_MAX = 5;
 const UNREADABLE = "the handler threw a value that can't be read";

@@ -1,0 +1,40 @@
+// What a host gives to an attempt, and the outcome that it gets back.
+
+import type { FinishedStep, Snooze, StepsAtStart } from "../definition/steps.ts";
+import type { System } from "../system.ts";
+
+export const outputStreams = ["stdout", "stderr", "response", "log"] as const;
+export type OutputStream = (typeof outputStreams)[number];
+
+/** Takes what an attempt writes. Never waits and never throws: what does not fit is dropped and counted. */
+export type OutputSink = { write(stream: OutputStream, data: Uint8Array | string): void };
+
+export type StepRefusal = { readonly code: string; readonly message: string };
+
+/** How an attempt's steps reach the cluster. */
+export type StepHost = {
+  readonly system: Pick<System, "monotonicMs">;
+  readonly atStart: StepsAtStart | undefined;
+  /** Resolves with undefined once the step is stored. A refusal aborts the attempt's signal. Without a step, it asks for room. */
+  store(step: FinishedStep | undefined): Promise<StepRefusal | undefined>;
+};
+
+/** An executor that learns of an end late says whether the program exited by itself ("met"), or was stopped at its timeout ("missed"). */
+type Deadline = "met" | "missed";
+
+export type RunOutcome =
+  /** `result`: what it gives back, as JSON. `warning`: one line that marks the run. */
+  | { readonly ok: true; readonly result?: string; readonly warning?: string; readonly deadline?: Deadline }
+  /** `waitMs`: the next attempt, if there is one, comes no sooner. `isGivenBack`: nothing was done, and it does not count as a try. */
+  | {
+      readonly ok: false;
+      readonly error: string;
+      readonly waitMs?: number;
+      readonly isGivenBack?: boolean;
+      readonly isFinal?: true;
+      /** The run sleeps, or is retried without counting this attempt. */
+      readonly snooze?: Snooze;
+      /** It may have run, but its outcome is gone. An at-most-once run ends as unknown. Others start again without using a retry. */
+      readonly isLost?: true;
+      readonly deadline?: Deadline;
+    };

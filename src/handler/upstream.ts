@@ -1,0 +1,27 @@
+// The upstream runs that an execution depends on, as its handler sees them.
+
+import type { UpstreamRun } from "../jobs/about.ts";
+
+/** An upstream execution that the current one depends on. */
+export type FollowedRun = {
+  readonly jobId: string;
+  /** Absent when the upstream run's record has aged out of the history. */
+  readonly executionId?: string | undefined;
+  readonly status: string;
+  /** What the upstream run returned, if its job has `keep_result`. Reading this property throws if the result was omitted. */
+  readonly result?: unknown;
+  /** Why the result is unavailable even though the run returned one, for example because it exceeded 4 KiB. */
+  readonly resultOmitted?: string | undefined;
+};
+
+export function followedRun({ jobId, executionId, status, result, resultOmitted }: UpstreamRun): FollowedRun {
+  const run = { jobId, ...(executionId !== undefined && { executionId }), status };
+  if (resultOmitted === undefined) return result === undefined ? run : { ...run, result: JSON.parse(result) as unknown };
+  return {
+    ...run,
+    resultOmitted,
+    get result(): never {
+      throw new Error(`the result of ${jobId} was omitted: ${resultOmitted}. To go on without it, check resultOmitted first`);
+    },
+  };
+}
