@@ -2,30 +2,16 @@
 // readable by their owner only, and hold no token. Which one a command uses is decided by connect/local-clusters.ts.
 // (D1) A note whose process is gone counts as none.
 
-import { existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, linkSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { birthOf, folderOf, isAlive, isOfSystem, notesOf, readDevNotes, tried } from "../config/notes.ts";
+import type { DevNote, Env, Kind, Reachable, Stored } from "../config/notes.ts";
 
-type Env = Readonly<Record<string, string | undefined>>;
+export { readDevNotes };
 
-type Reachable = {
-  /** "http://127.0.0.1:1234". */
-  readonly servers: readonly string[];
-  readonly tokenFile: string;
-  readonly caFile?: string | undefined;
-};
-
-export type DevNote = Reachable & { readonly pid: number };
 /** `members`: the URLs of all members in the node's settings. */
 export type NodeNote = DevNote & { readonly id: string; readonly members: readonly string[] };
 export type ClusterNote = Reachable & { readonly name: string; readonly folder: string };
-
-type Kind = "dev" | "node" | "cluster";
-type Stored = Reachable & { readonly pid?: number; readonly birth?: string };
-
-function folderOf(env: Env): string {
-  return join(env["HOME"] || homedir(), ".pawl");
-}
 
 /** The first `pawl dev` gets dev.json, where older versions look. */
 export function writeDevNote(env: Env, note: DevNote): void {
@@ -45,12 +31,6 @@ export function removeDevNote(env: Env, pid: number): void {
 /** The note of a `pawl dev` that is alive (D1). */
 export function readDevNote(env: Env): DevNote | undefined {
   return readDevNotes(env)[0];
-}
-
-/** Newest first. */
-export function readDevNotes(env: Env): readonly DevNote[] {
-  const notes = notesOf<DevNote>(env, "dev").map(({ file, note }) => ({ note, writtenAtMs: tried(() => statSync(file).mtimeMs) ?? 0 }));
-  return notes.sort((a, b) => b.writtenAtMs - a.writtenAtMs).map(({ note }) => note).filter(isAlive);
 }
 
 /** Returns what removes the note. A node runs without one if its user has no home to write to, or if that is its data directory. */
@@ -98,49 +78,4 @@ function write(file: string, note: object): void {
 
 function remove(env: Env, kind: Kind, isMeant: (note: Stored) => boolean): void {
   for (const { file, note } of notesOf(env, kind)) if (isMeant(note)) tried(() => rmSync(file));
-}
-
-function notesOf<T extends Stored>(env: Env, kind: Kind): { readonly file: string; readonly note: T }[] {
-  const folder = folderOf(env);
-  const names = tried(() => readdirSync(folder))?.filter((name) => name.startsWith(kind) && name.endsWith(".json")) ?? [];
-  return names.sort().flatMap((name) => {
-    const file = join(folder, name);
-    const note = tried((): unknown => JSON.parse(readFileSync(file, "utf8")));
-    return isNote(note) ? [{ file, note: note as T }] : [];
-  });
-}
-
-function tried<T>(run: () => T): T | undefined {
-  try {
-    return run();
-  } catch (error) {
-    if (error instanceof SyntaxError || isOfSystem(error)) return undefined;
-    throw error;
-  }
-}
-
-function isOfSystem(error: unknown): boolean {
-  return error instanceof Error && "code" in error;
-}
-
-function isNote(value: unknown): value is Stored {
-  if (typeof value !== "object" || value === null) return false;
-  const { servers, tokenFile }: Partial<Record<keyof Stored, unknown>> = value;
-  const named = Array.isArray(servers) && servers.length > 0 && servers.every((server) => typeof server === "string");
-  return named && typeof tokenFile === "string";
-}
-
-/** When the process started, on Linux. After a crash or a reboot another process may have its number. */
-function birthOf(pid: number): string | undefined {
-  return tried(() => readFileSync(`/proc/${pid}/stat`, "utf8"))?.split(") ").at(-1)?.split(" ")[19];
-}
-
-function isAlive({ pid, birth }: Stored): boolean {
-  if (pid === undefined || !Number.isSafeInteger(pid) || pid <= 0) return false;
-  if (birth !== undefined) return birth === birthOf(pid);
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return error instanceof Error && "code" in error && error.code === "EPERM";
-  }
 }

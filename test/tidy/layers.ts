@@ -46,9 +46,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts",
     "worker/kubernetes/executor.ts", "worker/http/trusted-cas.ts", "protocol", ...everywhere,
   ],
-  library: [
-    "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "handler", "definition:types", ...everywhere,
-  ],
+  library: ["base", "client", "config", "handler", "protocol", "jobs/access.ts", "definition:types", ...everywhere],
   config: ["base", ...everywhere],
   packed: ["base:types"],
   dashboard: [

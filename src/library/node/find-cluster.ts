@@ -3,16 +3,14 @@
 
 import { readFileSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";
-import { readDevNotes } from "../../cli/devfile.ts";
 import { textOf, type CallerOptions } from "../../client/caller.ts";
 import { TransportError, type Transport } from "../../client/transport.ts";
+import { readDevNotes, type Env } from "../../config/notes.ts";
 import { pathFrom } from "../../config/paths.ts";
 import { invalid } from "../errors.ts";
 import { checkedToken, serverUrls } from "../settings.ts";
 import type { ConnectOptions } from "../types.ts";
 import { httpTransport } from "./http.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 export function findCluster(options: ConnectOptions, env: Env): Pick<CallerOptions, "servers" | "token" | "transport"> {
   if (options.node !== undefined) {
