@@ -52,6 +52,8 @@ export type SessionMessage =
       readonly diskLow?: boolean | undefined;
       /** Of a worker that is no member: the highest token that has reached it. */
       readonly newest?: number | undefined;
+      /** Such a worker reports a timeout only once the handler has ended (H7). Members always do. */
+      readonly mayOverrun?: true;
     }
   /** Packed result items (src/jobs/items.ts). */
   | { readonly kind: "results"; readonly session: number; readonly items: Uint8Array }
@@ -437,6 +439,7 @@ export function startBatch(
     notAfterMs,
     mayGiveBack: state.version > 1,
     takesSteps: supports(state, "steps"),
+    mayOverrun: supports(state, "overrunningHandlers"),
     sequences: new Float64Array(count),
     tokens: new Float64Array(count),
     attempts: new Uint16Array(count),
