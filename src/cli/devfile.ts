@@ -5,7 +5,7 @@
 import { existsSync, linkSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { birthOf, folderOf, isAlive, isOfSystem, notesOf, readDevNotes, tried } from "../config/notes.ts";
-import type { DevNote, Env, Kind, Reachable, Stored } from "../config/notes.ts";
+import type { DevNote, Env, NoteKind, Reachable, StoredNote } from "../config/notes.ts";
 
 export { readDevNotes };
 
@@ -62,7 +62,7 @@ export function readClusterNotes(env: Env): readonly ClusterNote[] {
   return notes.filter(({ name, folder }) => typeof name === "string" && typeof folder === "string");
 }
 
-function writeRunning(env: Env, kind: Kind, note: DevNote): string {
+function writeRunning(env: Env, kind: NoteKind, note: DevNote): string {
   remove(env, kind, (other) => other.pid === note.pid || !isAlive(other));
   const file = join(folderOf(env), `${kind}-${note.pid}.json`);
   write(file, { ...note, birth: birthOf(note.pid) });
@@ -76,6 +76,6 @@ function write(file: string, note: object): void {
   renameSync(fresh, file);
 }
 
-function remove(env: Env, kind: Kind, isMeant: (note: Stored) => boolean): void {
+function remove(env: Env, kind: NoteKind, isMeant: (note: StoredNote) => boolean): void {
   for (const { file, note } of notesOf(env, kind)) if (isMeant(note)) tried(() => rmSync(file));
 }

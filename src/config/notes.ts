@@ -14,8 +14,8 @@ export type Reachable = {
 };
 
 export type DevNote = Reachable & { readonly pid: number };
-export type Kind = "dev" | "node" | "cluster";
-export type Stored = Reachable & { readonly pid?: number; readonly birth?: string };
+export type NoteKind = "dev" | "node" | "cluster";
+export type StoredNote = Reachable & { readonly pid?: number; readonly birth?: string };
 
 export function folderOf(env: Env): string {
   return join(env["HOME"] || homedir(), ".pawl");
@@ -30,7 +30,7 @@ export function readDevNotes(env: Env): readonly DevNote[] {
     .filter(isAlive);
 }
 
-export function notesOf<T extends Stored>(env: Env, kind: Kind): { readonly file: string; readonly note: T }[] {
+export function notesOf<T extends StoredNote>(env: Env, kind: NoteKind): { readonly file: string; readonly note: T }[] {
   const folder = folderOf(env);
   const names = tried(() => readdirSync(folder))?.filter((name) => name.startsWith(kind) && name.endsWith(".json")) ?? [];
   return names.sort().flatMap((name) => {
@@ -53,9 +53,9 @@ export function isOfSystem(error: unknown): boolean {
   return error instanceof Error && "code" in error;
 }
 
-function isNote(value: unknown): value is Stored {
+function isNote(value: unknown): value is StoredNote {
   if (typeof value !== "object" || value === null) return false;
-  const { servers, tokenFile }: Partial<Record<keyof Stored, unknown>> = value;
+  const { servers, tokenFile }: Partial<Record<keyof StoredNote, unknown>> = value;
   const named = Array.isArray(servers) && servers.length > 0 && servers.every((server) => typeof server === "string");
   return named && typeof tokenFile === "string";
 }
@@ -68,7 +68,7 @@ export function birthOf(pid: number): string | undefined {
     ?.split(" ")[19];
 }
 
-export function isAlive({ pid, birth }: Stored): boolean {
+export function isAlive({ pid, birth }: StoredNote): boolean {
   if (pid === undefined || !Number.isSafeInteger(pid) || pid <= 0) return false;
   if (birth !== undefined) return birth === birthOf(pid);
   try {
