@@ -14,3 +14,5 @@ await test("a Python test moves the clock of the real scheduler", options, () =>
 await test("the Python worker handles lost calls, refusals, timeouts and stops", options, () => runUnittest("test_worker.py"));
 
 await test("Python steps store what they should, in threads and tasks", options, () => runUnittest("test_steps.py"));
+
+await test("the Python package has no import circle", options, () => runUnittest("test_imports.py"));

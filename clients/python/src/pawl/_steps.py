@@ -16,7 +16,7 @@ from concurrent.futures import Future, InvalidStateError
 from contextlib import asynccontextmanager, suppress
 from contextvars import ContextVar
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, NoReturn, Protocol
+from typing import Any, NoReturn, Protocol
 from urllib.parse import quote
 
 from ._branches import Failure, current_branch, is_cancelling
@@ -24,9 +24,6 @@ from ._caller import to_json
 from ._errors import Rejected
 from ._job import Duration, instant, to_timedelta
 from ._values import decode, encode
-
-if TYPE_CHECKING:
-    from ._attempt import Attempt
 
 STEPS_MAX = 1000
 NAME_MAX_BYTES = 128
@@ -65,6 +62,23 @@ class StepStore(Protocol):
     def store(self, step: dict[str, Any], answered: Answered) -> None: ...
 
 
+class StepOwner(Protocol):
+    """What steps need from their attempt."""
+
+    execution_id: str
+    number: int
+    _token: str
+    _is_at_most_once: bool
+    _branch: object
+    _loop_thread: int | None
+    _has_returned: bool
+
+    @property
+    def cancelled(self) -> bool: ...
+    def raise_if_cancelled(self) -> None: ...
+    def _stopped_outcome(self) -> dict[str, Any]: ...
+
+
 class _Signal(Future[None]):
     """An event that both threads and tasks can wait for."""
 
@@ -99,7 +113,7 @@ _enclosing: ContextVar[_Flight | None] = ContextVar("pawl_step", default=None)
 
 
 class Steps:
-    def __init__(self, attempt: Attempt, sent: dict[str, Any], store: StepStore | None) -> None:
+    def __init__(self, attempt: StepOwner, sent: dict[str, Any], store: StepStore | None) -> None:
         #: It has asked for room, and hasn't got it so far.
         self.lacks_room = False
         self._attempt = attempt
