@@ -93,7 +93,9 @@ export function accessCalls({ caller, json, page, pages }: AccessParts): AccessC
     auth: {
       login: (by) => post("/auth/login", by),
       logout: () => post("/auth/logout"),
-      setPassword: (password, next) => post("/auth/password", { password, new_password: next }),
+      // If the first try succeeded unseen, the second is refused for its old password. As a change, its outcome is then unknown.
+      setPassword: (password, next) =>
+        json({ method: "POST", path: `${API}/auth/password`, body: { password, new_password: next }, change: true, repeatable: true }),
       me: () => get("/auth/me"),
     },
     audit: { list: (filter = {}) => pages(caller, `${API}/audit`, filter), page: (filter = {}) => page(caller, `${API}/audit`, filter) },

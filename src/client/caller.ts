@@ -7,6 +7,7 @@ import type { ErrorCode } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { failureOf } from "./failure.ts";
+import { RetryAfter } from "./retry-after.ts";
 import { staleAnswerOf, stalePathOf } from "./stale-reads.ts";
 import type { StaleReads } from "./stale-reads.ts";
 import { TransportError, isUnreachable } from "./transport.ts";
@@ -96,28 +97,39 @@ export class Caller {
     const key = call.change === true && call.repeatable !== true ? (call.idempotencyKey ?? this.newKey()) : undefined;
     const { system, patienceMs } = this.options;
     const untilMs = patienceMs === undefined ? undefined : system.monotonicMs() + patienceMs;
+    const retryAfter = new RetryAfter(this.options.servers, system);
+    let waitedMs = 0;
     let maybeDone = false;
     let best: { readonly failure: PawlError; readonly turn: number } | undefined;
     for (let tried = 1; ; tried++) {
       const { turn } = this;
-      const result: T | PawlError = await this.tryOnce(call, key, (response) => read(response, maybeDone));
+      const result: T | PawlError = await this.tryOnce(call, key, (response) => read(response, maybeDone), retryAfter);
       if (!(result instanceof PawlError)) return result;
       maybeDone ||= call.change === true && result.outcome === "unknown";
       const isFinal = !worthRetrying.has(result.code) || call.signal?.aborted === true;
       if (best === undefined || isFinal || weightOf(result) >= weightOf(best.failure)) best = { failure: result, turn };
-      if (isFinal || (tried >= triesMax && (untilMs === undefined || system.monotonicMs() >= untilMs))) {
+      const next = retryAfter.next(turn);
+      const patienceLeftMs = untilMs === undefined ? undefined : untilMs - system.monotonicMs();
+      // A patient caller makes its last try when its time is up, even if it was asked to wait longer.
+      const waitMs = Math.min(next.waitMs, patienceLeftMs ?? Infinity);
+      waitedMs += waitMs;
+      const isSpent = patienceLeftMs === undefined
+        ? tried >= triesMax || waitedMs > limits.clientTimeoutMs
+        : patienceLeftMs <= 0 && (tried >= triesMax || next.waitMs > 0);
+      if (isFinal || isSpent) {
         this.turn = best.turn;
         throw maybeDone ? asUnknown(best.failure) : best.failure;
       }
       // Calls that fail together must move on by one server, not by one each.
-      this.turn = turn + 1;
+      this.turn = next.turn;
+      if (waitMs > 0) await this.sleep(waitMs, call.signal);
       // Another server at once; when all had their turn, a little later.
       const round = tried - this.options.servers.length;
       if (round >= 0) await this.pause(untilMs === undefined ? round : Math.min(round, PATIENT_ROUND_MAX));
     }
   }
 
-  private async tryOnce<T>(call: ClientCall, key: string | undefined, read: Read<T>): Promise<T | PawlError> {
+  private async tryOnce<T>(call: ClientCall, key: string | undefined, read: Read<T>, retryAfter?: RetryAfter): Promise<T | PawlError> {
     const { servers, token, transport } = this.options;
     const { method, path, signal, lines, waitMs } = call;
     const body = lines ?? withinLimit(call.json ?? JSON.stringify(call.body));
@@ -127,13 +139,15 @@ export class Caller {
     if (call.headers !== undefined) Object.assign(headers, call.headers);
     const server = servers[this.turn % servers.length] as string;
     if (call.probe !== undefined) {
-      const probed = await this.tryOnce({ method: "GET", path: call.probe, signal }, undefined, textOf);
+      const probed = await this.tryOnce({ method: "GET", path: call.probe, signal }, undefined, textOf, retryAfter);
       if (probed instanceof PawlError && worthRetrying.has(probed.code)) return probed;
     }
     try {
       const response = await transport.send({ server, method, path, headers, body, signal, ...(waitMs && { waitMs }) });
       if (response.status < 300) return await read(response);
-      return failureOf(response.status, await textOf(response), call.change === true);
+      const failure = failureOf(response.status, await textOf(response), call.change === true);
+      retryAfter?.note(server, response, failure);
+      return failure;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       const outcome = call.change === true && error.maybeSent ? "unknown" : "rejected";
@@ -146,6 +160,20 @@ export class Caller {
     const { system } = this.options;
     const delayMs = Math.min(limits.clientRetryMaxMs, limits.clientRetryMinMs * 2 ** round) * (0.5 + system.random() / 2);
     await new Promise<void>((resolve) => void system.after(delayMs, resolve));
+  }
+
+  /** Resolves early if the signal aborts. */
+  sleep(forMs: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      if (signal?.aborted === true) return resolve();
+      const end = (): void => {
+        timer.cancel();
+        signal?.removeEventListener("abort", end);
+        resolve();
+      };
+      const timer = this.options.system.after(forMs, end);
+      signal?.addEventListener("abort", end);
+    });
   }
 
   /** Unique, not secret: a key only counts together with a principal. */

@@ -1,4 +1,5 @@
 // Owns: from an answer that is not a success to the PawlError that it stands for.
+// (C4) Only Pawl's own problem document says anything about a job. Anyone else's 404 or 5xx is an outage.
 
 import { PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
@@ -11,15 +12,23 @@ const codes: ReadonlySet<string> = new Set<ErrorCode>([
   "config", "too_new", "quarantined", "io",
 ]);
 
-/** For answers of proxies and the like, which know nothing of Pawl. */
+/** For a refusal without a code that this client knows. */
 const codeOfStatus: Readonly<Record<number, ErrorCode>> = {
   400: "invalid", 401: "unauthorized", 403: "forbidden", 404: "not_found", 409: "conflict", 410: "gone", 413: "too_large",
   422: "unprocessable",   429: "overloaded", 502: "unavailable", 503: "unavailable", 504: "timeout", 507: "capacity",
 };
 
+/** Besides 5xx, the statuses with which a gateway reports an outage, or would seem to speak of a job. */
+const OUTAGES: ReadonlySet<number> = new Set([404, 408, 409, 410, 422]);
+const PROBLEM_FIELDS: ReadonlySet<string> = new Set(["title", "status", "detail", "code", "field", "errors", "outcome"]);
+
+/** The `cause` of a failure whose response didn't come from Pawl. */
+export class GatewayError extends Error {}
+
 /** The failure behind a status and a body. Without a word about the outcome of a change, only a refusal by status is believed to be one. */
 export function failureOf(status: number, body: string, isChange: boolean): PawlError {
   const problem = problemOf(body);
+  if (!isPawls(problem)) return gatewayFailure(status, textOf(problem["detail"]), isChange);
   const code = textOf(problem["code"]);
   const known = code !== undefined && codes.has(code) ? (code as ErrorCode) : (codeOfStatus[status] ?? "io");
   const said = problem["outcome"];
@@ -28,6 +37,21 @@ export function failureOf(status: number, body: string, isChange: boolean): Pawl
     field: textOf(problem["field"]),
     outcome: said === "rejected" || said === "unknown" ? said : silent,
   });
+}
+
+/** Pawl always sends `type`. A test double may leave it out, but other servers with a `code` have fields of their own. */
+function isPawls(problem: Readonly<Record<string, unknown>>): boolean {
+  if (textOf(problem["type"])?.startsWith("urn:pawl:problem:") === true) return true;
+  return /^[a-z_]+$/.test(textOf(problem["code"]) ?? "") && Object.keys(problem).every((name) => PROBLEM_FIELDS.has(name));
+}
+
+/** Even a 404 leaves a change's outcome unknown: nginx sends one if Pawl's response is lost and its own error page is missing. */
+function gatewayFailure(status: number, detail: string | undefined, isChange: boolean): PawlError {
+  const said = `the server responded with status ${status}${detail === undefined ? "" : ` (${detail})`}`;
+  const message = `${said}, but the response isn't Pawl's; check the address and any proxy`;
+  const cause = new GatewayError(said);
+  if (status < 500 && !OUTAGES.has(status)) return new PawlError(codeOfStatus[status] ?? "io", message, { cause });
+  return new PawlError(status === 504 ? "timeout" : "unavailable", message, { outcome: isChange ? "unknown" : "rejected", cause });
 }
 
 function problemOf(body: string): Readonly<Record<string, unknown>> {

@@ -3,6 +3,7 @@
 
 import type { Dispatcher } from "undici";
 import { messageOf } from "../base/errors.ts";
+import { USER_AGENT } from "../base/user-agent.ts";
 import { limits } from "../limits.ts";
 
 export type TransportRequest = {
@@ -64,9 +65,24 @@ type Network = { readonly agent: Dispatcher; readonly request: typeof import("un
 /** HTTP/1.1 over kept connections. `ca` is the PEM text of the certificate authority to trust instead of the system's. */
 export function networkTransport(ca: string | undefined): Transport {
   let opened: Promise<Network> | undefined;
+  let retired: Promise<unknown> | undefined;
+  let isClosed = false;
   return {
-    send: async (request) => sendBy(await (opened ??= openNetwork(ca)), request),
-    close: async () => (await opened)?.agent.close(),
+    send: async (request) => {
+      const used = (opened ??= openNetwork(ca));
+      const response = await sendBy(await used, request);
+      // Behind a load balancer, the kept connections may all lead to this member. Requests that are under way still finish.
+      if (response.status === 503 && opened === used && !isClosed) {
+        opened = openNetwork(ca);
+        retired = Promise.allSettled([retired, used.then(({ agent }) => agent.close())]).then(() => undefined);
+      }
+      return response;
+    },
+    close: async () => {
+      isClosed = true;
+      await (await opened)?.agent.close();
+      await retired;
+    },
   };
 }
 
@@ -84,7 +100,8 @@ async function openNetwork(ca: string | undefined): Promise<Network> {
 }
 
 async function sendBy({ agent, request: send }: Network, request: TransportRequest): Promise<TransportResponse> {
-  const { server, path, method, headers, body, signal, waitMs = 0 } = request;
+  const { server, path, method, body, signal, waitMs = 0 } = request;
+  const headers = { "user-agent": USER_AGENT, ...request.headers };
   try {
     const headersTimeout = limits.clientTimeoutMs + waitMs;
     const options = { dispatcher: agent, method, headers, headersTimeout, body: body ?? null, signal: signal ?? null };

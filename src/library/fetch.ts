@@ -1,6 +1,7 @@
 // The job library's entry point for platforms that have `fetch` but not Node.js. Everything works there except `work`.
 
 import { PawlError, messageOf } from "../base/errors.ts";
+import { USER_AGENT } from "../base/user-agent.ts";
 import { TransportError, type TransportRequest, type TransportResponse } from "../client/transport.ts";
 import { limits } from "../limits.ts";
 import { portableSystem } from "../system/portable.ts";
@@ -36,8 +37,9 @@ async function send({ server, path, method, headers, body, signal, waitMs = 0 }:
   signal?.addEventListener("abort", abort);
   try {
     signal?.throwIfAborted();
+    const request = { method, headers: { "user-agent": USER_AGENT, ...headers }, body: body ?? null, signal: stop.signal };
     // Don't follow redirects. A redirect could turn a POST into a GET, and a successful GET would look as if the job had been stored.
-    const response = await fetch(server + path, { method, headers, body: body ?? null, signal: stop.signal, redirect: "manual" });
+    const response = await fetch(server + path, { ...request, redirect: "manual" });
     const bytes = new Uint8Array(await response.arrayBuffer());
     return { status: response.status, header: (name) => response.headers.get(name) ?? undefined, body: onePiece(bytes) };
   } catch (error) {

@@ -82,16 +82,7 @@ export class ClusterLink {
 
   /** Resolves early if the signal aborts. */
   sleep(forMs: number, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      if (signal?.aborted === true) return resolve();
-      const end = (): void => {
-        timer.cancel();
-        signal?.removeEventListener("abort", end);
-        resolve();
-      };
-      const timer = this.system.after(forMs, end);
-      signal?.addEventListener("abort", end);
-    });
+    return this.caller.sleep(forMs, signal);
   }
 }
 

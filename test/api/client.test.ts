@@ -207,7 +207,7 @@ test("the outcome of a change that may have happened stays unknown (C1, C3)", as
     [[problem(503, "no_quorum", "rejected"), unreached(), unreached(), problem(503, "no_quorum", "rejected")], "no_quorum", "rejected", 4],
     [[{ status: 502, body: "<html>" }, unreached(), unreached(), unreached()], "unavailable", "unknown", 4],
     [[{ status: 500, body: '{"code":"internal","detail":"x","outcome":"unknown"}' }], "io", "unknown", 1],
-    [[{ status: 404, body: "" }], "not_found", "rejected", 1],
+    [[problem(404, "not_found")], "not_found", "rejected", 1],
     [[{ status: 201, body: "{" }, unreached(), unreached(), unreached()], "unavailable", "unknown", 4],
   ];
   for (const [tries, code, outcome, count] of rows) {

@@ -15,5 +15,5 @@ await test("the Python client has the routes and types of the OpenAPI document",
 
 await test("the Python package has Pawl's version", () => {
   const version = /"version": "(.+)"/.exec(readFileSync(join(root, "package.json"), "utf8"))?.[1];
-  assert.equal(/__version__ = "(.+)"/.exec(readFileSync(join(root, "clients/python/src/pawl/__init__.py"), "utf8"))?.[1], version);
+  assert.equal(/__version__ = "(.+)"/.exec(readFileSync(join(root, "clients/python/src/pawl/_version.py"), "utf8"))?.[1], version);
 });

@@ -12,7 +12,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 SOURCES = ROOT / "src"
-VERSION = re.findall(r'^__version__ = "(.+)"$', (SOURCES / "pawl" / "__init__.py").read_text("utf-8"), re.MULTILINE)[0]
+VERSION = re.findall(r'^__version__ = "(.+)"$', (SOURCES / "pawl" / "_version.py").read_text("utf-8"), re.MULTILINE)[0]
 STEM = f"pawl_client-{VERSION}"
 METADATA = f"""\
 Metadata-Version: 2.1

@@ -45,6 +45,27 @@ class ClientTest(unittest.TestCase):
                 self.client(server.url).enqueue("noop")
             self.assertEqual(caught.exception.idempotency_key, server.requests[0].headers["Idempotency-Key"])
 
+    def test_only_pawl_says_that_a_job_is_missing(self):
+        for foreign in ((404, b"404 page not found"), (404, {"code": "not_found", "message": "no route"}), (410, b""), (500, []), (520, b"")):
+            gateway, member = scripted(self, foreign), scripted(self, (200, {"status": "cancelled"}))
+            self.assertEqual(self.client(gateway.url, member.url).jobs.cancel("a"), {"status": "cancelled"})
+            with self.assertRaisesRegex(pawl.OutcomeUnknown, r"isn't Pawl's.*\(unavailable\)"):
+                self.client(gateway.url, attempts=1).jobs.cancel("a")
+
+    def test_reconnects_after_a_503_and_names_itself(self):
+        server = scripted(self, (503, {"code": "no_quorum", "outcome": "rejected"}), SUBMITTED)
+        self.client(server.url).enqueue("noop")
+        first, second = server.requests
+        self.assertNotEqual(first.port, second.port)
+        self.assertEqual(first.headers["User-Agent"], f"pawl-python/{pawl.__version__}")
+
+    def test_waits_as_long_as_it_is_asked_to_or_gives_up(self):
+        with mock.patch("time.sleep") as sleep:
+            self.client(scripted(self, (429, b"", {"Retry-After": 10}), SUBMITTED).url).enqueue("noop")
+        self.assertAlmostEqual(sleep.call_args_list[0].args[0], 10, delta=3)
+        for asked in (3600, "Fri, 01 Jan 2100 00:00:00 GMT"):
+            self.assertRaises(pawl.Rejected, self.client(scripted(self, (429, b"", {"Retry-After": asked}), SUBMITTED).url).enqueue, "noop")
+
     def test_no_connection_is_a_refusal(self):
         with self.assertRaises(pawl.Rejected) as caught:
             self.client(closed_port(self)).request("POST", "/api/v1/jobs", {})

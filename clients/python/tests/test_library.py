@@ -130,7 +130,7 @@ class RequestsTest(unittest.TestCase):
     def test_an_older_member_gets_older_requests(self):
         stored = 200, {"job_type": "count", "namespace": "shop", "status": "completed", "execution_id": "e"}
         old = too_new("if_exists")
-        jobs, requests = self.connect(old, (409, {"code": "exists"}), stored, (404, {}), stored, (200, {"result": "1.5"}), stored, old)
+        jobs, requests = self.connect(old, (409, {"code": "exists"}), stored, (404, {"code": "not_found"}), stored, (200, {"result": "1.5"}), stored, old)
         job = jobs.enqueue(count, 1, key=1, traceparent=f"00-{'1' * 32}-{'1' * 16}-01", retry={"delay": "2s"})
         first, second = (json.loads(each.body) for each in requests[:2])
         self.assertEqual(first.keys() ^ second.keys(), {"traceparent", "schedule_time"})

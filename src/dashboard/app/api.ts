@@ -113,6 +113,10 @@ async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, 
     signedOut.value = true;
     throw new Problem(401, { ...parsed, detail: "you are logged out" });
   }
+  // A gateway's 404 is an outage, and must not be shown as "this job doesn't exist".
+  if (response.status === 404 && parsed.code !== "not_found" && parsed.code !== "unknown_member") {
+    throw new Problem(502, { detail: "a proxy returned HTTP 404 instead of Pawl's response" });
+  }
   if (!response.ok) throw new Problem(response.status, parsed);
   const age = response.headers.get("pawl-staleness-ms");
   if (age !== null) asOfMs.value = Date.now() - Number(age);

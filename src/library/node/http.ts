@@ -4,6 +4,7 @@
 import net from "node:net";
 import tls from "node:tls";
 import { PawlError } from "../../base/errors.ts";
+import { USER_AGENT } from "../../base/user-agent.ts";
 import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
@@ -57,7 +58,7 @@ class Exchange {
 }
 
 function encodeRequest({ host, basePath }: Pool, { method, path, headers, body = "" }: TransportRequest): string | Buffer {
-  let head = `${method} ${basePath}${printable(path, "path")} HTTP/1.1\r\nhost: ${host}\r\n`;
+  let head = `${method} ${basePath}${printable(path, "path")} HTTP/1.1\r\nhost: ${host}\r\nuser-agent: ${USER_AGENT}\r\n`;
   for (const name of Object.keys(headers)) head += `${name}: ${printable(headers[name] as string, name)}\r\n`;
   head += method === "GET" ? "\r\n" : `content-length: ${Buffer.byteLength(body)}\r\n\r\n`;
   return typeof body === "string" ? head + body : Buffer.concat([Buffer.from(head), body]);
@@ -121,6 +122,10 @@ class Pool {
     this.add(oldest);
   }
 
+  closeIdle(): void {
+    for (const connection of this.idle.splice(0)) connection.close();
+  }
+
   close(): void {
     for (const exchange of this.waiting) exchange.abort();
     for (const connection of this.open) connection.close();
@@ -176,8 +181,11 @@ class Connection {
     exchange.settle();
     // Don't reuse the connection after a refused batch. The server may never read the rest of it, which would block the next request.
     const isRefusedBatch = response.status !== 200 && request.headers["content-type"] === "application/x-ndjson";
+    // Behind a load balancer, the idle connections may lead to the same member, and only a new one reaches another.
+    const isUnavailable = response.status === 503;
+    if (isUnavailable) this.pool.closeIdle();
     const { idleMaxMs } = response;
-    if (!response.keepsAlive || isRefusedBatch || idleMaxMs <= 0) return this.close();
+    if (!response.keepsAlive || isRefusedBatch || isUnavailable || idleMaxMs <= 0) return this.close();
     if (idleMaxMs < (this.socket.timeout as number)) this.socket.setTimeout(idleMaxMs);
     this.socket.unref();
     this.pool.release(this);

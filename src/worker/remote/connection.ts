@@ -10,6 +10,7 @@ import { PawlError, messageOf } from "../../base/errors.ts";
 import type { WorkerOffer } from "../../jobs/attach.ts";
 import { PODS_PENDING } from "../../jobs/pods.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
+import { USER_AGENT } from "../../base/user-agent.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import { UPGRADE_DROPPED, type AttachRefusal, type WorkerFrame } from "./messages.ts";
@@ -114,6 +115,7 @@ export class MemberConnection {
       socket = dial(new URL(PATH, server.replace(/^http/, "ws")), {
         headers: {
           authorization: `Bearer ${this.options.token()}`,
+          "user-agent": USER_AGENT,
           [STATE_VERSION_HEADER]: String(maxStateVersion),
           "pawl-boot-id": this.bootId,
           [STEPS_HEADER]: "1",

@@ -9,9 +9,9 @@ from ._job import job
 from ._library import EnqueuedJobs, JobGroup, JobOutbox, Pawl, connect
 from ._results import JobHandle, JobSnapshot
 from ._steps import StepError
+from ._version import __version__ as __version__
 from ._worker import Worker
 
-__version__ = "0.4.0"
 __all__ = [
     "Attempt", "Cancelled", "Client", "EnqueuedJobs", "GiveUp", "JobDefinition", "JobFailed", "JobGroup", "JobHandle", "JobOutbox",
     "JobSnapshot", "OutcomeUnknown", "Pawl", "PawlError", "Rejected", "Retry", "StepError", "Worker", "connect", "define_job", "job",

@@ -24,6 +24,7 @@ from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
 from ._job import duration, instant
 from ._settings import FilePath, Token, find_servers, tls_context
 from ._values import simplify
+from ._version import __version__
 
 T = TypeVar("T")
 
@@ -32,6 +33,8 @@ TRANSIENT = frozenset({"history_incomplete", "no_quorum", "not_leader", "unavail
 BODY_MAX_BYTES = 1024 * 1024
 RETRY_MIN_SECONDS = 0.1
 RETRY_MAX_SECONDS = 2.0
+# How long a call without `retry_for` waits because of Retry-After.
+RETRY_AFTER_MAX_SECONDS = 15.0
 
 # The default of an argument for which None means "remove the setting".
 UNSET: Any = object()
@@ -61,7 +64,7 @@ class Caller:
         self._timeout = timeout
         self.turn = 0
         #: For this many seconds, a call keeps trying even after it has used up its attempts.
-        self.retry_for = 0.0
+        self.retry_for: float | None = None
 
     def json(self, call: Call) -> Any:
         return self.run(call, read_json)
@@ -83,21 +86,31 @@ class Caller:
         """Returns what `read` makes of the first successful response."""
         failures: list[PawlError] = []
         # Other threads move `turn` too, and this call must still reach every server.
-        first = self.turn
-        retry_until = time.monotonic() + self.retry_for
+        turn, count = self.turn, len(self.servers)
+        started = time.monotonic()
+        retry_until = started + (self.retry_for or 0)
+        not_before = [0.0] * count
         for attempt in itertools.count():
-            if attempt >= self.attempts and time.monotonic() >= retry_until:
+            now = time.monotonic()
+            if attempt >= self.attempts and now >= retry_until:
                 break
-            if attempt >= len(self.servers):
-                time.sleep(backoff(attempt - len(self.servers)))
-            turn = (first + attempt) % len(self.servers)
+            turn = min(((turn + step) % count for step in range(count)), key=lambda each: max(now, not_before[each]))
+            if not_before[turn] > now:
+                # With `retry_for`, the last attempt comes when the time is up, even if the server asked for longer.
+                wake = not_before[turn] if self.retry_for is None else min(not_before[turn], retry_until)
+                if wake <= now or (self.retry_for is None and wake > started + RETRY_AFTER_MAX_SECONDS):
+                    break
+                time.sleep(wake - now)
+            if attempt >= count:
+                time.sleep(backoff(attempt - count))
             try:
                 return self.attempt(turn, call, read)
             except PawlError as failure:
                 failures.append(failure)
                 if failure.code not in TRANSIENT:
                     break
-                self.turn = (turn + 1) % len(self.servers)
+                not_before[turn] = failure._not_before
+                turn = self.turn = (turn + 1) % count
         raise _verdict(failures, call.key)
 
     def attempt(self, turn: int, call: Call, read: Callable[[Response], T]) -> T:
@@ -130,7 +143,10 @@ class Caller:
         except NETWORK_ERRORS as error:
             kind = OutcomeUnknown if is_change else Rejected
             raise kind("unavailable", f"no complete response from {home.server.url}: {error}") from error
-        raise failure_of(response.status, body, is_change)
+        if response.status == 503:
+            # Behind a load balancer, the idle connections may lead to the same member, and only a new one reaches another.
+            home.close()
+        raise failure_of(response.status, body, is_change, response.headers)
 
     def with_own_connections(self) -> Caller:
         twin = copy.copy(self)
@@ -223,6 +239,7 @@ def _target_of(call: Call) -> str:
 def _headers_of(call: Call, token: str) -> dict[str, str]:
     headers: dict[str, object] = {
         "authorization": f"Bearer {token}",
+        "user-agent": f"pawl-python/{__version__}",
         "accept": "application/json, */*",
         "content-type": None if call.body is None else "application/json",
         "idempotency-key": call.key,

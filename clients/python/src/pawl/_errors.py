@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import json
+import re
+import time
+from email.message import Message
+from email.utils import mktime_tz, parsedate_tz
 from typing import ClassVar, Literal
 
-# For responses of proxies, which know nothing of Pawl's codes.
-_CODE_OF_STATUS = {
-    400: "invalid", 401: "unauthorized", 403: "forbidden", 404: "not_found", 409: "conflict", 410: "gone", 413: "too_large",
-    422: "unprocessable", 429: "overloaded", 502: "unavailable", 503: "unavailable", 504: "timeout", 507: "capacity",
-}
+# For responses of gateways. Only Pawl's own response says anything about a job, so their 404 or 409 is an outage, like their 5xx.
+_CODE_OF_STATUS = {400: "invalid", 401: "unauthorized", 403: "forbidden", 413: "too_large", 429: "overloaded", 504: "timeout"}
+_OUTAGES = frozenset({404, 408, 409, 410, 422})
+_PROBLEM_FIELDS = frozenset({"title", "status", "detail", "code", "field", "errors", "outcome"})
 
 
 class PawlError(Exception):
     """A call failed. `code` is stable, `status` is None if no response came, and `field` names the field at fault, if any."""
 
     outcome: ClassVar[Literal["rejected", "unknown"]] = "rejected"
+    #: The `time.monotonic()` until which the server asked not to be called again.
+    _not_before = 0.0
 
     def __init__(self, code: str, message: str, status: int | None = None, field: str | None = None) -> None:
         # All four go to the base class, so that the error can be pickled.
@@ -58,13 +63,44 @@ def invalid(field: str, problem: str) -> Rejected:
     return Rejected("invalid", f"{field}: {problem}", None, field)
 
 
-def failure_of(status: int, body: bytes, is_change: bool) -> PawlError:
+def failure_of(status: int, body: bytes, is_change: bool, headers: Message | None = None) -> PawlError:
     try:
         parsed = json.loads(body)
     except ValueError:
         parsed = None
     problem = {name: value for name, value in parsed.items() if isinstance(value, str)} if isinstance(parsed, dict) else {}
+    # Pawl always sends `type`. A test double may leave it out, but other servers with a `code` have fields of their own.
+    has_code = re.fullmatch("[a-z_]+", problem.get("code", "")) is not None
+    is_pawls = has_code and (problem.get("type", "").startswith("urn:pawl:problem:") or _PROBLEM_FIELDS.issuperset(parsed))
+    failure = (_own_failure if is_pawls else _gateway_failure)(status, problem, is_change)
+    # Pawl rounds every shorter delay up to a second. The usual backoff finds a new leader sooner.
+    if headers is not None and (delay := _retry_after(headers)) > (1 if is_pawls else 0):
+        failure._not_before = time.monotonic() + delay
+    return failure
+
+
+def _own_failure(status: int, problem: dict[str, str], is_change: bool) -> PawlError:
     outcome = problem.get("outcome", "unknown" if is_change and status >= 500 else "rejected")
     kind = OutcomeUnknown if outcome == "unknown" else Rejected
-    code = problem.get("code", _CODE_OF_STATUS.get(status, "io"))
-    return kind(code, problem.get("detail", f"the server responded with status {status}"), status, problem.get("field"))
+    return kind(problem["code"], problem.get("detail", f"the server responded with status {status}"), status, problem.get("field"))
+
+
+def _gateway_failure(status: int, problem: dict[str, str], is_change: bool) -> PawlError:
+    """Even a 404 leaves a change's outcome unknown: nginx sends one if Pawl's response is lost and its own error page is missing."""
+    detail = f" ({problem['detail']})" if "detail" in problem else ""
+    message = f"the server responded with status {status}{detail}, but the response isn't Pawl's; check the address and any proxy"
+    if status < 500 and status not in _OUTAGES:
+        return Rejected(_CODE_OF_STATUS.get(status, "io"), message, status)
+    return (OutcomeUnknown if is_change else Rejected)(_CODE_OF_STATUS.get(status, "unavailable"), message, status)
+
+
+def _retry_after(headers: Message) -> float:
+    """In seconds. A date is measured against the response's own, because the two machines' clocks may differ."""
+    asked = headers.get("Retry-After", "").strip()
+    if asked.isdecimal():
+        return float(asked)
+    try:
+        until, now = parsedate_tz(asked), parsedate_tz(headers.get("Date", ""))
+        return 0 if until is None else mktime_tz(until) - (time.time() if now is None else mktime_tz(now))
+    except (ValueError, OverflowError):
+        return 0

@@ -86,7 +86,8 @@ def wait_for_outcome(caller: Caller, job_id: str, receipt: str | None, timeout: 
             if error.code not in TRANSIENT:
                 raise
             turn = caller.turn = (turn + 1) % len(caller.servers)
-            failure, pause, failures = error, backoff(failures), failures + 1
+            asked = min(error._not_before - asked_at, WAIT_MAX_SECONDS) if len(caller.servers) == 1 else 0
+            failure, pause, failures = error, max(asked, backoff(failures)), failures + 1
         else:
             if outcome["done"]:
                 return outcome
