@@ -15,7 +15,7 @@ import { aboutBytes, type RecordOf } from "../jobs/views/abouts.ts";
 import { joinedWarnings, warnedText } from "../jobs/warnings.ts";
 import { formatDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
-import type { CallResult, OwnAttempt } from "../worker/remote/calls.ts";
+import type { CallResult, OwnAttempt, TimedOut } from "../worker/remote/calls.ts";
 import { pinned, startBatch } from "../worker/session.ts";
 import type { StartBatch } from "../worker/types.ts";
 
@@ -30,6 +30,8 @@ type Assignment = {
   reportedAtMs: number;
   /** This is set for one-off jobs, because their results are cheaper to apply when they include the job id. */
   jobId: string | undefined;
+  /** Set once the attempt has timed out. It ends with its worker's report, or at `endAtMs`. */
+  overrun?: { readonly error: string; readonly endAtMs: number };
 };
 
 export class Assignments {
@@ -78,7 +80,12 @@ export class Assignments {
 
   isWanted(token: number): boolean {
     const assigned = this.byToken.get(token);
-    return assigned !== undefined && !this.isCancelling(assigned);
+    return assigned !== undefined && !this.isCancelling(assigned) && assigned.overrun === undefined;
+  }
+
+  timedOut(token: number): TimedOut[] {
+    const error = this.byToken.get(token)?.overrun?.error;
+    return error === undefined ? [] : [{ token, error }];
   }
 
   private isCancelling({ slot }: Assignment): boolean {
@@ -141,18 +148,27 @@ export class Assignments {
   }
 
   /** Reports attempts that timed out or missed a heartbeat, ignoring tokens above `newest`. It may report late, but never early. */
-  enforceTimeouts(newest: number, clocks: CallClocks): void {
+  enforceTimeouts(newest: number, overrunTypes: readonly string[], clocks: CallClocks): void {
     const { nowMs } = clocks;
     for (const assigned of this.byToken.values()) {
       if (assigned.token > newest) break;
+      if (assigned.overrun !== undefined) {
+        if (nowMs >= assigned.overrun.endAtMs) this.writeTimeout(assigned, assigned.overrun.error, clocks);
+        continue;
+      }
       const sinceMs = (assigned.sinceMs ??= nowMs);
-      const { timeoutMs, heartbeatMs } = this.state.classOfLive(assigned.slot);
+      const { jobType, timeoutMs, heartbeatMs } = this.state.classOfLive(assigned.slot);
       const isSilent = heartbeatMs !== undefined && nowMs - Math.max(sinceMs, assigned.aliveAtMs) >= heartbeatMs;
       if (!isSilent && nowMs - sinceMs < timeoutMs) continue;
-      const text = isSilent ? `no heartbeat for ${formatDuration(heartbeatMs)}` : `timed out after ${timeoutMs} ms`;
-      const outcome = this.isCancelling(assigned) ? resultOutcome.cancelled : resultOutcome.timeout;
-      this.write(assigned, outcome, this.startOf(assigned, undefined, clocks), text, clocks);
+      const error = isSilent ? `no heartbeat for ${formatDuration(heartbeatMs)}` : `timed out after ${timeoutMs} ms`;
+      if (overrunTypes.includes(jobType)) assigned.overrun = { error, endAtMs: nowMs + limits.overrunMaxMs };
+      else this.writeTimeout(assigned, error, clocks);
     }
+  }
+
+  private writeTimeout(assigned: Assignment, error: string, clocks: CallClocks): void {
+    const outcome = this.isCancelling(assigned) ? resultOutcome.cancelled : resultOutcome.timeout;
+    this.write(assigned, outcome, this.startOf(assigned, undefined, clocks), error, clocks);
   }
 
   /** Reports an attempt's result to the leader. Returns false if the attempt no longer needs a result. */
@@ -161,7 +177,8 @@ export class Assignments {
     if (assigned === undefined) return false;
     if (!isReportDue(assigned, clocks)) return true;
     const startAtMs = this.startOf(assigned, result.durationMs, clocks);
-    if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
+    if (assigned.overrun !== undefined) this.writeTimeout(assigned, assigned.overrun.error, clocks);
+    else if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
     else if (result.snooze !== undefined) this.write(assigned, resultOutcome.snoozed, startAtMs, JSON.stringify(result.snooze), clocks);
     else this.writeFailure(assigned, result, startAtMs, clocks);
     return true;

@@ -180,10 +180,11 @@ export class AttachedWorkers {
 
   private tell(one: AttachedWorker, message: SessionMessage): boolean {
     const { hello, connection, newest } = one;
-    if (message.kind === "beat") this.say(hello.node, { ...message, newest: one.confirmed });
+    const mayOverrun = hello.mayOverrun === true && supports(this.behind()?.replica.state ?? 0, "overrunningHandlers");
+    if (message.kind === "beat") this.say(hello.node, { ...message, newest: one.confirmed, ...(mayOverrun && { mayOverrun }) });
     else if (message.kind !== "join") this.say(hello.node, message);
     else {
-      const { cluster: _, ...about } = hello;
+      const { cluster: _, mayOverrun: __, ...about } = hello;
       this.say(hello.node, { ...about, kind: "attach", connection, newest, known: message.known, held: message.held });
     }
     return true;

@@ -54,6 +54,7 @@ class Caller {
   calledAtMs = NEVER;
   /** Whether the cluster has been told, in this session, that the worker supports steps. */
   isDeclaring = false;
+  overrunTypes: readonly string[] = [];
   /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
   sentAtMs = NEVER;
   leaseFromMs = NEVER;
@@ -145,6 +146,7 @@ export class HttpWorkers {
     if (call.isLeaving !== (caller.leavingSinceMs !== undefined)) caller.sentAtMs = NEVER;
     caller.leavingSinceMs = call.isLeaving ? (caller.leavingSinceMs ?? nowMs) : undefined;
     const state = this.io.state();
+    if (call.overrunTypes !== undefined && supports(state ?? 0, "overrunningHandlers")) caller.overrunTypes = call.overrunTypes;
     if (state !== undefined && call.alive.length > 0) {
       const assignments = this.assignmentsOf(caller, state);
       for (const token of call.alive) assignments?.alive(token, nowMs);
@@ -160,8 +162,9 @@ export class HttpWorkers {
 
   private answer({ id }: OpenCall, verdict: CallVerdict): void {
     this.close(id);
-    const takesProgress = verdict.kind === "taken" && supports(this.io.state() ?? 0, "progress");
-    this.io.reply(takesProgress ? { id, ...verdict, takesProgress } : { id, ...verdict });
+    const state = this.io.state() ?? 0;
+    if (verdict.kind !== "taken" || !supports(state, "progress")) return this.io.reply({ id, ...verdict });
+    this.io.reply({ id, ...verdict, features: ["progress", "steps", ...(supports(state, "overrunningHandlers") ? ["overrun"] : [])] });
   }
 
   private assignmentsOf(caller: Caller, state: State): Assignments | undefined {
@@ -202,7 +205,7 @@ export class HttpWorkers {
     }
     if (isWaitingForLog) this.watching.add(caller);
     if (state === undefined || assignments === undefined) return;
-    if (checksTimeouts) assignments.enforceTimeouts(caller.newest, clocks);
+    if (checksTimeouts) assignments.enforceTimeouts(caller.newest, caller.overrunTypes, clocks);
     const { session } = assignments;
     const items = assignments.takeReports();
     if (items !== undefined) this.io.toLeader(caller.about.node, { kind: "results", session, items });
@@ -242,7 +245,8 @@ export class HttpWorkers {
       leavingSinceMs,
     } = caller;
     caller.sentAtMs = nowMs;
-    this.io.toLeader(node, { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest });
+    const beat = { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest } as const;
+    this.io.toLeader(node, caller.overrunTypes.length > 0 ? { ...beat, mayOverrun: true } : beat);
   }
 
   /** Decides the response to a call. Returns undefined if the call has to keep waiting. */
@@ -289,7 +293,9 @@ export class HttpWorkers {
     // if the worker goes silent (dispatch/unconfirmed.ts).
     if (starts !== undefined && caller.about.lostAfterMs > limits.leaseLeaderMs) caller.sentAtMs = NEVER;
     const notAfterMs = Math.floor(caller.leaseFromMs + limits.leaseNodeMs - call.arrivedAtMs);
-    return { kind: "taken", starts: starts && { ...starts, notAfterMs }, cancel, mayLeave: false, ...stepVerdicts(call) };
+    const timedOut = cancel.flatMap((token) => assignments.timedOut(token));
+    const stops = timedOut.length === 0 ? { cancel } : { cancel, timedOut };
+    return { kind: "taken", starts: starts && { ...starts, notAfterMs }, ...stops, mayLeave: false, ...stepVerdicts(call) };
   }
 
   /** Ends the session of a worker that is leaving. Waits briefly first, in case the leader has just assigned it more attempts. */

@@ -55,6 +55,7 @@ type Lease = {
   toldAtMs: number;
   gate?: string | undefined;
   isLeaving?: boolean;
+  mayOverrun?: boolean;
   /** Of a worker: the newest start that has reached it, until what is newer was taken back. */
   newest?: number | undefined;
 };
@@ -124,6 +125,11 @@ export class LeaderDesk {
     const lease = this.leases.get(session);
     const silenceMs = lease?.gate === undefined ? limits.beatSilenceMs : limits.workerSilenceMs;
     return lease !== undefined && nowMs - lease.beatAtMs < silenceMs && !this.losing.has(session);
+  }
+
+  /** Whether a session holds back a timeout until its handler has ended. Until this leader hears from it, it might (H7). */
+  mayOverrun(session: number): boolean {
+    return this.leases.get(session)?.mayOverrun !== false;
   }
 
   /** Nodes that take nothing new, since they go. */
@@ -245,6 +251,7 @@ export class LeaderDesk {
       lease.gate = gate;
       lease.isLeaving = message.leaving;
       lease.newest = message.newest;
+      lease.mayOverrun ||= gate === undefined || message.mayOverrun === true;
     }
     if (gate === undefined) this.io.wallClock(from, message.wallMs, nowMs);
     // A lease lasts many beats: an answer to each would wake nodes that rest for nothing.

@@ -30,6 +30,7 @@ export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
       return [
         "beat", message.node, message.session, message.sentAtMs, message.wallMs, message.leaving, message.diskLow === true,
         ...(message.newest === undefined ? [] : [message.newest]),
+        ...(message.mayOverrun ? [true] : []),
       ];
     case "results":
       return ["results", message.session, message.items];
@@ -56,7 +57,7 @@ function flat(held: readonly HeldAttempt[]): number[] {
 }
 
 export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
-  const [kind, a, b, c, d, e, f, g] = value;
+  const [kind, a, b, c, d, e, f, g, h] = value;
   switch (kind) {
     case "join":
       return { kind, node: text(a), incarnation: number(b), slots: number(c), tags: list(d).map(text), known: number(e), held: heldOf(f) };
@@ -64,6 +65,7 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
       return {
         kind, node: text(a), session: number(b), sentAtMs: number(c), wallMs: number(d), leaving: e === true, diskLow: f === true,
         ...(g === undefined ? {} : { newest: number(g) }),
+        ...(h === true && { mayOverrun: h }),
       };
     case "results":
       return { kind, session: number(a), items: resultItems(bytes(b)) };

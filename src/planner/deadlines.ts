@@ -1,5 +1,7 @@
 // Proposes a timeout when an attempt is past its deadline and grace period, and its node still hasn't ended it (H7).
 
+import { supports } from "../base/state-versions.ts";
+import { BUILT_IN_TYPES } from "../definition/job-types.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { lane, type State } from "../jobs/state.ts";
@@ -10,6 +12,7 @@ import { retryAt } from "./retry.ts";
 
 export type DeadlineItems = {
   readonly due: { readDue(lane: number): number; rewind(lane: number): void };
+  mayOverrun(session: number): boolean;
   isProposed(item: number): boolean;
   note(item: number, seen: number): void;
 };
@@ -52,7 +55,9 @@ export class Deadlines {
       if (this.items.isProposed(item) || (live.timerAtMs[slot] as number) > nowMs || !this.state.occupies(slot)) continue;
       const spec = this.state.classOfLive(slot);
       const stopMs = this.state.pods.isBound(live.sequence[slot] as number) ? limits.podStopMs : 0;
-      if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs) {
+      const overrunMs = this.mayOverrun(slot, spec) ? limits.overrunGraceMs - limits.timeoutGraceMs : 0;
+      const isNewLeader = monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs + overrunMs;
+      if (isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs) {
         this.werePassed = true;
         continue;
       }
@@ -61,6 +66,11 @@ export class Deadlines {
       left--;
     }
     return left;
+  }
+
+  private mayOverrun(slot: number, { jobType }: ClassSpec): boolean {
+    const { state, items } = this;
+    return supports(state, "overrunningHandlers") && !BUILT_IN_TYPES.has(jobType) && items.mayOverrun(state.live.session[slot] as number);
   }
 
   private expire(slot: number, { retry }: ClassSpec, nowMs: number): void {

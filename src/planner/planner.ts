@@ -107,6 +107,7 @@ export class Planner {
     usable: (session: number) => boolean,
     random: () => number,
     servedSinceMs: (withinMs: number) => number = () => Number.POSITIVE_INFINITY,
+    mayOverrun: (session: number) => boolean = () => true,
   ) {
     this.state = state;
     this.due = due;
@@ -117,7 +118,8 @@ export class Planner {
     this.lines = new Lines(state, (item) => due.isDue(item));
     const heads = { head: (line: Line) => this.lines.head(line), waitingSinceMs: (line: Line) => this.headSinceMs(line) };
     this.claims = new Claims(state, heads, this.pools, this.reserved);
-    this.deadlines = new Deadlines(state, { due, isProposed: this.isProposed.bind(this), note: this.note.bind(this) }, electedAtMs, random);
+    const items = { due, mayOverrun, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
+    this.deadlines = new Deadlines(state, items, electedAtMs, random);
     this.inFlight = new Uint8Array(state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
     for (let at = 0; at < lane.count; at++) due.rewind(at);

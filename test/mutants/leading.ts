@@ -171,8 +171,8 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H7c", "deadlines don't restart after a failover", plannerPlanner, {
     file: "src/planner/deadlines.ts",
-    find: "if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs) {",
-    put: "if (monotonicMs < this.electedAtMs) {",
+    find: "isNewLeader || ",
+    put: "",
   }),
   mutant("H9", "every late run is a misfire", plannerPlanner, {
     file: "src/planner/misfire.ts",

@@ -83,7 +83,7 @@ class HttpWorkerProcess {
 
   private stepsAnswered({ steps = [] }: TakeCall, verdict: Extract<CallVerdict, { kind: "taken" }>): void {
     const { about } = this;
-    if (verdict.takesProgress && about.node !== OLDER_WORKER) this.about = { ...about, offer: { ...about.offer, steps: true } };
+    if (verdict.features && about.node !== OLDER_WORKER) this.about = { ...about, offer: { ...about.offer, steps: true } };
     for (const [at, step] of steps.entries()) {
       this.unstored.get(step)?.(verdict.steps?.[at] as StepVerdict);
       if (this.unstored.delete(step)) this.around.world.drain();

@@ -60,6 +60,12 @@ export const takeRequest = input({
   running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
   features: optional(Type.Array(name, { maxItems: 16, description: "With `steps`, the worker gets runs that have stored steps" })),
   steps: optional(Type.Array(step, { maxItems: limits.takeBatchMax, description: "Finished steps to store, in order" })),
+  overrun_types: optional(
+    Type.Array(name, {
+      maxItems: limits.workerTypesMax,
+      description: "Job types whose timed-out attempts stay open until it reports them",
+    }),
+  ),
   wait: duration("How long to wait for work or updates, up to 30s. Default: 0s"),
   limit: optional(Type.Integer({ minimum: 0, description: `The most attempts to return, up to ${limits.takeBatchMax}` })),
   leaving: optional(Type.Boolean({ description: "The worker wants to exit, and takes no new attempts" })),
@@ -95,6 +101,7 @@ export const takeResponse = Type.Object({
   newest: token,
   confirmed: Type.Array(token, { description: "All results of this call, which are stored now" }),
   cancel: Type.Array(token, { description: "Running attempts to stop" }),
+  timed_out: optional(Type.Array(Type.Object({ token, error: text }), { description: "Those of `cancel` to report as `timeout`" })),
   steps: optional(
     Type.Array(Type.Object({ stored: Type.Boolean(), code: optional(text), error: optional(text) }), {
       description: "One for each step of this call. After a refusal, stop that attempt",

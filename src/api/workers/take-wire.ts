@@ -54,6 +54,7 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
     alive: [...running.filter(showsProgress), ...steps].map(({ token }) => counterOf(token)),
     results: results.map(resultFrom),
     steps: steps.length === 0 ? undefined : steps.map(stepFrom),
+    overrunTypes: body.overrun_types,
     waitMs: waitMsOf(body.wait ?? "0s"),
     limit: Math.min(body.limit ?? limits.takeBatchMax, limits.takeBatchMax),
     isLeaving: body.leaving === true,
@@ -162,7 +163,8 @@ export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "t
     confirmed: (body.results ?? []).map(({ token }) => token),
     cancel: taken.cancel.map((counter) => tokenText(counter, SHARD)),
     leave: taken.mayLeave,
-    ...(taken.takesProgress && { features: ["progress", "steps"] }),
+    ...(taken.timedOut && { timed_out: taken.timedOut.map(({ token, error }) => ({ token: tokenText(token, SHARD), error })) }),
+    ...(taken.features && { features: [...taken.features] }),
     ...(taken.steps && {
       steps: taken.steps.map((each) => (each === "stored" ? { stored: true } : { stored: false, code: each.code, error: each.message })),
     }),

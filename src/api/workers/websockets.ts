@@ -28,7 +28,7 @@ import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
 import { parseHello, parseOffer, parsePod, parseSteps, parseTokens } from "./hello.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
-import { supports } from "../../base/state-versions.ts";
+import { supports, type Behaviour } from "../../base/state-versions.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
 import { jsonOrText, progressJson } from "../../handler/values.ts";
 
@@ -60,6 +60,10 @@ class WorkerConnection {
     this.id = id;
     this.socket = socket;
     this.heardAtMs = nowMs;
+  }
+
+  supports(behaviour: Behaviour): boolean {
+    return this.olderVersion === undefined || supports(this.olderVersion, behaviour);
   }
 }
 
@@ -178,7 +182,7 @@ export class WorkerSockets {
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
       const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, ...(conn.hasSteps && { steps: true }) };
-      return this.tell({ kind: "hello", connection, hello: { ...hello, offer } });
+      return this.tell({ kind: "hello", connection, hello: { ...hello, offer, mayOverrun: conn.supports("overrunningHandlers") } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
@@ -286,7 +290,7 @@ export class WorkerSockets {
     if (conn === undefined) return;
     if (message.kind === "refused") return this.refuse(conn, message.refusal);
     if (message.kind === "welcome") {
-      conn.followsMembers = !conn.isProxied && (conn.olderVersion === undefined || supports(conn.olderVersion, "memberLists"));
+      conn.followsMembers = !conn.isProxied && conn.supports("memberLists");
       return this.send(conn, {
         kind: "welcome",
         clusterId: message.clusterId,
@@ -315,7 +319,11 @@ export class WorkerSockets {
     const details = withOpenSecrets(batch.details, (...secret) => this.door.openSecret(...secret));
     const leftMs = Math.max(0, batch.notAfterMs - this.system.monotonicMs());
     const takesSteps = conn.hasSteps && batch.takesSteps;
-    this.send(conn, { kind: "start", batch: { ...batch, details, takesSteps, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
+    const mayOverrun = conn.supports("overrunningHandlers") && batch.mayOverrun;
+    this.send(conn, {
+      kind: "start",
+      batch: { ...batch, details, takesSteps, mayOverrun, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) },
+    });
   }
 
   private forget({ attempts }: WorkerConnection, tokens: ReadonlySet<number>): void {

@@ -160,7 +160,8 @@ export class Leadership {
     this.archiving = new Archiving(state, io.housekeeping.pace, nowMs);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
-    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs);
+    const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);
+    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs, mayOverrun);
   }
 
   /** What a leader does on its own. Called in every turn. */

@@ -42,12 +42,15 @@ export class TakeSession {
   readonly steps: StepBatches<TakenStep>;
   /** Whether the cluster supports durable steps. Once one member advertises the feature, all members support it. */
   offersSteps = false;
+  /** Whether the cluster waits for a handler that is still executing after its timeout. */
+  mayOverrun = false;
   hasWarnedOfUpgrade = false;
   private readonly link: ClusterLink;
   private readonly caller: Caller;
   private readonly settings: TakeSettings;
   /** The description as JSON, without its closing brace. */
   private readonly bodyStart: string;
+  private readonly overrunField: string;
   private readonly attempts = new Map<string, TakenRun>();
   /** Attempts with something to report, oldest first. */
   private readonly due = new Set<TakenRun>();
@@ -77,6 +80,7 @@ export class TakeSession {
     this.caller = new Caller(link.options);
     this.settings = settings;
     this.bodyStart = JSON.stringify(settings.description).slice(0, -1);
+    this.overrunField = `"overrun_types":${JSON.stringify(Object.keys(settings.handlers))},`;
     const send = (steps: readonly TakenStep[]): Promise<RefusedSteps | undefined> =>
       this.sendSteps(steps).catch((error: unknown) => void this.close(error));
     this.steps = new StepBatches(this.system, send, ({ attempt }) => this.end === undefined && !attempt.hasEnded);
@@ -182,7 +186,8 @@ export class TakeSession {
   private post(fields: object, waitMs: number, stop: AbortController): Promise<TakeAnswer | PawlError> {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort());
     const path = `${API}/workers/${this.settings.name}/take`;
-    const json = `${this.bodyStart},${this.offersSteps ? '"features":["steps"],' : ""}${JSON.stringify(fields).slice(1)}`;
+    const newer = (this.offersSteps ? '"features":["steps"],' : "") + (this.mayOverrun ? this.overrunField : "");
+    const json = `${this.bodyStart},${newer}${JSON.stringify(fields).slice(1)}`;
     const call = { method: "POST", path, json, waitMs, signal: stop.signal } as const;
     return this.caller.once(call, readJson<TakeAnswer>).finally(() => timer.cancel());
   }
@@ -261,6 +266,7 @@ export class TakeSession {
     if (takesProgress && !this.sendsProgress) for (const attempt of this.attempts.values()) attempt.resendProgress();
     this.sendsProgress = takesProgress;
     this.offersSteps ||= answer.features?.includes("steps") === true;
+    this.mayOverrun ||= answer.features?.includes("overrun") === true;
     for (const attempt of reports.attempts) {
       if (attempt.unconfirmed?.outcome !== undefined) {
         this.attempts.delete(attempt.token);
@@ -268,6 +274,7 @@ export class TakeSession {
       }
       attempt.unconfirmed = undefined;
     }
+    for (const { token, error } of answer.timed_out ?? []) this.attempts.get(token)?.stop(error, { outcome: "timeout", error });
     for (const token of answer.cancel) this.attempts.get(token)?.stop("the run was cancelled, timed out or went to another worker");
     for (const taken of answer.attempts) {
       if (!isNewer(taken.token, this.newest)) continue;
@@ -283,8 +290,9 @@ export class TakeSession {
 
   /** Prepares to retry a failed call, or throws if retrying can't help. */
   private async recover(error: PawlError, reports: Reports): Promise<void> {
-    // If `features` is rejected, the cluster has been replaced by one that runs an older version. Retry without that field.
+    // If a newer field is rejected, the cluster has been replaced by one that runs an older version. Retry without that field.
     if (this.offersSteps && error.field === "features") return void (this.offersSteps = false);
+    if (this.mayOverrun && error.field === "overrun_types") return void (this.mayOverrun = false);
     if (hasCode(error, "invalid", "too_large", "unprocessable")) return this.isolate(error, reports);
     if (!worthRetrying.has(error.code) && !hasCode(error, "io", "capacity", "disk_full")) throw error;
     this.sendsProgress = false;

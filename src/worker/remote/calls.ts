@@ -29,6 +29,8 @@ export type CallResult = {
 export type CallStep = Omit<StepWrite, "sequence">;
 export type StepVerdict = "stored" | { readonly code: string; readonly message: string };
 
+export type TimedOut = { readonly token: number; readonly error: string };
+
 export type TakeCall = {
   readonly worker: CallingWorker;
   readonly newest: number;
@@ -37,6 +39,8 @@ export type TakeCall = {
   readonly alive: readonly number[];
   readonly results: readonly CallResult[];
   readonly steps?: readonly CallStep[] | undefined;
+  /** The job types whose timeouts the worker reports itself, once the handler has ended (H7). */
+  readonly overrunTypes?: readonly string[] | undefined;
   readonly waitMs: number;
   readonly limit: number;
   readonly isLeaving: boolean;
@@ -69,7 +73,9 @@ export type CallVerdict =
       readonly starts: StartBatch | undefined;
       readonly cancel: readonly number[];
       readonly mayLeave: boolean;
-      readonly takesProgress?: true;
+      /** Those of `cancel` that have timed out, and that the cluster waits for. */
+      readonly timedOut?: readonly TimedOut[];
+      readonly features?: readonly string[];
       /** One for each of the call's steps. */
       readonly steps?: readonly StepVerdict[] | undefined;
     }

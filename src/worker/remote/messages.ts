@@ -18,6 +18,8 @@ export const UPGRADE_DROPPED =
 export type WorkerHello = Omit<AttachFields, "connection" | "replaces"> & {
   /** The cluster that the worker was last attached to. The attempts in `held` belong to that cluster. */
   readonly cluster?: string | undefined;
+  /** Whether it reports a timeout only once the handler has ended. The member works this out from the worker's version. */
+  readonly mayOverrun?: boolean | undefined;
 };
 
 export type AttachRefusal = {

@@ -21,9 +21,10 @@ const names = new Map<number, string>(Object.entries(kinds).map(([name, kind]) =
 
 const START_FRAME_BYTES = 262_144;
 const MAY_GIVE_BACK = 1;
-/** Set this flag only for workers that declare support for steps. Older workers test whether the whole flags byte equals 1. */
+/** Set the flags below only for workers that know them. Older workers test whether the whole flags byte equals 1. */
 const TAKES_STEPS = 2;
 const IS_ADOPTION = 4;
+const MAY_OVERRUN = 8;
 
 export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
   const out = new ByteWriter(64);
@@ -169,10 +170,13 @@ function decodeResults(items: Uint8Array): ResultBatch {
 function startFrames(batch: StartBatch): Uint8Array[] {
   const frames: Uint8Array[] = [];
   const out = new ByteWriter(4096);
+  const { mayGiveBack, takesSteps, isAdoption, mayOverrun } = batch;
+  const flags =
+    (mayGiveBack ? MAY_GIVE_BACK : 0) | (takesSteps ? TAKES_STEPS : 0) | (isAdoption ? IS_ADOPTION : 0) | (mayOverrun ? MAY_OVERRUN : 0);
   const begin = (): void => {
     out.u8(kinds.start);
     out.f64(batch.notAfterMs);
-    out.u8((batch.mayGiveBack ? MAY_GIVE_BACK : 0) | (batch.takesSteps ? TAKES_STEPS : 0) | (batch.isAdoption ? IS_ADOPTION : 0));
+    out.u8(flags);
     out.string(JSON.stringify([batch.details.idSpace, ...batch.typeNames]));
   };
   begin();
@@ -213,6 +217,7 @@ function decodeStarts(input: ByteReader): StartBatch {
     mayGiveBack: (flags & MAY_GIVE_BACK) !== 0,
     ...((flags & TAKES_STEPS) !== 0 && { takesSteps: true }),
     ...((flags & IS_ADOPTION) !== 0 && { isAdoption: true }),
+    ...((flags & MAY_OVERRUN) !== 0 && { mayOverrun: true }),
     typeNames,
     sequences: Float64Array.from(starts, ({ sequence }) => sequence),
     tokens: Float64Array.from(starts, ({ token }) => token),

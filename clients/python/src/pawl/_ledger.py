@@ -14,7 +14,7 @@ from typing import Any
 
 from ._attempt import Attempt, Report, StopReason
 from ._caller import to_json
-from ._runner import Handler, Runner, log
+from ._runner import Handler, Runner, is_async, log
 from ._steps import Answered
 
 REPORTS_MAX = 1000
@@ -22,6 +22,8 @@ REPORTS_MAX = 1000
 REPORTS_MAX_BYTES = 900 * 1024
 REPORTS_MAX_KEYS = 9000
 STEP_KEYS = 5
+# How long an async handler that is still executing after its timeout keeps its slot, job and key.
+OVERRUN_MAX_SECONDS = 30.0
 
 
 class Ledger:
@@ -29,6 +31,10 @@ class Ledger:
         self.newest = 0
         self.is_leaving = False
         self.offers_steps = False
+        #: The job types whose handlers Pawl waits for after a timeout.
+        self.overrun_types: list[str] = []
+        self._async_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]
+        self._overrun_ends: dict[str, float] = {}
         #: Stuck handlers have left no thread for new attempts, so it asks for none.
         self.is_paused = False
         self._concurrency = concurrency
@@ -73,8 +79,10 @@ class Ledger:
             self._start_waiting()
             self._shed()
 
-    def cancel(self, tokens: list[str]) -> None:
+    def cancel(self, tokens: list[str], timed_out: list[dict[str, str]]) -> None:
         with self._changed:
+            for each in timed_out:
+                self._stop(each["token"], "timeout")
             for token in tokens:
                 self._stop(token, "cancelled")
 
@@ -86,6 +94,8 @@ class Ledger:
                     attempt._repeat_progress()
             self._is_progress_accepted = "progress" in features
             self.offers_steps = self.offers_steps or "steps" in features
+            if "overrun" in features:
+                self.overrun_types = self._async_types
 
     def leave(self) -> None:
         """Hands back what hasn't started, now and from now on."""
@@ -108,6 +118,9 @@ class Ledger:
                 if is_late and token in self._running and not attempt.cancelled and attempt._withdraw():
                     self._report(attempt._declined())
                     self._pause("the event loop is blocked")
+                elif now >= self._overrun_ends.get(token, float("inf")) and not attempt._is_withdrawn:
+                    attempt._is_withdrawn = True
+                    self._report(attempt._ended(attempt._stopped_outcome(), {}, {}))
                 elif now >= attempt.deadline or (is_late and token in self._waiting):
                     self._stop(token, "timeout")
                 elif token not in self._reporting and (report := attempt._progress(now, self._is_progress_accepted)) is not None:
@@ -167,6 +180,7 @@ class Ledger:
 
     def _ended(self, report: Report) -> None:
         with self._changed:
+            self._overrun_ends.pop(report.token, None)
             if not self._running.pop(report.token)._is_withdrawn:
                 self._report(report)
             self._start_waiting()
@@ -207,3 +221,5 @@ class Ledger:
         elif (attempt := self._running.get(token)) is not None and not attempt.cancelled:
             attempt._stop(reason)
             self._runner.cancel(attempt)
+            if reason == "timeout" and attempt.job_type in self.overrun_types:
+                self._overrun_ends[token] = time.monotonic() + OVERRUN_MAX_SECONDS

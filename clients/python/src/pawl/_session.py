@@ -118,7 +118,7 @@ class Session:
 
         while (answer := self._call(self._poller, request, self._wait + self._margin)) is not None:
             self._ledger.take(answer["attempts"], int(answer["newest"]), sent_at + answer.get("valid_for_ms", float("inf")) / 1000)
-            self._ledger.cancel(answer["cancel"])
+            self._ledger.cancel(answer["cancel"], answer.get("timed_out", []))
             if answer["leave"] and self._ledger.is_leaving:
                 self._mailbox.put("left")
                 return
@@ -145,11 +145,13 @@ class Session:
             if answer is None:
                 return
             self._ledger.confirm(len(reports), answer.get("steps", []))
-            self._ledger.cancel(answer["cancel"])
+            self._ledger.cancel(answer["cancel"], answer.get("timed_out", []))
             most = min(REPORTS_MAX, most * 2)
 
     def _fields(self) -> dict[str, Any]:
         features = {"features": ["steps"]} if self._ledger.offers_steps else {}
+        if self._ledger.overrun_types:
+            features["overrun_types"] = self._ledger.overrun_types
         return {**self._description, **features, "newest": str(self._ledger.newest), "leaving": self._ledger.refuses_work}
 
     def _request_with(self, reports: list[Report]) -> bytes:

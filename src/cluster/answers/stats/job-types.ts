@@ -1,5 +1,6 @@
 // Counts each job type's runs and workers. The counts are kept by namespace, so that one cached scan serves every caller.
 
+import { BUILT_IN_TYPES } from "../../../definition/job-types.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 import { acceptsJob, hasWithdrawn } from "../../../jobs/apply/admission.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -17,8 +18,6 @@ const STEP_COUNTED = 512;
 /** A run of an earlier revision costs as much as this many others, because its type is read from disk. */
 const OLD_REVISION_COST = 64;
 const WORKERS_NAMED = 3;
-/** Nodes offer these types by themselves, so they are listed only if a job uses them. */
-const STANDARD_TYPES: ReadonlySet<string> = new Set(["noop", "http", "shell", "email", "container"]);
 
 /** By job type, then by namespace. */
 type Tally = Map<string, Map<string, TypeCounts>>;
@@ -53,7 +52,8 @@ export class JobTypeCounts {
       const used = tallies.flatMap((tally) => [...(tally.get(jobType) ?? [])]).filter(([space]) => visible?.has(space) ?? true);
       const spaces = used.length > 0 ? new Set(used.map(([space]) => space)) : visible;
       const ids = nodes.filter((node) => takesType(node, jobType, spaces)).map(({ id }) => id);
-      if (used.length === 0 && (ids.length === 0 || STANDARD_TYPES.has(jobType))) return false;
+      // Nodes offer the built-in types by themselves, so those are listed only if a job uses them.
+      if (used.length === 0 && (ids.length === 0 || BUILT_IN_TYPES.has(jobType))) return false;
       const sum = zeroCounts();
       for (const [, counts] of used) for (const name of typeCountNames) sum[name] += counts[name];
       views.push({ jobType, ...sum, workers: ids.length, workerIds: ids.sort().slice(0, WORKERS_NAMED) });

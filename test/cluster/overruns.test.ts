@@ -1,0 +1,76 @@
+// Tests how members and the leader wait for a handler that is still executing after its timeout (H7).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { introducedIn } from "../../src/base/state-versions.ts";
+import { limits } from "../../src/limits.ts";
+import { Planner } from "../../src/planner/planner.ts";
+import { ScheduleBook } from "../../src/planner/schedulebook.ts";
+import { Cluster, offer, worker } from "./callcluster.ts";
+
+const TIMEOUT_MS = 1_000;
+const VERSION: number = introducedIn.overrunningHandlers;
+
+/** A worker that has just received an attempt of the type "slow". */
+function started(overrunTypes: string[] | undefined, version = VERSION, policy: object = { timeoutMs: TIMEOUT_MS }) {
+  const cluster = new Cluster(version);
+  const fields = { worker: { ...worker, offer: { ...offer, types: ["slow", "other"] } }, overrunTypes };
+  cluster.call(fields);
+  const token = cluster.assign("a", { jobType: "slow", ...policy });
+  cluster.call(fields);
+  return { cluster, token, fields: { ...fields, newest: token } };
+}
+
+/** How long after the attempt's timeout the leader ends it. The leader was elected `electedAtMs` after the attempt started. */
+function leaderWaitMs({ machine: { state, wheel, clockMs }, desk }: Cluster, electedAtMs: number): number | undefined {
+  const [book, mayOverrun] = [new ScheduleBook(state), desk.mayOverrun.bind(desk)];
+  const planner = new Planner(state, wheel, book, electedAtMs, Boolean, Number, undefined, mayOverrun);
+  for (let ms = 0; ms < 100_000; ms += 1_000) {
+    while (wheel.advance(clockMs + ms));
+    if (planner.plan(clockMs + ms, ms, 10)?.timeouts) return ms - TIMEOUT_MS;
+  }
+  return undefined;
+}
+
+test("an attempt stays open until its handler ends, and is a timeout however that ends", () => {
+  for (const [policy, error] of [
+    [{ timeoutMs: TIMEOUT_MS }, "timed out after 1000 ms"],
+    [{ heartbeatMs: 2_000 }, "no heartbeat for PT2S"],
+  ] as const) {
+    const { cluster, token, fields } = started(["slow"], VERSION, policy);
+    const verdict = cluster.call({ ...fields, running: [token], waitMs: 5_000 });
+    assert.deepEqual(verdict.kind === "taken" && [verdict.cancel, verdict.timedOut], [[token], [{ token, error }]]);
+    cluster.call({ ...fields, waitMs: 5_000 });
+    assert.equal(cluster.stateOf("a"), "running");
+    cluster.call({ ...fields, results: [{ token, outcome: "completed" }] });
+    assert.deepEqual(cluster.endings, ["failed"]);
+  }
+});
+
+test("a member waits no longer than 30 seconds", () => {
+  const { cluster, fields } = started(["slow"]);
+  cluster.call({ ...fields, waitMs: limits.overrunMaxMs });
+  assert.deepEqual(cluster.endings, []);
+  cluster.call({ ...fields, waitMs: 2 * TIMEOUT_MS });
+  assert.deepEqual(cluster.endings, ["failed"]);
+});
+
+test("a member doesn't wait for other job types, for older workers, or before the upgrade", () => {
+  for (const { cluster, fields } of [started(["other"]), started(undefined), started(["slow"], VERSION - 1)]) {
+    cluster.call({ ...fields, waitMs: 2 * TIMEOUT_MS });
+    assert.deepEqual(cluster.endings, ["failed"]);
+  }
+});
+
+test("the leader waits longer only for a worker that asks, or that it hasn't heard from", () => {
+  assert.equal(leaderWaitMs(started(["slow"]).cluster, -100_000), limits.overrunGraceMs);
+  assert.equal(leaderWaitMs(started(undefined).cluster, -100_000), limits.timeoutGraceMs);
+  for (const [version, graceMs] of [
+    [VERSION, limits.overrunGraceMs],
+    [VERSION - 1, limits.timeoutGraceMs],
+  ] as const) {
+    const { cluster } = started(["slow"], version);
+    cluster.elect();
+    assert.equal(leaderWaitMs(cluster, 3_000), 3_000 + graceMs);
+  }
+});
