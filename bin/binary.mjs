@@ -54,11 +54,13 @@ const common = { platform: "node", target: "node24", minify: true, charset: "asc
 
 /** Native addons, each with the resolver that picks the package's prebuilt binary. */
 const addons = { "classic-level.node": ["node-gyp-build", "classic-level"] };
-const insteadOfAddons = {
-  name: "addons",
+/** Replaces the modules that would look for files on disk. */
+const loaders = {
+  name: "loaders",
   setup: ({ onLoad }) => {
     const contents = 'module.exports = globalThis.pawlPacked.addon("classic-level");';
     onLoad({ filter: /classic-level[\\/]binding\.js$/ }, () => ({ contents }));
+    onLoad({ filter: /base[\\/]cron-parser\.ts$/ }, () => ({ contents: 'export const cronParser = () => require("cron-parser");' }));
   },
 };
 
@@ -105,7 +107,7 @@ async function code() {
     entryPoints,
     outdir: folder,
     chunkNames: "[hash]",
-    plugins: [insteadOfAddons],
+    plugins: [loaders],
   });
   const made = {};
   for (const name of readdirSync(folder)) {

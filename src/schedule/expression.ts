@@ -14,9 +14,8 @@ import { limits } from "../limits.ts";
 import { dayMasks, everyDate, everyWeekday, noDays, sevenDays } from "./days.ts";
 import type { DayRules } from "./days.ts";
 import { refuseDialect, refuseUnclearDays } from "./dialects.ts";
-import { elapses, maskOf } from "./fields.ts";
+import { elapses, firstAliases, maskOf } from "./fields.ts";
 import type { CronFields } from "./fields.ts";
-import { firstAliases } from "./firstreading.ts";
 
 const FIELD = "schedule.cron";
 

@@ -15,6 +15,20 @@ export type CronFields = {
   readonly elapsed: boolean;
 };
 
+export const firstAliases: ReadonlyMap<string, string> = new Map([
+  ["@yearly", "0 0 1 1 *"],
+  ["@annually", "0 0 1 1 *"],
+  ["@monthly", "0 0 1 * *"],
+  ["@weekly", "0 0 * * 0"],
+  ["@daily", "0 0 * * *"],
+  ["@midnight", "0 0 * * *"],
+  ["@hourly", "0 * * * *"],
+  ["@minutely", "* * * * *"],
+  ["@secondly", "* * * * * *"],
+  ["@weekdays", "0 0 * * 1-5"],
+  ["@weekends", "0 0 * * 0,6"],
+]);
+
 const LONG_MONTHS = [1, 3, 5, 7, 8, 10, 12];
 
 /**

@@ -53,7 +53,7 @@ test("durations have at most two units, and no false precision", () => {
   );
 });
 
-test("cron expressions are put into words, unless their meaning depends on the version that stored them", () => {
+test("cron expressions are put into words, unless they were stored with another meaning", () => {
   table(cronSummary, [
     ["* * * * *", "Every minute"],
     ["*/5 * * * *", "Every 5 minutes"],
@@ -62,10 +62,10 @@ test("cron expressions are put into words, unless their meaning depends on the v
     ["0 9 * * MON", "At 09:00, Monday"],
     ["0 9 * 2 *", "At 09:00, in February"],
     ["0 9 * * 1#2", "At 09:00, the second Monday of the month"],
-    ["0 0 */2 * 1", undefined],
     ["nonsense", undefined],
   ]);
   assert.equal(scheduleSummary({ schedule: { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" } }), "At 07:00, Monday to Friday, Berlin");
+  assert.equal(scheduleSummary({ schedule: { cron: "0 0 */2 * 1" }, schedule_warning: "if saved again" }), "0 0 */2 * 1, UTC");
   assert.equal(scheduleSummary({ schedule: { every: "PT1H" } }), "Every hour");
   assert.equal(scheduleSummary({ schedule: { every: "PT1H30M" } }), "Every 1 hour 30 minutes");
   assert.equal(scheduleSummary({ schedule: null }), "Once");

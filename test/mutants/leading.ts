@@ -126,8 +126,8 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H14", "a stored schedule is read with the newer day rule", "test/schedule/readings.test.ts", {
     file: "src/schedule/firstreading.ts",
-    find: "both: anyDate || anyWeekday,",
-    put: 'both: date.startsWith("*") || weekday.startsWith("*") || anyDate || anyWeekday,',
+    find: "both: dayOfMonth.isWildcard || dayOfWeek.isWildcard,",
+    put: "both: [dayOfMonth, dayOfWeek].some((field) => /^[*?]/.test(field.options.rawValue)),",
   }),
   mutant("H14", "a schedule that older builds misread is stored unmarked", "test/schedule/readings.test.ts", {
     file: "src/schedule/schedule.ts",

@@ -3,14 +3,15 @@
 // the same way (H14). Set PAWL_SEED to use another seed.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { checksum } from "../../src/base/checksum.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { parseFields } from "../../src/schedule/expression.ts";
 import { sameTimes, type CronFields } from "../../src/schedule/fields.ts";
 import { firstReading } from "../../src/schedule/firstreading.ts";
 import { changedWhenSaved, withoutStars } from "../../src/schedule/resaved.ts";
 import { parseCron } from "../../src/schedule/schedule.ts";
-import { parseLegacyCron } from "./formerly.ts";
 import { pick, seeded, type Random } from "./random.ts";
 
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
@@ -63,15 +64,43 @@ function parseCurrent(text: string): CronFields | undefined {
   }
 }
 
-test("stored expressions keep their times", (t) => {
+/** No version has stored such an expression, although cron-parser reads it. */
+function hasWideStep(text: string): boolean {
+  try {
+    parseFields(text);
+    return false;
+  } catch (error) {
+    return String(error).includes("larger than its range");
+  }
+}
+
+function digestOf(fields: CronFields | undefined): string {
+  if (fields === undefined) return "rejected";
+  const times = [fields.seconds, fields.minutes, fields.hours, fields.months].map((values) => values.toSorted((a, b) => a - b));
+  return checksum(JSON.stringify([times, [...fields.days], fields.elapsed]))
+    .toString(16)
+    .padStart(8, "0");
+}
+
+// Never record these again. If an update of cron-parser changes one, stored schedules would run at other times.
+test("stored expressions are read as 0.4.0 read them", () => {
+  const recorded = readFileSync(new URL("readings.txt", import.meta.url), "utf8")
+    .trimEnd()
+    .split("\n");
+  const expressions = recorded.map((line) => line.slice(line.indexOf(" ") + 1));
+  assert.deepEqual(
+    expressions.map((text) => `${digestOf(firstReading(text))} ${text}`),
+    recorded,
+  );
+});
+
+test("a stored expression has a warning if saving it again would change its times", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   let read = 0;
   for (const text of texts(SEED)) {
-    const before = parseLegacyCron(text);
-    if (before === undefined) continue;
+    const before = firstReading(text);
+    if (before === undefined || hasWideStep(text)) continue;
     read += 1;
-    const stored = firstReading(text);
-    assert.ok(stored !== undefined && sameTimes(stored, before), text);
     const now = parseCurrent(text);
     const warning = changedWhenSaved({ kind: "cron", expression: text, timezone: "UTC", gap: "skip", overlap: "first" });
     assert.equal(warning === undefined, now !== undefined && sameTimes(now, before), `${text}: ${warning}`);
@@ -89,7 +118,7 @@ test("the marker is omitted only if the legacy parser gives the same times", () 
   for (const text of texts(SEED + 1)) {
     const now = parseCurrent(text);
     if (now === undefined) continue;
-    const before = parseLegacyCron(text);
+    const before = firstReading(text);
     const isSame = before !== undefined && sameTimes(before, now);
     let spec: ReturnType<typeof parseCron>;
     try {

@@ -51,7 +51,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   packed: ["base:types"],
   dashboard: [
     "definition", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts",
-    "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "schedule/fields.ts", "schedule/firstreading.ts",
+    "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts",
   ],
   threads: top,
   node: top,
@@ -105,7 +105,7 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   level: ["storage"],
   aws4fetch: ["storage"],
   "@rgrove/parse-xml": ["storage"],
-  "cron-parser": ["schedule"],
+  "cron-parser": ["base", "schedule"],
   "smol-toml": ["config"],
   yaml: ["cli", "worker"],
   "js-yaml": ["cli"],

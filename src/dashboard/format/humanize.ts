@@ -2,8 +2,6 @@
 
 import { cronInWords } from "../../schedule/cronwords.ts";
 import { parseFields } from "../../schedule/expression.ts";
-import { sameTimes } from "../../schedule/fields.ts";
-import { firstReading } from "../../schedule/firstreading.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, typedDurationMs } from "../../base/duration.ts";
 import type { Execution, Job } from "../app/types.ts";
 
@@ -67,7 +65,8 @@ export function spellUnits(short: string, hasOne = false): string {
   return hasOne ? words : words.replace(/^1 (?=[a-z]+$)/, "");
 }
 
-export function scheduleSummary({ schedule, depends_on: upstreams, alert }: Pick<Job, "schedule" | "depends_on" | "alert">): string {
+export function scheduleSummary(job: Pick<Job, "schedule" | "schedule_warning" | "depends_on" | "alert">): string {
+  const { schedule, depends_on: upstreams, alert } = job;
   if (alert !== undefined) return "Alert";
   if (upstreams !== undefined) return `After ${upstreams[0]?.job_id}${upstreams.length > 1 ? ` and ${upstreams.length - 1} more` : ""}`;
   if (schedule === null) return "Once";
@@ -76,21 +75,17 @@ export function scheduleSummary({ schedule, depends_on: upstreams, alert }: Pick
   if (schedule.after_end === true) return `${spellUnits(formatIsoDuration(schedule.every ?? ""), true)} after each run ends`;
   if (schedule.every !== undefined) return `Every ${spellUnits(formatIsoDuration(schedule.every))}${zoneWords(schedule)}`;
   if (schedule.cron === undefined) return "Once";
-  return `${cronSummary(schedule.cron) ?? schedule.cron}${zoneWords(schedule) || ", UTC"}`;
+  return `${cronSummary(schedule.cron, job.schedule_warning) ?? schedule.cron}${zoneWords(schedule) || ", UTC"}`;
 }
 
 function zoneWords({ timezone }: Schedule): string {
   return timezone === undefined || timezone === "UTC" ? "" : `, ${timezone.replace(/^.*\//, "").replaceAll("_", " ")}`;
 }
 
-/**
- * Describes a cron expression in words. Returns undefined if the legacy and current cron parsers interpret it differently, because the job
- * list doesn't say which parser a job uses.
- */
-export function cronSummary(expression: string): string | undefined {
+/** Describes a cron expression in words, unless the job's `schedule_warning` says that it was stored with another meaning. */
+export function cronSummary(expression: string, warning?: string): string | undefined {
   try {
-    const [fields, legacy] = [parseFields(expression), firstReading(expression)];
-    return legacy === undefined || sameTimes(legacy, fields) ? cronInWords(fields) : undefined;
+    return warning === undefined ? cronInWords(parseFields(expression)) : undefined;
   } catch {
     return undefined;
   }

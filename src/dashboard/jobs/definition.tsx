@@ -45,7 +45,7 @@ function hasExtraOptions(schedule: Definition["schedule"]): boolean {
 export function JobSummary({ job }: { readonly job: Definition }) {
   const { schedule, namespace, owner, description } = job;
   const command = commandOf(job) || job.job_type;
-  const isShort = cronSummary(schedule?.cron ?? "@daily") !== undefined && !hasExtraOptions(schedule);
+  const isShort = cronSummary(schedule?.cron ?? "@daily", job.schedule_warning) !== undefined && !hasExtraOptions(schedule);
   return (
     <div class="job-summary">
       {description === "" ? null : <p>{description}</p>}
