@@ -9,9 +9,17 @@ import { readyNodeOf, selectsNode } from "./everynode.ts";
 import type { State } from "./state.ts";
 import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
+import { isUnsure } from "./unsure.ts";
 
-/** A job's stored definition after a change, or "unchanged" if the change is a trigger or a skip. */
-export type SpecAfter = Uint8Array | "unchanged";
+/** A job's stored definition after a change, "paused" after a pause, or "unchanged" after a trigger, a skip or a resume. */
+export type SpecAfter = Uint8Array | "paused" | "unchanged";
+
+/** What an action other than an update makes of a job. Undefined if the job's overdue runs must be settled first, even in a break. */
+export function afterAction(state: State, action: string): SpecAfter | undefined {
+  if (action === "skip" || action === "trigger" || action === "triggerWith") return "unchanged";
+  if (!supports(state, "lifeCycleRules")) return undefined;
+  return action === "pause" ? "paused" : action === "resume" ? "unchanged" : undefined;
+}
 
 /** Whether the job's queue or the cluster is paused. Always false for dependent jobs and alerts, which never miss runs. */
 export function isInPausedQueue(state: State, job: number): boolean {
@@ -25,6 +33,8 @@ export function isNodeAway(state: State, job: number): boolean {
 
 /** Whether the job's overdue runs stay pending when the job is changed. For a copy, `after` is the parent's new definition. */
 export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
+  // Resuming makes these jobs due again. That must not happen to one that may have run before a restore (H15).
+  if (after === "paused") return state.jobs.has(job, jobFlags.oneShot | jobFlags.follows) && !isUnsure(state, job);
   const isAway = isNodeAway(state, job);
   if (after === undefined || !supports(state, "changesDuringBreaks") || !(isAway || isInPausedQueue(state, job))) return false;
   if (after === "unchanged") return true;

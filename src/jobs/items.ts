@@ -3,7 +3,7 @@
 
 import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
 
-export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8 } as const;
+export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9 } as const;
 
 /** Bytes of each plan item, type byte included. */
 const DUE_BYTES = 31;
@@ -19,6 +19,7 @@ const planBytes: ReadonlyMap<number, number> = new Map([
   [planType.passed, RANGE_BYTES],
   [planType.owed, DUE_BYTES],
   [planType.yield, YIELD_BYTES],
+  [planType.paused, RANGE_BYTES],
 ]);
 
 /** Which types of plan items there are, as bits 1 << type; undefined when one is not known or not whole. */
@@ -93,6 +94,11 @@ export class PlanWriter {
   /** As `range`, for due times in whose place a later one runs. */
   passed(job: number, generation: number, revision: number, fromMs: number, toMs: number, count: number, nextDueMs: number): void {
     this.span(planType.passed, job, generation, revision, fromMs, toMs, count, nextDueMs);
+  }
+
+  /** As `range`, for due times that were still waiting when their job was paused. */
+  paused(job: number, generation: number, revision: number, fromMs: number, toMs: number, count: number, nextDueMs: number): void {
+    this.span(planType.paused, job, generation, revision, fromMs, toMs, count, nextDueMs);
   }
 
   /** The job is due at `atMs` and full: its oldest execution is asked to stop. */

@@ -48,7 +48,8 @@ export const ownVersions: Versions = {
     .set(commandKind.storeSteps, 4).set(commandKind.wake, 4)
     .set(commandKind.pod, 4).set(commandKind.adopt, 4)
     .set(commandKind.startNew, 4),
-  items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield])),
+  items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
+    .set(planType.paused, introducedIn.lifeCycleRules),
 };
 
 /** For the handshake: a leader raises the state's version to the lowest of all members'. */

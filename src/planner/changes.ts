@@ -33,11 +33,12 @@ import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { SkipAwareWriter } from "./skips.ts";
 import { skipCommand } from "./upcoming.ts";
 import { lastDueOfCopies } from "../jobs/apply/conversion.ts";
-import { isInPausedQueue, isNodeAway, waitsThrough } from "../jobs/breaks.ts";
+import { isInPausedQueue, isNodeAway, waitsThrough, afterAction } from "../jobs/breaks.ts";
 import type { SpecAfter } from "../jobs/breaks.ts";
 import { servedOnNodeSince } from "../jobs/everynode.ts";
 import { ByteWriter } from "../base/bytes.ts";
 import { changesRecurring, findTarget } from "../jobs/apply/upsert.ts";
+import { seenKey } from "../jobs/tables/keys.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
 
@@ -103,15 +104,11 @@ export function planChange(
   const job = jobOf(state, change);
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
-  const updated = specAfter(command);
+  const updated = command.kind === "update" ? command.specJson : afterAction(state, command.kind);
+  // A repeated request pauses nothing, so it must not make the job miss a run.
+  if (updated === "paused" && key !== undefined && seenKey(state, key) !== undefined) return { settle: undefined, command };
   const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
   return { settle, command };
-}
-
-/** For the commands that due times can outlast during a break. */
-function specAfter(command: Command): SpecAfter | undefined {
-  if (command.kind === "update") return command.specJson;
-  return command.kind === "skip" || command.kind === "trigger" || command.kind === "triggerWith" ? "unchanged" : undefined;
 }
 
 /** 0 when there is none, or when it is no longer what the change was made from (G2). */
@@ -317,6 +314,7 @@ export function settleItems(
   while (dueMs !== 0 && dueMs <= nowMs && writer.count < limits.missedPerChangeMax) {
     if (dueMs <= unsureUntilMs) unsureItem(state, book, writer, job, dueMs);
     else if (writer.isSkipped(job, dueMs)) writer.skip(job, dueMs);
+    else if (updated === "paused") missedItem(state, book, writer, job, dueMs, nowMs, "paused");
     else if (isMissed) missedItem(state, book, writer, job, dueMs, nowMs);
     else if (isMisfire(state, job, dueMs, judgedAtMs, spec)) misfireItems(state, book, writer, job, dueMs, judgedAtMs, spec, fire);
     else if (dueMs <= judgedAtMs) fire(dueMs, book.next(job, dueMs));

@@ -67,10 +67,18 @@ export function misfireItems(
 }
 
 /** Writes a single "missed" record for all due times from `dueMs` to `toMs`, regardless of the misfire policy. */
-export function missedItem(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number, toMs: number): void {
+export function missedItem(
+  state: State,
+  book: ScheduleBook,
+  writer: PlanWriter,
+  job: number,
+  dueMs: number,
+  toMs: number,
+  item: "range" | "paused" = "range",
+): void {
   const { generation, revision } = state.jobs;
   const { count, lastMs } = book.missed(job, dueMs, toMs);
-  writer.range(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
+  writer[item](job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
 }
 
 /** Writes an "unknown" record for the due times that may have run before a restore (H15). The misfire policy doesn't apply. */

@@ -14,7 +14,7 @@
 // (P7) When there is no slot left a plan is over. What needs none, since it was missed or is to be queued, is asked for all the time, but
 //      not in each plan: with a thousand queues that wait, most of the leader's time would go there.
 
-import { isFull, runsMost, sharedObstacle, awaitsReplaced } from "../jobs/apply/admission.ts";
+import { isFull, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
 import type { Obstacle } from "../jobs/apply/admission.ts";
 import { ResultCursor } from "../jobs/items.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
@@ -356,7 +356,8 @@ export class Planner {
     const { state } = this;
     const item = this.lines.head(line);
     const slot = state.liveOfItem(item);
-    if (slot !== 0) return runsMost(state, slot, line.shared);
+    const ahead = slot === 0 ? 0 : runAhead(state, slot);
+    if (slot !== 0) return runsMost(state, slot, line.shared) || (ahead !== 0 && this.inFlight[state.itemOfLive(ahead)] === 0);
     const { spec } = line.shared;
     if (awaitsReplaced(state, item)) return true;
     if (state.version === 1 || !isFull(state, item, spec)) return false;
@@ -385,7 +386,7 @@ export class Planner {
 
   private planReady(line: Line, item: number, slot: number): number {
     const { live } = this.state;
-    if (!live.awaitsAttempt(slot) || runsMost(this.state, slot, line.shared)) return this.park(line);
+    if (!live.awaitsAttempt(slot) || this.waitsForOwn(line)) return this.park(line);
     const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line);
     if (session === 0) return 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);

@@ -33,6 +33,10 @@ export class SkipAwareWriter extends PlanWriter {
     for (const piece of this.pieces(span)) super.passed(...piece);
   }
 
+  override paused(...span: Span): void {
+    for (const piece of this.pieces(span)) super.paused(...piece);
+  }
+
   isSkipped(job: number, dueMs: number): boolean {
     return this.state.skips.has(job) && this.instants(job).includes(dueMs);
   }

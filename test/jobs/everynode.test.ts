@@ -55,13 +55,13 @@ test("H26a: a pause, update or deletion reaches every copy in the same entry, af
   assert.equal(machine.one(play.commands({ kind: "pause", jobId: "j" }).at(-1) as Command).kind, "stale");
   assert.equal(play.ask({ kind: "pause", jobId: "j" }), "paused");
   play.pass(2 * HOUR);
-  assert.deepEqual(play.records("j@a"), ["13 completed"]);
+  assert.deepEqual(play.records("j@a"), ["13 missed 1"]);
   play.ask({ kind: "resume", jobId: "j" });
   play.pass(HOUR);
   play.ask({ kind: "update", jobId: "j", patch: { schedule: { ...hourly, expression: "0 */3 * * *" } as WhenSpec } });
   play.pass(HOUR);
   play.pass(HOUR);
-  assert.deepEqual(play.records("j@b"), ["13 completed", "16 completed", "18 completed"]);
+  assert.deepEqual(play.records("j@b"), ["13 missed 1", "16 completed", "18 completed"]);
   machine.entry(play.commands({ kind: "cancel", jobId: "j", running: "leave" }));
   assert.equal(machine.state.jobs.pool.count, 0);
   assert.deepEqual([...machine.cold.under("copy/"), ...machine.cold.under("parent/")], []);

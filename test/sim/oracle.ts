@@ -18,6 +18,7 @@ import type { Causes } from "./causes.ts";
 import { afterEndOf } from "../../src/definition/afterend.ts";
 import { NODE_GONE } from "../../src/jobs/everynode.ts";
 import { isParentView } from "../../src/jobs/views/copies.ts";
+import { supports } from "../../src/base/state-versions.ts";
 
 export class Violation extends Error {}
 
@@ -206,8 +207,13 @@ export class Oracle {
     demand(nextMs === 0 || nextMs > atMs, "H1f", `job ${id} was changed at ${atMs} while its due time ${nextMs} had no record`);
   }
 
+  private mayStayDue(key: string, { type }: StoredEvent): boolean {
+    if (type !== "job.updated" && !supports(this.state, "lifeCycleRules")) return false;
+    return type === "job.paused" ? this.of(key).schedule.kind === "at" : this.isAway(key) || this.wasQueuePaused(key, 0);
+  }
+
   private changed(key: string, event: StoredEvent): void {
-    if (event.type !== "job.updated" || !(this.isAway(key) || this.wasQueuePaused(key, 0))) this.settled(key, event.atMs);
+    if (!this.mayStayDue(key, event)) this.settled(key, event.atMs);
     this.lost(key, event.atMs);
     const account = this.of(key);
     // A one-shot that has fired may leave with this change, and its number may be another job's at the end of the entry.
@@ -283,7 +289,7 @@ export class Oracle {
   }
 
   private unrun(key: string, { type }: StoredEvent, record: HistoryRow): void {
-    if (type === "execution.missed" && record.note !== NODE_GONE) this.isOld(key, record);
+    if (type === "execution.missed" && record.note !== NODE_GONE && record.note !== "paused") this.isOld(key, record);
     const isOverlap = type === "execution.skipped" && record.note === "overlap" && this.state.version > 1;
     const servedSinceMs = this.servedSinceFor(this.of(key));
     demand(!isOverlap || record.scheduledAtMs > servedSinceMs, "H9", `job ${this.of(key).id} skipped what it was to catch up`);

@@ -127,6 +127,9 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
   if (reason === NODE_GONE) {
     return { code: "missed", text: `It was missed: its node was offline and then lost this copy of the job.${others}`, next: SEE_NODES };
   }
+  if (status === "missed" && reason === "paused") {
+    return { code: "missed", text: `It was missed: the job was paused while this run was waiting to start.${others}`, next: again };
+  }
   if (status === "missed") {
     const away = job.spec.class.everyNode ? "its node was down, " : "";
     const cause = `it couldn't start in time (for example, ${away}there was an outage, or the cluster or its queue was paused)`;

@@ -24,6 +24,7 @@ import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { TableSearch } from "../answers/search/tablesearch.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
+import { afterAction } from "../../jobs/breaks.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -148,7 +149,7 @@ export class OperationRunner {
     this.isSent = true;
     const { dueAtMs } = this.state.jobs;
     const settled: Command[] = [];
-    const after = action === "trigger" ? "unchanged" : undefined;
+    const after = action && afterAction(this.state, action);
     let bytes = 0;
     for (let i = 0; i < jobs.length && bytes < limits.stepMaxBytes; i++) {
       const dueMs = dueAtMs[jobs[i] as number] as number;

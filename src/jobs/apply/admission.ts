@@ -45,6 +45,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   const { live } = state;
   if (!live.awaitsAttempt(slot) || (live.needsSteps(slot) && !supportsSteps(node))) return false;
   if (live.state[slot] === liveState.sleeping && (live.timerAtMs[slot] as number) > state.clockMs) return false;
+  if (runAhead(state, slot) !== 0) return false;
   const onlyOnce = state.classOfLive(slot).delivery === "at_most_once";
   if (onlyOnce && (live.attempt[slot] as number) > uncountedAttempts(state, slot)) return false;
   const job = live.job[slot] as number;
@@ -52,6 +53,17 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   if (runsMost(state, slot, shared) || sharedObstacle(state, shared, state.clockMs) !== undefined) return false;
   if (live.kindOf(slot) === runKind.waiting && stepsObstacle(state, shared.space) !== undefined) return false;
   return hasRoom(node, needsOf(state, slot));
+}
+
+/**
+ * Returns the job's previous run if that must start before this one, or else 0 (H9c). Runs with different definitions may need different
+ * nodes, so they don't wait for each other.
+ */
+export function runAhead(state: State, slot: number): number {
+  const { live } = state;
+  const older = live.nextOfJob[slot] as number;
+  if (older === 0 || live.version[older] !== live.version[slot] || !supports(state, "lifeCycleRules")) return 0;
+  return [older, slot].every((run) => live.attempt[run] === 0 && live.originOf(run) === SCHEDULED) ? older : 0;
 }
 
 /** Whether the job already has its maximum number of live executions. */

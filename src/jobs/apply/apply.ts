@@ -40,6 +40,8 @@ import { applyCopies } from "./applycopies.ts";
 import { endParents } from "./everynode.ts";
 import { applyReplace } from "./applyreplace.ts";
 import { applyStartNew } from "./startnew.ts";
+import { supports } from "../../base/state-versions.ts";
+import { cancelDeletedRetries } from "./deleted-runs.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -140,6 +142,7 @@ function applyRaiseVersion(state: State, to: number): void {
   if (from === 1) state.hasFirstJobs = state.jobs.pool.count > 0;
   state.raiseVersion(to);
   if (from < 3 && to >= 3) recoverMessages(state);
+  if (!supports(from, "lifeCycleRules") && supports(to, "lifeCycleRules")) cancelDeletedRetries(state);
 }
 
 /** The key comes first: a repeated command gets its first reply and changes nothing (H11). */

@@ -6,7 +6,7 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
 import { encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
-import { waitsThrough } from "../breaks.ts";
+import { waitsThrough, afterAction } from "../breaks.ts";
 import type { SpecAfter } from "../breaks.ts";
 import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
@@ -50,6 +50,8 @@ import type { NodeCounts } from "./everynode.ts";
 import { rememberDeleted } from "../tables/deletedrows.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { forgetBackups } from "./backups.ts";
+import { supports } from "../../base/state-versions.ts";
+import { stopDeletedRuns } from "./deleted-runs.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -218,7 +220,9 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   }
   if (reschedule && (paused === 0 || state.version > 3)) jobs.mark(job, jobFlags.held, false);
   state.armJob(job);
-  for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) state.armLive(slot);
+  let oldest = jobs.liveHead[job] as number;
+  while (state.live.nextOfJob[oldest] !== 0) oldest = state.live.nextOfJob[oldest] as number;
+  for (let slot = oldest; slot !== 0; slot = state.live.previousOfJob[slot] as number) state.armLive(slot);
   jobEvent(state, eventCode["job.updated"], job);
   recallMessages(state, job);
   copier.spread(state, job);
@@ -300,6 +304,10 @@ export function applyCancel(state: State, body: ByteReader, index: number): Repl
   const ref = takeRef(body);
   const bits = body.u8();
   const asked = body.string();
+  const ended = ref.job === 0 && (bits & 1) !== 0 && supports(state, "lifeCycleRules") ? findEnded(state, asked) : undefined;
+  if (ended?.status === "cancelled" && stopDeletedRuns(state, ended)) {
+    return { kind: "done", status: "cancelled", jobId: asked, sequence: undefined, index };
+  }
   // With `finished=leave`. A failed job that stays in the table for its dependent jobs has finished too.
   if ((bits & 4) !== 0 && (ref.job === 0 || (current(state, ref) === undefined && state.jobs.has(ref.job, jobFlags.held)))) {
     return refused("not_found", "no such job");
@@ -401,7 +409,7 @@ function cancelJob(state: State, job: number, cancelRunning: boolean): string {
 export function applyPause(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const specJson = body.bytes();
-  const problem = current(state, ref);
+  const problem = current(state, ref, afterAction(state, "pause"));
   if (problem) return problem;
   const isNew = !state.jobs.has(ref.job, jobFlags.paused);
   const { jobId } = revise(state, ref.job, specJson, isNew ? "pause" : undefined);
@@ -424,7 +432,7 @@ export function applyResume(state: State, body: ByteReader, index: number): Repl
   const ref = takeRef(body);
   const nextDueMs = body.f64();
   const specJson = body.bytes();
-  const problem = current(state, ref) ?? notAnInstant(nextDueMs);
+  const problem = current(state, ref, afterAction(state, "resume")) ?? notAnInstant(nextDueMs);
   if (problem) return problem;
   if (nextDueMs !== 0 && nextDueMs <= (state.jobs.lastAtMs[ref.job] as number)) return stale;
   const wasPaused = state.jobs.has(ref.job, jobFlags.paused);

@@ -53,6 +53,7 @@ export function applyPlan(state: State, items: Uint8Array): void {
     if (item.type === planType.start) applyStart(state, item);
     else if (item.type === planType.due || item.type === planType.turn || item.type === planType.owed) applyDue(state, item);
     else if (item.type === planType.range) applyUnrun(state, item, "missed", "misfire");
+    else if (item.type === planType.paused) applyUnrun(state, item, "missed", "paused");
     else if (item.type === planType.passed) applyUnrun(state, item, "skipped", "overlap");
     else if (item.type === planType.yield) applyYield(state, item);
     else applyUnrun(state, item, "unknown", "restore");

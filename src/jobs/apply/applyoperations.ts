@@ -25,6 +25,7 @@ import { decodeDefinition } from "../definition.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { resumeProblem } from "./steplife.ts";
+import { afterAction } from "../breaks.ts";
 
 export function applyBegin(state: State, body: ByteReader, index: number): Reply {
   const fields = JSON.parse(body.string()) as OperationFields;
@@ -172,7 +173,7 @@ class Step {
     } = this;
     if (action === "trigger") return isLeftOut(state, this.operation, ref.job) ? stale : trigger(state, { ...ref }, index);
     if (action === "cancel") return this.cancelJob(ref);
-    const problem = current(state, ref);
+    const problem = current(state, ref, afterAction(state, action));
     if (problem !== undefined) return problem;
     if (action === "pause") pauseRow(state, ref.job);
     else if (notAnInstant(dueMs) !== undefined || (dueMs !== 0 && dueMs <= (state.jobs.lastAtMs[ref.job] as number))) return stale;

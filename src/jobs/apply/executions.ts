@@ -44,6 +44,7 @@ import { assert } from "../../base/errors.ts";
 import { holdInterval, startInterval } from "./afterend.ts";
 import { forgetDeleted } from "../tables/deletedrows.ts";
 import { changeKind, closeLog } from "./steplife.ts";
+import { supports } from "../../base/state-versions.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -130,6 +131,7 @@ const HANDED_BACK = "its node reported no result; it may have done part of its w
 /** The attempt failed and is tried again at `atMs`. */
 export function retryExecution(state: State, slot: number, atMs: number, error: string): void {
   if (state.live.isReplaced(slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, error);
+  if (isDeleted(state, slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${error}`);
   detach(state, slot);
   if (error !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(error));
   if (error !== "") state.events.attemptErrors.add(state.live.token[slot] as number, error);
@@ -145,6 +147,7 @@ export function retryExecution(state: State, slot: number, atMs: number, error: 
  */
 export function requeueExecution(state: State, slot: number, notBeforeMs = 0, why = "", cause = why || HANDED_BACK): void {
   if (state.live.isReplaced(slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, cause);
+  if (isDeleted(state, slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${cause}`);
   const losses = state.live.lossesOf(slot) + 1;
   if (losses > limits.requeuesMax) {
     return endExecution(state, slot, ending.failed, state.clockMs, `not started or lost ${losses} times`);
@@ -164,6 +167,11 @@ export function suspendExecution(state: State, slot: number, atMs: number, isSle
   detach(state, slot);
   queue(state, slot, atMs, isSleep);
   event(state, eventCode[isSleep ? "execution.sleeping" : "execution.retrying"], slot, 0);
+}
+
+/** A deleted job's attempt may finish, but no other follows it (H12b). */
+function isDeleted(state: State, slot: number): boolean {
+  return supports(state, "lifeCycleRules") && state.jobs.has(state.live.job[slot] as number, jobFlags.deleted);
 }
 
 /** Only one node can run it, and nothing watches that node for a deleted copy: the run could wait for ever (H26i). */

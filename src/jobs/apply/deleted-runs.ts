@@ -1,0 +1,31 @@
+// Stops the runs that a deleted job has left behind (H12b).
+
+import { copyId } from "../../definition/copies.ts";
+import { decodeDefinition, specOf, type Ended } from "../definition.ts";
+import type { State } from "../state.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { findDeleted } from "../tables/deletedrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import { cancelLive } from "./executions.ts";
+
+/** Asks the running attempts of a deleted job, and of its copies, to stop. Returns whether there were any. */
+export function stopDeletedRuns(state: State, ended: Ended): boolean {
+  const { jobs, live, nodes } = state;
+  const definition = decodeDefinition(ended.definition);
+  const { jobId, uid } = definition;
+  const copyIds = specOf(definition).class.everyNode === true ? nodes.rows.map(({ id }) => copyId(jobId, id)) : [];
+  // An earlier job with the same id may belong to another namespace.
+  const rows = [jobId, ...copyIds].map((id) => findDeleted(state, id)).filter((job) => job !== 0 && definitionOf(state, job).uid >= uid);
+  for (const job of rows) {
+    for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) cancelLive(state, slot);
+  }
+  return rows.length > 0;
+}
+
+/** Earlier state versions retried the runs of deleted jobs. The upgrade ends those that are still waiting. */
+export function cancelDeletedRetries(state: State): void {
+  const { jobs, live } = state;
+  for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
+    if (live.awaitsAttempt(slot) && jobs.has(live.job[slot] as number, jobFlags.deleted)) cancelLive(state, slot);
+  }
+}
