@@ -10,16 +10,20 @@ import { unlessRefused } from "../base/fallbacks.ts";
 import { limits } from "../limits.ts";
 import { readAdminToken } from "./admin-token.ts";
 import type { Config } from "./config.ts";
+import { implicitTlsWarning } from "./mailserver.ts";
 import { whyUnreadable } from "./paths.ts";
 
-export type Exposure = { readonly about: "admin_token" | "node_key" | "shell_user" | "tls" | "trusted_proxies"; readonly text: string };
+export type Exposure = {
+  readonly about: "admin_token" | "node_key" | "shell_user" | "tls" | "trusted_proxies" | "email";
+  readonly text: string;
+};
 
 const OTHERS_READ = 0o004;
 const OTHERS_ENTER = 0o001;
 
-type Settings = Pick<Config, "auth" | "tls" | "shell" | "api" | "trustedProxies"> & Partial<Pick<Config, "node">>;
+type Settings = Pick<Config, "auth" | "tls" | "shell" | "api" | "trustedProxies"> & Partial<Pick<Config, "node" | "email">>;
 
-export function exposures({ auth: { adminTokenFile }, tls, shell, api, node, trustedProxies = [] }: Settings): readonly Exposure[] {
+export function exposures({ auth: { adminTokenFile }, tls, shell, api, node, email, trustedProxies = [] }: Settings): readonly Exposure[] {
   const found: Exposure[] = [];
   const note = (about: Exposure["about"], text: string): void => void found.push({ about, text });
   if (isWorldReadable(adminTokenFile)) {
@@ -41,6 +45,8 @@ export function exposures({ auth: { adminTokenFile }, tls, shell, api, node, tru
     const risk = "so shell jobs can fake their address in the audit log and evade login limits";
     note("trusted_proxies", `api.trusted_proxies includes this machine (${local}), ${risk}: trust only proxies on other machines`);
   }
+  const mailWarning = implicitTlsWarning(email?.server);
+  if (mailWarning !== undefined) note("email", mailWarning);
   return found;
 }
 

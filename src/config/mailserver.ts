@@ -1,5 +1,6 @@
 // Parses `email.url` into the SMTP server's address and connection options.
 
+import { isLoopback } from "../base/address.ts";
 import type { MailServer } from "../base/mailoauth.ts";
 import { orElse } from "../base/values.ts";
 
@@ -22,6 +23,14 @@ export function parseMailServer(text: string): MailServer | undefined {
     ...options,
     ...(url.username !== "" && { login: { user: percentDecode(url.username), password: percentDecode(url.password) } }),
   };
+}
+
+/** Pawl 0.3 sent the password in the clear if the server offered no TLS. Such a setup now fails, and can't report that by email. */
+export function implicitTlsWarning(server: MailServer | undefined): string | undefined {
+  if (server?.login === undefined || server.oauth !== undefined || server.isSecure) return undefined;
+  if (server.tls !== "offered" || isLoopback(server.host)) return undefined;
+  const advice = "add ?tls=required if it does, or ?tls=never to send the password unencrypted";
+  return `email.url has a login, so email fails unless ${server.host} offers STARTTLS: ${advice}`;
 }
 
 function parseQuery(query: URLSearchParams): Pick<MailServer, "tls" | "name"> | undefined {

@@ -2,6 +2,7 @@
 
 import { weekdayNames } from "./holidays.ts";
 import { cronFieldsIn, onceIn, rateIn, convertQuartz, weekdaysByName, type ConvertedCron } from "./quartz.ts";
+import { SYSTEMD_ADVICE, systemdAdvice } from "./systemd-hint.ts";
 
 type MakeError = (reason: string) => Error;
 
@@ -17,8 +18,9 @@ export function refuseDialect(expression: string, fields: readonly string[], mak
     throw makeError(`${notCron}; write "@every ${rate}", which counts from 1970 instead of from when you add the job`);
   if (once !== undefined) throw makeError(`${notCron}; use schedule_time ${once}Z${LOCAL}`);
   if (wrapped !== undefined) throw makeError(eventBridgeHint(wrapped));
-  if (/^OnCalendar=|^(?:[a-z.,-]+ )?(?:[\d*]+-)?[\d*,./]+[-~][\d*,./]+ [\d*,./]+:[\d*]/i.test(expression)) {
-    throw makeError(`${notCron}, but a systemd OnCalendar value; import its .timer file, or write 5 fields like 0 9 * * MON-FRI`);
+  const advice = systemdAdvice(expression);
+  if (advice !== undefined || /^(?:[a-z.,-]+ )?(?:[\d*]+-)?[\d*,./]+[-~][\d*,./]+ [\d*,./]+:[\d*]/i.test(expression)) {
+    throw makeError(`${notCron}, but a systemd OnCalendar value; ${advice ?? SYSTEMD_ADVICE}`);
   }
   const marks = fields.flatMap((field, at) => (field.includes("?") ? [at] : []));
   if (fields.length === 6 && (marks.includes(2) || marks.includes(4))) throw makeError(eventBridgeHint(fields));

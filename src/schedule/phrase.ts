@@ -7,6 +7,7 @@ import { limits } from "../limits.ts";
 import { parseClauses, type ParsedPhrase } from "./phrases/clauses.ts";
 import { instantOf, rulesOf, type PhraseRule } from "./phrases/rules.ts";
 import { phraseError } from "./phrases/vocabulary.ts";
+import { systemdAdvice } from "./systemd-hint.ts";
 import { instantOfLocal, localOf, localText, zoneNamed, zoneOf } from "./zone.ts";
 
 export type PhraseSchedule = PhraseRule & {
@@ -45,6 +46,7 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   // Check the count before parsing, because hundreds of parts would stall the node.
   const max = limits.schedulesPerJobMax;
   if (texts.length > max + BOUNDS.length) throw phraseError(`it has ${texts.length} parts, and a job can have up to ${max} schedules`);
+  texts.forEach(refuseSystemd);
   const crons = texts.map((text) => CRON.exec(text));
   const parts = texts.map((text, at): ParsedPhrase => (crons[at] ? zoneIn(crons[at][2]) : parseClauses(text)));
   const named = [...new Set(parts.flatMap(({ zone }) => zone ?? []))];
@@ -68,6 +70,11 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   const [first] = rules;
   if (first === undefined) throw phraseError('say when it runs, like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"');
   return { ...(rules.length === 1 ? first : { any_of: rules }), ...boundsOf(parts, named[0] ?? shared) };
+}
+
+function refuseSystemd(text: string): void {
+  const advice = systemdAdvice(text);
+  if (advice !== undefined) throw phraseError(`${JSON.stringify(text)} is a systemd OnCalendar value; ${advice}`);
 }
 
 function zoneIn(name: string | undefined): ParsedPhrase {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { makeAdminToken } from "../../src/config/admin-token.ts";
 import { exposures, exposureSamples } from "../../src/config/exposure.ts";
+import { parseMailServer } from "../../src/config/mailserver.ts";
 
 test("a world-readable token or key gets a warning, as does a guessable token", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "pawl-exposed-"));
@@ -50,4 +51,13 @@ test("trusting this machine as a proxy gets a warning where shell jobs run", () 
     assert.deepEqual([found(range, true), found(range, false)], [["trusted_proxies"], []], range);
   }
   assert.deepEqual(found("203.0.113.9", true), []);
+});
+
+test("a mail login that needs TLS without saying so gets a warning", () => {
+  const settings = { auth: { adminTokenFile: "/nonexistent" }, api: { host: "127.0.0.1", port: 1 }, shell: { enabled: false } };
+  const from = { name: "", address: "a@example.com" };
+  const warnings = (url: string): number =>
+    exposures({ ...settings, email: { server: parseMailServer(url) ?? assert.fail(url), from } }).length;
+  const quiet = ["smtp://h", "smtps://u:p@h", "smtp://u:p@127.0.0.1", "smtp://u:p@h?tls=never", "smtp://u:p@h?tls=required"];
+  assert.deepEqual(["smtp://u:p@h", ...quiet].map(warnings), [1, 0, 0, 0, 0, 0]);
 });

@@ -41,6 +41,12 @@ test("tokens warn like certificates, unless they are new, short-lived or long ex
   assert.equal(classes(1, [0.9, 0.1, -0.1], "worker:run@*"), "note warning ok");
 });
 
+test("a setting that depends on the machine's place gets a note if it differs, and any other a warning", () => {
+  const classOf = (name: string): unknown => judged({ settings: new Map(["n1", "n2"].map((id) => [id, { [name]: id }])) })[0]?.class;
+  for (const name of ["http.allow_addresses", "email.url", "api.trusted_proxies"]) assert.equal(classOf(name), "note");
+  for (const name of ["history.retention_days", "login.issuer", "alerts.include_output"]) assert.equal(classOf(name), "warning");
+});
+
 test("the clock that differs from the others is blamed, even the leader's", () => {
   const blamed = (...skews: number[]): string[] => problems(cluster(...skews.map((clockSkewMs) => ({ clockSkewMs }))));
   assert.deepEqual(blamed(0, 1_500, 1_510), ["the clock of n1 is 1.5 s behind"]);

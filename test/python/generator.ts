@@ -1,6 +1,7 @@
 // Generates the routes and types of the Python client from the OpenAPI document. `npm run docs` writes them.
 
 import assert from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
 import { ask, face } from "../api/harness.ts";
 import { PythonTypes, identifier, pascal, wrapLine, type JsonSchema } from "./pytypes.ts";
 
@@ -128,9 +129,7 @@ function methodName(method: string, path: string): string {
 function renderMethod(route: NamedRoute, types: PythonTypes): string {
   const typeName = pascal(route.name);
   const all = route.parameters ?? [];
-  const success = Object.entries(route.responses).find(([status]) => status.startsWith("2"))?.[1];
-  const [mediaType, { schema }] = Object.entries(success?.content ?? {})[0] ?? ["text/plain", { schema: {} }];
-  const isPaged = "Link" in (success?.headers ?? {}) && schema.type === "array";
+  const { mediaType, schema, isPaged } = successOf(route);
   const isBatch = mediaType === "application/x-ndjson";
   const body = bodyOf(route, types);
   const given = all
@@ -163,6 +162,26 @@ function renderMethod(route: NamedRoute, types: PythonTypes): string {
   return [wrapLine(signature), docstringOf(route), wrapLine(`        call = Call(${call.join(", ")})`), `        return ${code}`].join(
     "\n",
   );
+}
+
+/** Describes all of a route's 2xx responses as one. */
+function successOf({ responses, name }: NamedRoute): { mediaType: string; schema: JsonSchema; isPaged: boolean } {
+  const successes = Object.entries(responses).flatMap(([status, response]) => (status.startsWith("2") ? [response] : []));
+  const bodies = successes.flatMap(({ content = {} }) => Object.entries(content).slice(0, 1));
+  const [[mediaType, first] = ["text/plain", { schema: {} }], ...others] = bodies;
+  const schema = others.reduce<JsonSchema>((merged, [, other]) => mergeSchemas(merged, other.schema, name), first.schema);
+  return { mediaType, schema, isPaged: "Link" in (successes[0]?.headers ?? {}) && schema.type === "array" };
+}
+
+/** Objects are merged, because a union of TypedDicts would reject code that reads a field of only one of them. */
+function mergeSchemas(a: JsonSchema, b: JsonSchema, route: string): JsonSchema {
+  if (isDeepStrictEqual(a, b)) return a;
+  assert.ok(a.$ref === undefined && b.$ref === undefined, `can't merge the responses of ${route}; see test/python/generator.ts`);
+  if (a.enum && b.enum) return { enum: [...new Set([...a.enum, ...b.enum])] };
+  if (!a.properties || !b.properties) return { anyOf: [a, b] };
+  const properties = { ...a.properties };
+  for (const [field, schema] of Object.entries(b.properties)) properties[field] = mergeSchemas(properties[field] ?? schema, schema, route);
+  return { type: "object", properties, required: a.required?.filter((field) => b.required?.includes(field)) ?? [] };
 }
 
 function readerOf(

@@ -1,11 +1,14 @@
 // Rejects JSON objects that set the same key to different values. JSON.parse would silently keep the last one.
 
+import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
 
 /** The object or array being scanned. The current key's value starts at `from`. `values` holds the raw values of earlier keys. */
 type Container = { key?: string; from: number; values?: Map<string, string> };
 
 const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}[\],]/g;
+/** JSON has no comments, so people write them as keys, and repeat those freely. */
+const COMMENT_KEY = /^(?:\/[/*]|#|[-_]*$|[_$@]*(?:comments?|notes?|todo)_*$)/i;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const SHOWN_CHARS = 80;
@@ -29,10 +32,11 @@ export function refuseRepeatedKeys(text: string, value: unknown): void {
 
 function endValue(container: Container, text: string, end: number): void {
   const { key, from } = container;
-  if (key === undefined) return;
+  if (key === undefined || COMMENT_KEY.test(key)) return;
   const written = text.slice(from, end).trim();
   container.values ??= new Map();
-  if ((container.values.get(key) ?? written) !== written) {
+  const earlier = container.values.get(key) ?? written;
+  if (earlier !== written && !isDeepStrictEqual(JSON.parse(earlier), JSON.parse(written))) {
     throw new PawlError("invalid", `the key ${JSON.stringify(key.slice(0, SHOWN_CHARS))} is set twice; remove one of them`);
   }
   container.values.set(key, written);

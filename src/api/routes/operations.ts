@@ -14,6 +14,7 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { backfill, newOperation, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
+import { searchWarning } from "./search-warning.ts";
 
 export function operationRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/operations`;
@@ -128,10 +129,11 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     ...(dependants === undefined ? {} : { dependants }),
     ...(steps && { steps }),
   };
+  const warning = await searchWarning(backend, origin, { action, select });
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
   const visible = caller.rights.where("jobs:read");
   const operation = await getOperation(backend, id, "itself", visible && [...visible]);
-  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
+  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: { ...presentOperation(operation), warning } };
 }
 
 export function selectionOf({ action, select }: Pick<NewOperationBody, "action" | "select">): Selection {

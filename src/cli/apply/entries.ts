@@ -18,7 +18,7 @@ import { readOptionsOf, zoneNotes } from "../import/options.ts";
 import type { ListedSource } from "../import/source.ts";
 import { hasReadingFlags, type ReadingFlags } from "../flags/import-options.ts";
 import { readOrThrow, filesIn } from "./folder.ts";
-import { plainEntries } from "./fast-yaml.ts";
+import { plainEntries, type Obstacle } from "./fast-yaml.ts";
 
 export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
   readonly definition: Fields;
@@ -94,14 +94,15 @@ class EntryReader implements ReadFiles {
     const mayBePlain = this.hasNoFlags && /\.ya?ml$/i.test(path);
     const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : PEEK_BYTES);
     if (text !== undefined && hasOnlyComments(file, text)) return;
-    const plain = mayBePlain && text !== undefined ? plainEntries(text) : undefined;
+    let obstacle: Obstacle | undefined;
+    const plain = mayBePlain && text !== undefined ? plainEntries(text, (found) => (obstacle = found)) : undefined;
     if (plain?.entries.every(({ value }) => "job_type" in value || settingKinds.some((kind) => kind in value))) {
       for (const { line, value } of plain.entries) this.add(file, line, JSON.stringify(value));
       for (const note of plain.notes) this.notes.push(`${file}: ${note}`);
       return;
     }
     const { sourceOf } = await import("../import/source.ts");
-    const options = readOptionsOf(this.flags);
+    const options = { ...readOptionsOf(this.flags), sizeLimit: sizeLimitOf(path, mayBePlain, obstacle) };
     const source = await sourceOf(path, this.flags.crontab === true, options, this.context);
     if ("listed" in source) return this.readLines(file, source.listed);
     // If piped input has no entries, the command that produced it has most likely failed.
@@ -189,6 +190,14 @@ class EntryReader implements ReadFiles {
     if (found.length === 0) throw new PawlError("invalid", `ics: ${ics} has no all-day events in the last calendar year or later`);
     return { ...fields, dates: [...found, ...own] };
   }
+}
+
+/** Describes the limit that applies, in case the file is too large for the slower parser. */
+function sizeLimitOf(path: string, mayBePlain: boolean, obstacle: Obstacle | undefined): string {
+  const [any, plain] = [limits.importDocumentMaxBytes, limits.importHeldMaxBytes].map((bytes) => `${bytes / 2 ** 20} MiB`);
+  if (mayBePlain && statSync(path).size > limits.importHeldMaxBytes) return `${plain}, the limit for YAML; split it, or use JSON`;
+  if (obstacle === undefined) return `${any}; only JSON can be larger, or a .yaml file of Pawl's own entries, without import flags`;
+  return `${any}, and has ${obstacle.what} on line ${obstacle.line}; split the file, or change that to raise the limit to ${plain}`;
 }
 
 function inFile<T>(file: string, read: () => T): T {

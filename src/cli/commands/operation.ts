@@ -108,6 +108,7 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
     context.io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; --skip-paused leaves paused jobs out\n`);
   }
   const started = await client.operations.begin(request);
+  if (started.warning !== undefined) context.io.stderr.write(`warning: ${plain(started.warning)}\n`);
   if (mayRunPaused && hasPreview && preview === undefined) context.io.stderr.write("this includes paused jobs, if any match\n");
   await follow(started, client, options, context);
   if (!dryRun || preview === undefined) return;

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
+import { implicitTlsWarning, parseMailServer } from "../../config/mailserver.ts";
 import { pathFrom } from "../../config/paths.ts";
 import { promptHidden } from "../auth/password-prompt.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -42,6 +43,8 @@ export async function deploy(given: string | undefined, options: DeployOptions, 
   if (options.json !== true && plan.machines.some(({ id }) => !existsSync(join(folder, id, "pawl")))) {
     context.io.stderr.write("note: the folders have no executable, so this doesn't upgrade Pawl; see docs/upgrades.md\n");
   }
+  const mailWarning = implicitTlsWarning(parseMailServer(plan.emailUrl ?? ""));
+  if (options.json !== true && mailWarning !== undefined) context.io.stderr.write(`warning: ${mailWarning}\n`);
   const shells: RootShell[] = [];
   try {
     const deployment = new Deployment({ ...job, drainWaitMs, remotes: await connect(job, shells), ...progressOf(job) });

@@ -47,11 +47,14 @@ export type SourceOptions = CrontabOptions & {
   readonly isAtMostOnce?: boolean;
   /** If true, every imported CronJob runs as a Kubernetes pod. Otherwise `askCluster` decides between Kubernetes and Docker. */
   readonly isPods?: boolean;
+  /** Completes "FILE is larger than", for a command that has other limits too. */
+  readonly sizeLimit?: string;
   readonly askCluster?: (jobIds: readonly string[]) => Promise<EngineOf | undefined>;
 };
 
 const CHUNK_BYTES = 1024 * 1024;
 const PEEK_BYTES = 64 * 1024;
+const SIZE_LIMIT = `${limits.importDocumentMaxBytes} bytes`;
 
 /** Set `crontab` to skip format detection and read the file as a crontab. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
@@ -126,7 +129,8 @@ async function parseSource(file: string, crontab: boolean, options: SourceOption
     for await (const _ of toListedSource(form, again(), name, bytes).text) continue; // Validate before sending (I1).
     return { listed: toListedSource(form, again(), name, bytes) };
   }
-  const text = textOfFile(await readAllBytes(whole, name), name);
+  const { sizeLimit = `${SIZE_LIMIT}; only a JSON list of jobs can be that large` } = options;
+  const text = textOfFile(await readAllBytes(whole, name, sizeLimit), name);
   if (form === "crontab") {
     return { brought: readCrontab(text, { ...options, userColumn: options.userColumn ?? userColumnAt(file) }), isCrontab: true };
   }
@@ -214,18 +218,15 @@ function replayable(pieces: Chunks): () => Chunks {
 
 export async function readWholeText(file: string, io: Context["io"], repair = (bytes: Uint8Array): Uint8Array => bytes): Promise<string> {
   const name = file === "-" ? "standard input" : file;
-  return textOfFile(repair(await readAllBytes(file === "-" ? io.input() : readChunks(file), name, "")), name);
+  return textOfFile(repair(await readAllBytes(file === "-" ? io.input() : readChunks(file), name, SIZE_LIMIT)), name);
 }
 
-async function readAllBytes(pieces: Chunks, name: string, hint = "; only a JSON list of jobs can be that large"): Promise<Uint8Array> {
+async function readAllBytes(pieces: Chunks, name: string, sizeLimit: string): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   let length = 0;
   for await (const piece of pieces) {
     length += piece.length;
-    if (length > limits.importDocumentMaxBytes) {
-      const max = `${limits.importDocumentMaxBytes} bytes`;
-      throw new PawlError("config", `${name} is larger than ${max}${hint}`);
-    }
+    if (length > limits.importDocumentMaxBytes) throw new PawlError("config", `${name} is larger than ${sizeLimit}`);
     all.push(piece);
   }
   return Buffer.concat(all);

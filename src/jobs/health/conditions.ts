@@ -15,6 +15,8 @@ type Condition = Pick<Finding, "class" | "command"> & { readonly find: (facts: H
 
 const READ_LOG = "journalctl -u pawl";
 const DEPLOY = "pawl cluster deploy";
+/** These settings depend on where a machine is, so members may well differ on purpose. */
+const SITE_SETTING = /^(?:http|backup|email)\.|\.(?:trusted_proxies|dashboard_url|timezone)$/;
 const EXPIRY_WARNING_MS = limits.certificateWarningDays * DAY_MS;
 
 export const conditions = {
@@ -282,7 +284,7 @@ function differentSettings({ settings }: HealthFacts): Match[] {
     const odd = others.flat();
     if (odd.length === 0) return [];
     const text = `the setting ${name} on ${joinWithAnd(odd)} differs from ${joinWithAnd(usual)}`;
-    return [{ subject: name, text, command: `pawl node settings ${odd[0]}` }];
+    return [{ subject: name, text, class: SITE_SETTING.test(name) ? "note" : "warning", command: `pawl node settings ${odd[0]}` }];
   });
 }
 

@@ -10,7 +10,10 @@ export type SurveyQuestion = Continued &
     | { readonly kind: "job_counts"; readonly filter: JobFilter }
     | { readonly kind: "execution_counts"; readonly filter: ExecutionFilter }
     | { readonly kind: "suggestions"; readonly field: "label" | "owner"; readonly filter: JobFilter; readonly limit: number }
-    | ({ readonly kind: "operation_preview"; readonly action: OperationAction } & Pick<OperationFields, "select" | "steps" | "dependants">)
+    | ({ readonly kind: "operation_preview"; readonly action: OperationAction; readonly isLiteral?: boolean } & Pick<
+        OperationFields,
+        "select" | "steps" | "dependants"
+      >)
   );
 
 type Counted<Name extends string> = { readonly counts: Readonly<Record<"total" | Name, number>> };

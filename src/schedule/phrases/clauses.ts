@@ -288,7 +288,8 @@ export function parseClauses(text: string): ParsedPhrase {
  * when no "and" joins the two clauses.
  */
 function mayNarrow(name: string, earlier: unknown, later: unknown): boolean {
-  if (name === "dates" || name === "daysOfYear") return name === "dates";
+  if (name === "daysOfYear") return false;
+  if (name === "dates") return /[LW]/.test(String([earlier, later]));
   const [old = [], added = []] = [earlier, later].map((items) =>
     String(items)
       .split(",")

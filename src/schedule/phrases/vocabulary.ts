@@ -120,7 +120,7 @@ export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight
     if (isNight && own >= 6 * HOUR_S) throw ambiguousTime(text);
     // Reject "1:00 to 5:00 pm", where 1:00 could be am or pm. In "9:00 to 5:00 pm", 9:00 can only be am.
     const next = seconds[texts.findIndex((other, place) => place > at && hasAmPm(other))];
-    if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw ambiguousTime(text);
+    if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S < next % NOON_S) throw ambiguousTime(text);
     const before = texts[at - 1];
     const last =
       before !== undefined && (hasAmPm(before) || (isRange && (isLoose(before) || before.startsWith("0"))))
@@ -142,8 +142,11 @@ export function dayStartMs(date: string, weekday?: string): number {
   throw phraseError(`${date} is a ${capitalize(WEEKDAYS[real] as string)}, not ${JSON.stringify(weekday)}`);
 }
 
+/** M means minutes, as in "30M" or "1H6M", unless the duration starts with a usual number of months. */
+const MAYBE_MONTHS = /^(?:[1-469]|12|18|24|36)M(?![a-zA-Z]|\D*[\d.]+ ?[sS])/;
+
 export function durationMs(text: string): number {
-  const short = /\d+M(?![a-zA-Z])/.exec(text)?.[0];
+  const short = MAYBE_MONTHS.exec(text)?.[0];
   if (short !== undefined) throw phraseError(`"${short}" could be minutes or months: write "minutes", or name the months`);
   const amounts = text
     .toLowerCase()

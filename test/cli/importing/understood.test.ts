@@ -30,6 +30,12 @@ test("a request body may repeat a key only with the same value", () => {
   );
 });
 
+test("comment keys may repeat, and so may a value in another spelling", () => {
+  for (const text of ['{"//":"one","a":1,"//":"two"}', '{"_comment":1,"_comment":2}', '{"a":[1, 2.0],"a":[1,2]}']) {
+    assert.deepEqual(parseText(text, "the job"), JSON.parse(text));
+  }
+});
+
 test("a misspelled variable gets a warning, and those of Kubernetes and of other commands don't", async () => {
   const stderrOf = async (line: string, ...names: string[]): Promise<string> =>
     (await ranWith(line.split(" "), { env: Object.fromEntries(names.map((name) => [`PAWL_${name}`, "x"])) })).stderr;

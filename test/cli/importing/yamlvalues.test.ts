@@ -12,7 +12,7 @@ test("a value that YAML would change is refused with its line", () => {
   const cases: readonly (readonly [RegExp, ...string[]])[] = [
     [/YAML tag/, "command: ! pgrep backup && start", "PW: !Xy7", "command: !include foo.sh", "a: !", "a: !!binary aGk=", "a: !!set {b}"],
     [/YAML tag/, "a: !!timestamp 2027-01-01", "a: !!omap [b: 1]", "a: !!int many", "a: !vault {b: 1}", "a: !! b", "!key a: 1"],
-    [/YAML anchor/, "PW: &Xy7", "command: &first second"],
+    [/YAML anchor/, "PW: &Xy7"],
     [/YAML alias/, "PW: *Xy7"],
     [/cuts this value short/, 'command: echo "issue #42"', "command: echo 'a # b'", "channel: #ops", '"channel": #ops'],
     [/has no value/, "body: {text: hello, world}", "body: {count:1}"],
@@ -41,6 +41,26 @@ test("a number that loses its spelling, and a comment that may be text, get a no
     assert.match(notes.join("\n"), /^line 3: .* in quotes$/, value);
     assert.deepEqual(plainEntries(job(`a: ${value}`))?.notes, notes, value);
   }
+});
+
+test("a value that may well be meant is read, with a note", () => {
+  const values = { "&who ops": "ops", "Bob's job # don't move": "Bob's job", "{red, green}": { red: null, green: null } };
+  for (const [written, a] of Object.entries(values)) {
+    const { jobs, notes } = read(job(`a: ${written}`));
+    assert.deepEqual(jobs[0]?.job.payload, { a });
+    assert.match(notes.join(), /^line 3: /);
+  }
+  assert.match(read(`%OTHER\n---\n${job("a: 1")}`).notes.join(), /^line 1: .*directive/);
+});
+
+test("a long file is read in pieces, up to its first obstacle", () => {
+  const long = "x".repeat(300_000);
+  const text = `- a: ${long}\n  b:\n  - 1\n- a: 2\n---\na: ${long}\nb:\n- 3\n---\n  - a: ${long}\n  - a: 4\n`;
+  const found = plainEntries(text)?.entries.map(({ line, value }) => `${line}:${JSON.stringify(value).replace(long, "")}`);
+  assert.deepEqual(found, ['1:{"a":"","b":[1]}', '4:{"a":2}', '6:{"a":"","b":[3]}', '10:{"a":""}', '11:{"a":4}']);
+  const obstacles: unknown[] = [];
+  plainEntries(`${text.replace("a: 2", "a: &n 2")}]`, (obstacle) => obstacles.push(obstacle));
+  assert.deepEqual(obstacles, [{ line: 4, what: "an anchor, alias or tag" }]);
 });
 
 test("lines that YAML joins for lack of a | get a note from both readers", () => {

@@ -38,7 +38,7 @@ lead() { prints "leader $1," pawl cluster status || { pawl cluster transfer $1; 
 # The cluster of docs/three-machines.md, led by web1. The reader is root on a computer beside it. web4 at 10.0.0.4 is an empty machine.
 three_machines() {
   pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3 --shell \
-    --email-url smtp://pawl:secret@mail.example.com:587 --email-from pawl@example.com
+    --email-url 'smtp://pawl:secret@mail.example.com:587?tls=required' --email-from pawl@example.com
   for machine in web1 web2 web3; do
     scp -qr pawl-cluster/$machine $machine:
     ssh $machine "sudo $machine/pawl install --from $machine && rm -r $machine"

@@ -6,13 +6,14 @@ import { limits } from "../../../limits.ts";
 import { FREE_FIELDS, scalarIssue, notFinite } from "./yaml-scalars.ts";
 
 /** `height` is the nesting depth of the anchored value. It is undefined while that value is still being read. */
-type Anchor = { height: number | undefined; isUsed: boolean; readonly offset: number; readonly mayBeText: boolean };
+type Anchor = { height: number | undefined; isUsed: boolean; readonly node: Node; readonly isFree: boolean };
 
 const JSON_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|merge)$/;
 /** Allows a few extra levels, because a job may be nested inside lists and other objects in the file. */
 const DEPTH_MAX = limits.jsonMaxDepth + 4;
 const TOO_DEEP = `nested deeper than ${limits.jsonMaxDepth} levels`;
 const NO_VALUE = "a key here has no value; inside { }, put text with a comma in quotes, and a space after each key's colon";
+const UNUSED_ANCHOR = "a word that starts with & is a YAML anchor, and nothing refers to this one; if it is text, put it in quotes";
 const TAG = "a value that starts with ! is a YAML tag, which Pawl doesn't support; if it is text, put it in quotes";
 
 export class YamlCheck {
@@ -40,13 +41,15 @@ export class YamlCheck {
     this.isBounded = true;
     for (const { code, pos } of warnings) {
       if (code === "TAG_RESOLVE_FAILED") this.refuse(pos[0], TAG);
-      if (code === "BAD_DIRECTIVE") this.refuse(pos[0], "unknown YAML directive; remove this line");
+      if (code === "BAD_DIRECTIVE") this.note(pos[0], "this YAML directive is unknown, and was ignored");
     }
     this.anchors = new Map();
     this.heightOf(contents, 0, false);
-    for (const { mayBeText, isUsed, offset } of this.anchors.values()) {
-      if (!mayBeText || isUsed) continue;
-      this.refuse(offset, "a word that starts with & is a YAML anchor, and nothing refers to this one; if it is text, put it in quotes");
+    for (const { node, isFree, isUsed } of this.anchors.values()) {
+      if (isUsed || !isFree || !isScalar(node) || node.type !== "PLAIN") continue;
+      // Nobody anchors an empty value, so in `password: &Xy7` the anchor is the text.
+      if (node.source === "") this.refuse(offsetOf(node), UNUSED_ANCHOR);
+      else this.note(offsetOf(node), UNUSED_ANCHOR);
     }
     return this.isBounded;
   }
@@ -57,7 +60,7 @@ export class YamlCheck {
     if (isAlias(node)) return this.aliasHeight(node, depth);
     const offset = offsetOf(node);
     if (node.tag !== undefined && !JSON_TAG.test(node.tag)) this.refuse(offset, TAG);
-    const anchor: Anchor = { height: undefined, isUsed: false, offset, mayBeText: isFree && isScalar(node) && node.type === "PLAIN" };
+    const anchor: Anchor = { height: undefined, isUsed: false, node, isFree };
     if (node.anchor !== undefined) this.anchors.set(node.anchor, anchor);
     let height = 0;
     if (isScalar(node)) this.checkScalar(node, isFree);
@@ -90,9 +93,13 @@ export class YamlCheck {
   private pairsHeight(pairs: readonly Pair[], depth: number, isFree: boolean): number {
     const offsets = new Map<string, number>();
     let height = 0;
+    // `{ red, green }` is YAML's way to write a set.
+    const isSet = pairs.every(({ key, value }) => value === null && isScalar(key) && !String(key.value).includes(":"));
+    const mayBeMeant = isSet && pairs.length > 1;
+    if (isFree && mayBeMeant) this.note(offsetOf(pairs[0]?.key as Node), "these keys have the value null; for a list, use [ ]");
     for (const { key, value } of pairs) {
       const name = this.nameOf(key as Node, depth);
-      if (isFree && value === null) this.refuse(offsetOf(key as Node), NO_VALUE);
+      if (isFree && value === null && !mayBeMeant) this.refuse(offsetOf(key as Node), NO_VALUE);
       const first = name === undefined ? undefined : offsets.get(name);
       if (first !== undefined) this.refuse(offsetOf(key as Node), repeated(name as string, this.counter.linePos(first).line));
       else if (name !== undefined) offsets.set(name, offsetOf(key as Node));
@@ -122,7 +129,7 @@ export class YamlCheck {
     } else if (isFree && node.type === "PLAIN" && node.tag === undefined) {
       const doubt = scalarIssue(this.text, offset, range?.[1] ?? offset);
       if (doubt?.isRefused === true) this.refuse(offset, doubt.text);
-      else if (doubt !== undefined) this.notes.push(`line ${this.counter.linePos(offset).line}: ${doubt.text}`);
+      else if (doubt !== undefined) this.note(offset, doubt.text);
     }
   }
 
@@ -132,6 +139,10 @@ export class YamlCheck {
     const known = code === "RESOURCE_EXHAUSTION" ? TOO_DEEP : mistakeIn(own);
     if (known !== undefined) this.refuse(pos[0], known);
     else this.problems.set(line, `line ${line}, column ${col}: syntax error: ${JSON.stringify(own.trim().slice(0, 80))}`);
+  }
+
+  private note(offset: number, text: string): void {
+    this.notes.push(`line ${this.counter.linePos(offset).line}: ${text}`);
   }
 
   refuse(offset: number, why: string): void {

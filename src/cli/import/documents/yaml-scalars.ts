@@ -7,6 +7,7 @@ export const FREE_FIELDS: ReadonlySet<unknown> = new Set(["payload", "descriptio
 
 const NUMBER = /^(?:[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?|0x[\da-f]+|0o[0-7]+)$/i;
 const COMMENT = /[ \t]*#(.*)/y;
+const APOSTROPHE = /(?<!\S)\p{L}+'/gu;
 const NOTES_SHOWN = 10;
 
 /** Checks an unquoted value in a free-form field. Messages may show a number, but never a string, which could be a password. */
@@ -17,10 +18,13 @@ export function scalarIssue(file: string, start: number, end: number): ScalarIss
   if (comment !== undefined) {
     const isInQuotes = ['"', "'"].some((quote) => isOdd(written, quote) && isOdd(comment, quote));
     const isTight = /^[^\s#]/.test(comment);
-    if (isInQuotes || (isTight && written === "")) {
+    // In `Bob's job # don't move`, the apostrophes belong to words.
+    const isProse = !isOdd(written, '"') && !isOdd(written.replace(APOSTROPHE, ""), "'");
+    if ((isInQuotes && !isProse) || (isTight && written === "")) {
       return { isRefused: true, text: "the # starts a comment in YAML and cuts this value short; put the whole value in quotes" };
     }
-    if (isTight) return { isRefused: false, text: "everything from the # on is a comment; if it belongs to the value, put that in quotes" };
+    if (isTight || isInQuotes)
+      return { isRefused: false, text: "everything from the # on is a comment; if it belongs to the value, put that in quotes" };
   }
   if (written.includes("\n") && file.slice(file.lastIndexOf("\n", start) + 1, start).trim() === "") {
     return { isRefused: false, text: "YAML joins these lines into one; write | after the key to keep them apart, or >- to join them" };

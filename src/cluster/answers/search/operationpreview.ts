@@ -38,6 +38,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
   const { kind, action, select, dependants, reader = 0 } = query;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
   const operation = { action, select, dependants, byWords: selectsByWords(state, query), index: state.appliedIndex };
+  if (query.isLiteral === true) operation.byWords = undefined;
   const counts = { total: 0, refused: 0, paused: 0, managed: 0 };
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
