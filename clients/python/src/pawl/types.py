@@ -1077,6 +1077,7 @@ class _TakeRequestOptional(TypedDict, total=False):
     running: list[TakeRequestRunningItem]
     features: list[str]
     steps: list[TakeRequestStepsItem]
+    overrun_types: list[str]
     wait: str
     limit: int
     leaving: bool
@@ -1127,6 +1128,11 @@ class TakenAttempt(_TakenAttemptRequired, _TakenAttemptOptional):
     pass
 
 
+class TakeAnswerTimedOutItem(TypedDict):
+    token: str
+    error: str
+
+
 class _TakeAnswerStepsItemRequired(TypedDict):
     stored: bool
 
@@ -1149,6 +1155,7 @@ class _TakeAnswerRequired(TypedDict):
 
 
 class _TakeAnswerOptional(TypedDict, total=False):
+    timed_out: list[TakeAnswerTimedOutItem]
     steps: list[TakeAnswerStepsItem]
     features: list[str]
     valid_for_ms: int
@@ -1159,12 +1166,13 @@ class TakeAnswer(_TakeAnswerRequired, _TakeAnswerOptional):
 
 
 class _JobsSubmitResponseRequired(TypedDict):
-    status: Literal["kept", "replaced", "unchanged"]
+    status: Literal["kept", "replaced", "unchanged", "submitted"]
     job_id: str
 
 
 class _JobsSubmitResponseOptional(TypedDict, total=False):
     receipt: str
+    managed_by: str
 
 
 class JobsSubmitResponse(_JobsSubmitResponseRequired, _JobsSubmitResponseOptional):
@@ -1455,6 +1463,7 @@ class _JobsBackfillResponseRequired(TypedDict):
 
 
 class _JobsBackfillResponseOptional(TypedDict, total=False):
+    warning: str
     steps: Literal["resume", "fresh"]
     backfill: JobsBackfillResponseBackfill
 
