@@ -34,6 +34,7 @@ import { attaching } from "./workers.ts";
 import { working } from "./working.ts";
 import type { Mutant } from "./mutant.ts";
 import { oneRun } from "./onerun.ts";
+import { overruns } from "./overruns.ts";
 import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
@@ -53,6 +54,7 @@ export const mutants: readonly Mutant[] = [
   ...working,
   ...attaching,
   ...httpWorkers,
+  ...overruns,
   ...bulk,
   ...limiting,
   ...claims,

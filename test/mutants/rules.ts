@@ -13,7 +13,7 @@ export const timelines: readonly string[] = [
   ...lettered("H4", "e"),
   ...lettered("H5", "d"),
   ...lettered("H6", "n"),
-  ...lettered("H7", "d"),
+  ...lettered("H7", "e"),
   ...lettered("H8", "f"),
   "H9",
   ...lettered("H10", "f"),

@@ -9,6 +9,7 @@ import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
 import { SimFace } from "./face.ts";
 import { SLOTS } from "./node.ts";
 import { demand } from "./oracle.ts";
+import { OVERRUN_TYPE, type OverrunFace } from "./overruns.ts";
 import type { WorkerSimContext } from "./remotes.ts";
 import { StepFace } from "./stepface.ts";
 import { STEP_TYPE } from "./steps.ts";
@@ -26,7 +27,7 @@ type Deliver = (call: TakeCall, answered: (verdict: CallVerdict) => void) => voi
 class HttpWorkerProcess {
   about: CallingWorker;
   readonly process: Process;
-  readonly face: SimFace | StepFace;
+  readonly face: SimFace | StepFace | OverrunFace;
   readonly results = new Map<number, CallResult>();
   isLeaving = false;
   private readonly running = new Map<number, number>();
@@ -46,7 +47,9 @@ class HttpWorkerProcess {
       around.started(seen);
     };
     const report = (batch: ResultBatch): void => this.ended(batch);
+    if (around.judge.overruns) this.about = { ...this.about, offer: { ...offer, types: [OVERRUN_TYPE] } };
     this.face =
+      around.judge.overruns?.face(this.process, report) ??
       this.stepFace() ??
       new SimFace(
         world,
@@ -106,7 +109,18 @@ class HttpWorkerProcess {
     const { about: worker, newest, isLeaving } = this;
     const [running, results] = [[...this.running.keys()], [...this.results.values()]];
     const steps = this.unstored.size === 0 ? undefined : [...this.unstored.keys()];
-    const call = { worker, newest, isLeaving, waitMs, limit, running, alive: [], results, steps };
+    const call = {
+      worker,
+      newest,
+      isLeaving,
+      waitMs,
+      limit,
+      running,
+      alive: [],
+      results,
+      steps,
+      overrunTypes: this.around.judge.overruns && [OVERRUN_TYPE],
+    };
     const { world } = this.around;
     const sentAtMs = world.nowMs;
     this.deliver(call, (verdict) =>

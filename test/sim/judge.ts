@@ -30,6 +30,7 @@
 //   I33                  stepledger.ts: no stored step runs again, and no sleep ends early
 //   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
 //   I35                  backups.ts: only members take backups, and their status is true
+//   I40                  overruns.ts: an attempt stays open while its handler overruns its timeout
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -55,6 +56,7 @@ import { Causes } from "./causes.ts";
 import type { ChainJudge } from "./chainjudge.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { Executions } from "./executions.ts";
+import type { Overruns } from "./overruns.ts";
 import type { SimKubernetes } from "./pods.ts";
 import { STEP_TYPE, type StepPrograms } from "./steps.ts";
 import { Warnings } from "./warnings.ts";
@@ -117,6 +119,7 @@ export class Judge {
   upserts: Upserts | undefined;
   steps: StepPrograms | undefined;
   pods: SimKubernetes | undefined;
+  overruns: Overruns | undefined;
   backups: SimBackups | undefined;
   private readonly tokens: Tokens;
   private readonly world: World;
@@ -300,6 +303,7 @@ export class Judge {
     this.upserts?.entry(entry.data, reference.replies, events);
     this.steps?.ledger.entry(entry.data, reference.replies, events);
     this.pods?.entry();
+    this.overruns?.entry();
     this.backups?.entry(events);
     this.limitsHold();
   }

@@ -13,6 +13,7 @@ import { SimFace, type FaceWeather, type StartSeen } from "./face.ts";
 import { SLOTS, type SimNode } from "./node.ts";
 import type { Judge } from "./judge.ts";
 import { demand } from "./oracle.ts";
+import { OVERRUN_TYPE, type OverrunFace } from "./overruns.ts";
 import { PodFace } from "./podface.ts";
 import { Silences } from "./silences.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
@@ -46,7 +47,7 @@ class SimWorker {
   readonly id: string;
   readonly process: Process;
   readonly attachment: Attachment;
-  readonly simFace: SimFace | PodFace;
+  readonly simFace: SimFace | PodFace | OverrunFace;
   readonly birth: number;
   connection: Connection | undefined;
   /** During this period, the worker's machine is silently cut off from the network. */
@@ -79,14 +80,15 @@ class SimWorker {
     );
     this.birth = 1 + Math.floor(world.random() * 2 ** 40);
     const lostAfterMs = world.pick([15_000, 15_000, 25_000, 60_000]);
-    const { pods } = around.judge;
+    const { pods, overruns } = around.judge;
     const tags = pods ? ["template:default"] : [];
     const types = around.judge.backups ? [...offer.types, BACKUP_TYPE] : offer.types;
     const about = {
       node: id,
       slots: SLOTS,
       tags,
-      offer: { ...offer, types, bootId, ...(pods && poolOffer) },
+      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }) },
+      mayOverrun: true,
       lostAfterMs,
       birth: this.birth,
     };
@@ -104,7 +106,8 @@ class SimWorker {
     const report = (batch: Parameters<Attachment["results"]>[0]): void => this.attachment.results(batch);
     this.simFace = pods
       ? new PodFace(world, system, pods, this.attachment)
-      : new SimFace(
+      : (overruns?.face(process, report) ??
+        new SimFace(
           world,
           process,
           id,
@@ -113,7 +116,7 @@ class SimWorker {
           report,
           (seen) => around.started(seen),
           () => undefined,
-        );
+        ));
     const beat = (): void => {
       system.after(limits.workerBeatMs, beat);
       this.attachment.beat();

@@ -21,6 +21,7 @@ import { Network } from "./network.ts";
 import type { Memberships } from "./memberships.ts";
 import { OFFER, SimNode } from "./node.ts";
 import { Operator } from "./operator.ts";
+import { Overruns } from "./overruns.ts";
 import { SimKubernetes } from "./pods.ts";
 import { Readers } from "./readers.ts";
 import { Remotes } from "./remotes.ts";
@@ -75,6 +76,8 @@ export type RunOptions = {
   readonly steps?: boolean;
   /** The attached workers form a Kubernetes pool, and run only container jobs (pods.ts). */
   readonly pods?: boolean;
+  /** The workers run only handlers that ignore their timeout (overruns.ts). */
+  readonly overruns?: boolean;
   readonly trace?: (line: string) => void;
 };
 
@@ -152,6 +155,7 @@ export class Simulation implements Field {
       this.judge.everyNode = new EveryNode(this.judge.reference.state);
     }
     if (options.upserts) this.judge.upserts = new Upserts(this.judge.reference.state);
+    if (options.overruns) this.judge.overruns = new Overruns(this);
     if (options.pods) this.judge.pods = new SimKubernetes(this);
     if (options.steps) this.judge.steps = new StepPrograms(this.judge.reference);
     if (options.conversions) this.judge.conversions = new Conversions(this.judge.reference.state);
@@ -381,6 +385,7 @@ export class Simulation implements Field {
     world.at(300, () => this.tellOffers());
     this.remotes.begin();
     this.judge.oneRun.begin(this.seed, world, this.nodes, () => !this.storming);
+    this.judge.overruns?.begin(world, this.nodes, () => !this.storming);
     const { everyNode, conversions, upserts, steps, pods, backups } = this.judge;
     for (const each of [everyNode, conversions, upserts, steps, pods, backups]) each?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();

@@ -90,6 +90,31 @@ class WorkerTest(unittest.TestCase):
         self.start(lambda each: each.sleep(600), *answers, concurrency=1, prefetch=1, grace=0)
         self.assertEqual(self.outcomes(1), {"2": "declined"})
 
+    def test_pawl_is_asked_to_wait_for_an_async_handler_after_its_timeout_but_not_for_a_thread(self):
+        started, ignored, release = threading.Event(), threading.Event(), threading.Event()
+
+        async def deaf(_):
+            started.set()
+            while not release.is_set():
+                try:
+                    await asyncio.sleep(0.01)
+                except asyncio.CancelledError:
+                    ignored.set()
+
+        with mock.patch("pawl._ledger.OVERRUN_MAX_SECONDS", 0):
+            self.start(deaf, {"attempts": [attempt(1)], "features": ["overrun"]})
+            self.addCleanup(release.set)
+            until(started.is_set)
+            self.answers.put({"cancel": ["1"], "timed_out": [{"token": "1", "error": "no heartbeat"}]})
+            until(ignored.is_set)
+            self.assertEqual((self.outcomes(1), self.polls[-1]["overrun_types"]), ({"1": "timeout"}, ["t"]))
+        release.set()
+        self.worker.stop()
+        self.thread.join(60)
+        self.start(lambda _: None, {"attempts": [attempt(2)], "features": ["overrun"]})
+        until(lambda: self.polls and self.polls[-1]["newest"] == "2")
+        self.assertNotIn("overrun_types", self.polls[-1])
+
     def test_an_async_handler_can_neither_end_the_worker_nor_keep_it_running(self):
         started, release = threading.Event(), threading.Event()
         self.addCleanup(release.set)
