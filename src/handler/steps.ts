@@ -28,7 +28,6 @@ export type StepOptions = {
   readonly deliverOnce: boolean;
   readonly signal: AbortSignal;
   readonly output: OutputSink;
-  readonly heartbeat?: (() => void) | undefined;
   readonly mask?: ((text: string) => string) | undefined;
 };
 
@@ -307,7 +306,6 @@ class StepRuntime {
 
   private async store(step: FinishedStep | undefined): Promise<void> {
     if (step !== undefined) this.needRoom(step.name, Buffer.byteLength(step.value), 0);
-    this.options.heartbeat?.();
     const refusal = await (this.options.host as StepHost).store(step);
     if (refusal === undefined) return;
     this.refusal ??= { ok: false, error: refusal.message };

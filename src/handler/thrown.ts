@@ -1,6 +1,6 @@
 // Turns any thrown value into a failed attempt. Reading a thrown value can run getters and proxy traps, so every read is guarded.
 
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import { orElse } from "../base/values.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
 import { IS_FINAL, WAIT_MS } from "./errors.ts";
@@ -18,23 +18,39 @@ export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
   return typeof waitMs === "number" && waitMs > 0 ? { ok: false, error, waitMs } : { ok: false, error };
 }
 
-/** Returns an error's message followed by the messages of its causes, since "fetch failed" alone explains nothing. */
+/** Returns an error's message followed by those of its inner errors and causes, since "fetch failed" alone explains nothing. */
 export function thrownText(thrown: unknown): string {
   let text = orElse(() => ownText(thrown), UNREADABLE);
-  let cause = thrown;
-  for (let depth = 0; depth < CAUSES_MAX; depth++) {
-    cause = orElse(() => (cause instanceof Error ? cause.cause : undefined), undefined);
-    if (cause === undefined) break;
-    const more = orElse(() => ownText(cause), "");
-    if (!text.includes(more)) text += `: ${more}`;
+  const pending = innerErrors(thrown);
+  for (let count = 0; count < CAUSES_MAX && pending.length > 0; count++) {
+    const [separator, inner] = pending.shift() as Inner;
+    const more = orElse(() => ownText(inner), "");
+    if (!text.includes(more)) text += `${separator} ${more}`;
+    pending.unshift(...innerErrors(inner));
   }
   return text.toWellFormed();
+}
+
+type Inner = readonly [separator: string, error: unknown];
+
+function innerErrors(error: unknown): Inner[] {
+  return orElse(() => {
+    if (!isError(error)) return [];
+    const isAggregate = error instanceof AggregateError || error.name === "AggregateError";
+    const errors: unknown[] = isAggregate ? (error as AggregateError).errors.slice(0, CAUSES_MAX) : [];
+    return [error.cause, ...errors].filter((each) => each !== undefined).map((each, at): Inner => [at === 0 ? ":" : ";", each]);
+  }, []);
+}
+
+/** Under Jest, the errors of Node.js itself come from another realm. */
+function isError(value: unknown): value is Error {
+  return value instanceof Error || types.isNativeError(value);
 }
 
 /** This is far more text than is ever stored. Secrets are masked later, and masking could miss a secret that was cut in two here. */
 const TEXT_MAX_CHARS = 1_048_576;
 
 function ownText(value: unknown): string {
-  const told: unknown = value instanceof Error ? value.message || value.name : value;
+  const told: unknown = isError(value) ? value.message || value.name : value;
   return (typeof told === "string" ? told : inspect(told, { breakLength: Number.POSITIVE_INFINITY })).slice(0, TEXT_MAX_CHARS);
 }

@@ -17,11 +17,9 @@ export type FollowedRun = {
 export function followedRun({ jobId, executionId, status, result, resultOmitted }: UpstreamRun): FollowedRun {
   const run = { jobId, ...(executionId !== undefined && { executionId }), status };
   if (resultOmitted === undefined) return result === undefined ? run : { ...run, result: JSON.parse(result) as unknown };
-  return {
-    ...run,
-    resultOmitted,
-    get result(): never {
-      throw new Error(`the result of ${jobId} was omitted: ${resultOmitted}. To go on without it, check resultOmitted first`);
-    },
+  const get = (): never => {
+    throw new Error(`the result of ${jobId} was omitted: ${resultOmitted}. To go on without it, check resultOmitted first`);
   };
+  // The property isn't enumerable, so logging or copying the run doesn't read it.
+  return Object.defineProperty({ ...run, resultOmitted }, "result", { get, configurable: true });
 }

@@ -2,34 +2,63 @@
 
 import { PawlError } from "../base/errors.ts";
 import { orElse } from "../base/values.ts";
-import { omissionWarning } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
+import { thrownText } from "./thrown.ts";
 
 type Success = Extract<RunOutcome, { ok: true }>;
+type Replacer = (key: string, value: unknown) => unknown;
+
+const REASON_MAX_CHARS = 200;
+const OPAQUE_KINDS = /^\[object (Map|Set|WeakMap|WeakSet|Promise|Error|RegExp|ArrayBuffer|Blob|Response|Generator)\]$/;
+
+/** Warns, once, of a value that JSON silently turns into {}, null or nothing. The value is stored that way all the same. */
+export class Losses {
+  warning: string | undefined;
+  readonly replacer: Replacer;
+
+  constructor(what: string, output: OutputSink) {
+    this.replacer = (key, value) => {
+      const kind = this.warning === undefined ? lostKind(value, key === "") : undefined;
+      if (kind === undefined) return value;
+      this.warning = `the ${what} lost data: JSON can't hold ${kind}`;
+      output.write("log", `warn ${this.warning}\n`);
+      return value;
+    };
+  }
+}
+
+function lostKind(value: unknown, isWhole: boolean): string | undefined {
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
+  if (typeof value === "function" || typeof value === "symbol") return isWhole ? `a ${typeof value}` : undefined;
+  const kind = typeof value === "object" ? OPAQUE_KINDS.exec(Object.prototype.toString.call(value))?.[1] : undefined;
+  return kind && `the type ${kind}`;
+}
 
 /** An undefined `value` means there is no result. */
-export function succeededWith(value: unknown, context: { readonly output: OutputSink }): Success {
+export function succeededWith(value: unknown, context: { readonly output: OutputSink }, replacer?: Replacer): Success {
   try {
-    const result = JSON.stringify(value) as string | undefined;
+    const result = JSON.stringify(value, replacer) as string | undefined;
     if (result === undefined) return { ok: true };
     const bytes = Buffer.byteLength(result);
     if (bytes <= limits.resultMaxBytes) return { ok: true, result };
     return resultOmitted(`${bytes} bytes as JSON, but the limit is ${limits.resultMaxBytes}`, context);
-  } catch {
-    return resultOmitted("JSON can't represent a BigInt or a circular reference", context);
+  } catch (error) {
+    const why = thrownText(error).slice(0, REASON_MAX_CHARS).toWellFormed();
+    return resultOmitted(/BigInt|circular/.test(why) ? "JSON can't represent a BigInt or a circular reference" : why, context);
   }
 }
 
+/** Dependent jobs learn from this warning that a result existed (`omissionIn`). */
 export function resultOmitted(why: string, { output }: { readonly output: OutputSink }): Success {
-  const warning = omissionWarning(why.replaceAll("\n", " "));
+  const warning = `result omitted: ${why.replaceAll("\n", " ")}`;
   output.write("log", `warn ${warning}\n`);
   return { ok: true, warning };
 }
 
 /** Serializes a checkpoint as ASCII-only JSON, which is also safe in a header. */
-export function checkpointText(value: unknown): string {
-  const json = orElse(() => JSON.stringify(value), undefined);
+export function checkpointText(value: unknown, replacer?: Replacer): string {
+  const json = orElse(() => JSON.stringify(value, replacer), undefined);
   const text = json?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
   if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a JSON-serializable value", { field: "checkpoint" });
   if (text.length <= limits.progressMaxBytes) return text;

@@ -28,11 +28,6 @@ export function splitWarned(text: string): { readonly warning: string; readonly 
   return { warning: line || "warning", result: text.slice(line.length + 1) };
 }
 
-/** The warning for a result that couldn't be stored. Dependent jobs learn from this warning that a result existed. */
-export function omissionWarning(why: string): string {
-  return `result omitted: ${why}`;
-}
-
 /** Parses a warning to find out why the run's result wasn't stored. Also accepts the Python package's wording. */
 export function omissionIn(warning: string): string | undefined {
   return /(?:^|; )(?:result omitted|the result was left out): (.+)/.exec(warning)?.[1];

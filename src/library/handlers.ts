@@ -1,6 +1,6 @@
-// Runs one attempt of a definition. `work`, embedded nodes, `createWorker` and tests all come through here, so a handler gets the same
-// context everywhere.
+// Turns definitions into plain handlers, which any host can run: checks the payload, and calls the `around` hook.
 
+import { withSignalOf } from "../handler/context.ts";
 import { GiveUp, SUPERVISE } from "../handler/errors.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
@@ -89,24 +89,4 @@ function contextOf({ type }: JobDefinition, host: HostContext): JobContext {
 
 function unsupported(): Promise<never> {
   return Promise.reject(new Error("steps and sleep need a newer version of the pawl package in this worker"));
-}
-
-const SIGNAL_SOURCE = Symbol("signal source");
-type SignalSource = { readonly signal: AbortSignal };
-
-const lazySignal = {
-  enumerable: true,
-  configurable: true,
-  get(this: { readonly [SIGNAL_SOURCE]: SignalSource }): AbortSignal {
-    return this[SIGNAL_SOURCE].signal;
-  },
-};
-
-/**
- * Adds a lazy `signal` property to `context`, because an AbortSignal is costly to create and most handlers never read it. Creating a getter
- * for each context would be costly too, so all contexts share the same getter.
- */
-export function withSignalOf<Context extends object>(source: SignalSource, context: Context): Context & SignalSource {
-  (context as Record<symbol, unknown>)[SIGNAL_SOURCE] = source;
-  return Object.defineProperty(context, "signal", lazySignal) as Context & SignalSource;
 }

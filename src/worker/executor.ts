@@ -106,6 +106,8 @@ export interface Executor {
   readonly type: string;
   /** True when an attempt without details has nothing to do: the runner completes it itself, without calling `run`. */
   readonly instant?: boolean;
+  /** It runs user code that can't be killed, so an attempt can overrun its timeout. */
+  readonly isHandler?: boolean;
   /** This node does not run the type, and says so to whoever asks for it. */
   readonly isOff?: true;
   /** As validate(), of a type that is off here and that another node runs: what holds wherever it does. */

@@ -1,72 +1,29 @@
 // Owns: executors that users write: modules named in the configuration, and handlers of a process that embeds Pawl. They run on the
 // face's thread, never on the core's; what they throw fails their attempt only.
-// (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (handler/values.ts).
+// (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (handler/run.ts).
 
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Briefing, FailedRun, Late } from "./alerts/context.ts";
-import type { Executor, RunContext, RunOutcome } from "./executor.ts";
+import type { Executor } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
 import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
-import { checkpointText, progressJson, succeededWith } from "../handler/values.ts";
-import { succeeded } from "./executor.ts";
 import { unprocessable } from "./payload.ts";
 import { Template, wordsOf } from "./alerts/templates.ts";
 import type { TemplateValues } from "./alerts/templates.ts";
 import { thrownText } from "../handler/thrown.ts";
-import { followedRun } from "../handler/upstream.ts";
-import type { FollowedRun } from "../handler/upstream.ts";
+import type { AttemptContext } from "../handler/context.ts";
+import { runHandler } from "../handler/run.ts";
 import { payloadWith } from "./inputs.ts";
-import { SUPERVISE } from "../handler/errors.ts";
-import type { StepFunctions } from "../handler/step-types.ts";
-import { AttemptSteps } from "../handler/steps.ts";
 
-/** Lines that a handler writes; they are kept as the attempt's output, each with its level. */
-export type HandlerLogger = {
-  info(message: string): void;
-  warn(message: string): void;
-  error(message: string): void;
-};
+export type { HandlerLogger } from "../handler/context.ts";
 
 /** What a plugin or handler is given for one attempt. */
-export type HandlerContext = StepFunctions & {
-  readonly payload: unknown;
-  readonly executionId: string;
-  readonly jobId: string;
+export type HandlerContext = AttemptContext & {
   /** The job's `job_type`. */
   readonly jobType: string;
-  /** The job's namespace. */
   readonly namespace: string;
-  /** The job's labels. Empty if it has none. */
-  readonly labels: Readonly<Record<string, string>>;
-  /** This run's inputs, which are also fields of the payload. Empty if the job has none. */
-  readonly inputs: Readonly<Record<string, string>>;
-  /** The W3C trace context that the job was submitted with. Use it as the parent of this attempt's span. */
-  readonly traceparent?: string | undefined;
-  /** Fencing token, decimal: whoever stores something by it refuses lower ones. Compare as BigInt. */
-  readonly token: string;
-  /** From 1. */
-  readonly attempt: number;
-  /** Milliseconds since 1970 UTC. */
-  readonly scheduledAtMs: number;
-  /** Aborts at the timeout or a cancellation. Code that goes on is no longer waited for. */
-  readonly signal: AbortSignal;
-  readonly logger: HandlerLogger;
-  /** What the attempts before this one have saved last, wherever they ran; undefined for nothing. */
-  readonly checkpoint?: unknown;
-  /**
-   * Saves how far this attempt has got, any JSON value up to 4 KiB: a next attempt begins with it.
-   * It returns before the value is stored: the newest is sent once a second, so a crash can lose the latest saves.
-   * Throws when it is too large.
-   */
-  save(value: unknown): void;
-  /** Says that this attempt is alive, where its job has a heartbeat_timeout; log lines and save() say so too. */
-  heartbeat(): void;
-  /** Shows callers and the dashboard how far this attempt has got: any JSON value up to 4 KiB. It counts as a heartbeat. */
-  progress(value: unknown): void;
-  /** The executions that this one follows, where its job has `depends_on`, in that order. */
-  readonly upstream?: readonly FollowedRun[] | undefined;
   /** What happened, where its job is an alert. */
   readonly news?: HandlerNews | undefined;
 };
@@ -122,44 +79,16 @@ export function pluginExecutor(plugin: Plugin): Executor {
   return {
     type: plugin.type,
     validate,
-    async run(context): Promise<RunOutcome> {
-      const steps = new AttemptSteps(() => ({ ...context, host: context.stepHost?.() }));
-      try {
-        const payload = payloadWith(context.payload, context.inputs);
-        validate(payload);
-        const given = handlerContext(plugin.type, payload === context.payload ? context : { ...context, payload }, steps);
-        const value = await steps.supervise(() => plugin.run(given));
-        if (steps.suspension !== undefined) return steps.suspension;
-        return context.keepsResult === true ? succeededWith(value, context) : succeeded;
-      } catch (error) {
-        return steps.failure(error);
-      }
-    },
-  };
-}
-
-function handlerContext(jobType: string, context: RunContext, steps: AttemptSteps): HandlerContext & { readonly [SUPERVISE]: unknown } {
-  const { executionId, jobId, token, attempt, scheduledAtMs, signal, output, upstream, news, checkpoint } = context;
-  const { namespace = "default", labels, inputs, traceparent } = context;
-  const line = (level: string) => (message: string): void => output.write("log", `${level} ${message}\n`);
-  const logger = { info: line("info"), warn: line("warn"), error: line("error") };
-  const template = news && new Template(wordsOf(news, executionId));
-  return {
-    payload: template === undefined ? context.payload : template.fill(context.payload),
-    executionId, jobId, token, attempt, scheduledAtMs, signal, logger,
-    jobType, namespace, labels: { ...labels }, inputs: { ...inputs },
-    save: (value) => context.save?.(checkpointText(value)),
-    heartbeat: () => context.heartbeat?.(),
-    progress: (value) => {
-      const text = progressJson(value);
-      context.heartbeat?.();
-      context.progress?.(text);
-    },
-    step: steps.step, sleep: steps.sleep, [SUPERVISE]: steps.supervise,
-    ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
-    ...(traceparent !== undefined && { traceparent }),
-    ...(upstream !== undefined && { upstream: upstream.map(followedRun) }),
-    ...(news && template && { news: handlerNews(news, template.words) }),
+    isHandler: true,
+    run: (context) => runHandler(context, { signal: context.signal }, (given) => {
+      const { namespace = "default", news, executionId } = context;
+      const payload = payloadWith(context.payload, context.inputs);
+      validate(payload);
+      const own = { ...given, jobType: plugin.type, namespace, payload };
+      if (news === undefined) return plugin.run(own);
+      const template = new Template(wordsOf(news, executionId));
+      return plugin.run({ ...own, payload: template.fill(payload), news: handlerNews(news, template.words) });
+    }),
   };
 }
 

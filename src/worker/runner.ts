@@ -40,6 +40,7 @@ import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 import type { ProgressReport } from "../jobs/results.ts";
 import { throttledProgress } from "./progress.ts";
 import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
+import { nodeStops, type StopStyle } from "../handler/stops.ts";
 
 export type RunnerOptions = {
   readonly executors: ReadonlyMap<string, Executor>;
@@ -53,6 +54,7 @@ export type RunnerOptions = {
   readonly writePod?: WritePod;
   /** Schedules the batches of steps, if `system` stands still while a handler runs. */
   readonly stepSystem?: System;
+  readonly stops?: StopStyle | undefined;
   readonly reportProgress?: ((report: ProgressReport) => void) | undefined;
   readonly outputs: Pick<OutputStore, "open">;
   readonly vault: Pick<Vault, "isOpen" | "decrypt">;
@@ -79,6 +81,8 @@ type Attempt = {
   /** Why it was aborted, and so how it ends. */
   verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
   readonly deliverOnce: boolean;
+  /** Whether the cluster waits for its handler after a timeout. */
+  readonly mayOverrun: boolean;
   reported: boolean;
   isHung?: boolean;
 };
@@ -242,6 +246,7 @@ export class Runner {
     for (const attempt of this.attempts.values()) this.abort(attempt, "given_back", "stopped: its node is leaving");
     if (this.running > 0) await this.untilNothingRuns(limits.killGraceMs);
     this.waitedMs = limits.killGraceMs;
+    for (const attempt of this.attempts.values()) if (isOverrunning(attempt)) this.finish(attempt, failedWith("timed out"));
     this.results.flush();
   }
 
@@ -291,7 +296,7 @@ export class Runner {
     if (executor === undefined) {
       const type = batch.typeNames[batch.types[i] as number];
       const unknown = `no handler for job_type "${type}" on this node: add its plugin, or use tags to run the job elsewhere`;
-      this.add(sequence, token, failedWith(unknown), startAtMs);
+      this.add(sequence, token, batch.mayGiveBack === true ? givenBack(unknown) : failedWith(unknown), startAtMs);
       return;
     }
     const details = detailsOf(batch.details, i, sequence);
@@ -302,7 +307,7 @@ export class Runner {
       return;
     }
     if (details.secrets !== undefined && !this.options.vault.isOpen) {
-      this.add(sequence, token, givenBack, startAtMs);
+      this.add(sequence, token, givenBack("this node doesn't have the cluster key yet"), startAtMs);
       return;
     }
     if (batch.attempts[i] === 1 && batch.isAdoption !== true) this.noteLateness(batch, i, startAtMs);
@@ -334,6 +339,7 @@ export class Runner {
     const attempt: Attempt = {
       sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, pod, deliverOnce: details.deliverOnce,
       timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
+      mayOverrun: batch.mayOverrun === true && executor.isHandler === true,
     };
     this.attempts.set(sequence, attempt);
     this.running++;
@@ -367,8 +373,9 @@ export class Runner {
     return new Checkpoints(system, (progress) => saveCheckpoint(executionId, tokenCounter, progress), warn);
   }
 
-  private stepHost(sequence: number, token: number, { steps: atStart }: StartDetails): StepHost {
+  private stepHost(sequence: number, token: number, { steps: atStart, executionId }: StartDetails): StepHost {
     const store: StepHost["store"] = async (step) => {
+      this.heard(executionId, token);
       const refusal = await this.steps.store({ sequence, token, step });
       const attempt = this.attempts.get(sequence);
       if (refusal !== undefined && attempt?.token === token) this.abort(attempt, "cancelled", `stopped: ${refusal.message}`);
@@ -429,15 +436,17 @@ export class Runner {
     if (attempt.verdict !== undefined) return;
     attempt.verdict = verdict;
     attempt.timer?.cancel();
+    const { stops = nodeStops } = this.options;
+    const waitMs = isOverrunning(attempt) ? limits.overrunMaxMs : stops.waitMs;
     // A pod holds its concurrency key until it has stopped, or the leader's deadline ends the attempt.
-    if (verdict !== "given_back" && attempt.pod?.mayBeBound !== true) attempt.timer = this.options.system.after(limits.abortMaxMs, () => {
+    if (verdict !== "given_back" && attempt.pod?.mayBeBound !== true) attempt.timer = this.options.system.after(waitMs, () => {
       const { jobId, executionId, sequence } = attempt;
       const { logger } = this.options;
       logger.warn({ jobId, executionId, sequence, verdict }, "the attempt is still running after its abort; its result will be dropped");
       this.countHung(attempt, 1);
-      this.finish(attempt, failedWith(`${reason}, and didn't stop within ${limits.abortMaxMs} ms`));
+      this.finish(attempt, failedWith(`${reason}, and didn't stop within ${waitMs} ms`));
     });
-    attempt.controller.abort(new Error(reason));
+    attempt.controller.abort(stops.reason(reason, verdict === "timeout" || verdict === "silent"));
   }
 
   private supersede(sequence: number): void {
@@ -525,9 +534,15 @@ function verdictOn({ verdict, pod }: Attempt, outcome: RunOutcome): Attempt["ver
   return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
 }
 
+function isOverrunning({ mayOverrun, verdict }: Attempt): boolean {
+  return mayOverrun && (verdict === "timeout" || verdict === "silent");
+}
+
 function silenceOf({ pulse }: Attempt): string {
   return `no heartbeat for ${formatDuration(pulse?.silentMaxMs ?? 0)}`;
 }
 
-/** For a moment after a node has joined. */
-const givenBack: RunOutcome = { ok: false, error: "this node doesn't have the cluster key yet", waitMs: 1_000, isGivenBack: true };
+/** For a moment after a node has joined or restarted. */
+function givenBack(error: string): RunOutcome {
+  return { ok: false, error, waitMs: 1_000, isGivenBack: true };
+}

@@ -81,6 +81,24 @@ test("a handler that returns on its signal hasn't completed, and one that ignore
   assert.deepEqual(resultsOf(await cluster.one(100)), [{ outcome: "interrupted" }]);
 });
 
+test("a timeout is held back while its handler runs, if the cluster waits and the worker stays", async () => {
+  for (const [features, isClosed, expected] of [
+    [["overrun"], false, 38],
+    [[], false, 13],
+    [["overrun"], true, 20],
+  ] as const) {
+    const { cluster } = await working([() => new Promise(() => undefined)], [...features]);
+    if (isClosed) void cluster.pawl.close();
+    let [seconds, results] = [0, [] as object[]];
+    for (; results.length === 0 && seconds < 60; seconds++) {
+      const calls = await cluster.sent(1_000);
+      results = calls.flatMap(resultsOf);
+      for (const call of calls) call.reply(QUIET);
+    }
+    assert.deepEqual([seconds - 1, results], [expected, [{ outcome: "timeout", error: "timed out after 8000 ms" }]]);
+  }
+});
+
 test("a result that the cluster refuses costs nothing but itself", async () => {
   const { cluster } = await working([({ log }) => (log("kept"), "bad"), () => "good"]);
   const stored: object[] = [];

@@ -142,7 +142,7 @@ export const working: readonly Mutant[] = [
   }),
   mutant("H7c", "the main thread waits for user code that ignores its timeout", workerRunner, {
     file: "src/worker/runner.ts",
-    find: "      this.finish(attempt, failedWith(`${reason}, and didn't stop within ${limits.abortMaxMs} ms`));\n",
+    find: "      this.finish(attempt, failedWith(`${reason}, and didn't stop within ${waitMs} ms`));\n",
     put: "",
   }),
   mutant("H13a", "a retry time depends on the clock of the last attempt's node", workerSession, {

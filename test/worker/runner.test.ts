@@ -169,6 +169,25 @@ test("a cancelled attempt ends as cancelled, unless it was done before it notice
   assert.deepEqual(runner.held(), [{ sequence: 4, token: 4 }]);
 });
 
+test("a handler that overruns its timeout is waited for, up to a limit or until its node leaves", async () => {
+  const { runner, system, rows } = runnerWith([Object.assign(new HandMade(), { isHandler: true })]);
+  runner.start({ ...startBatch([hand(1, 1), { ...hand(2, 2), timeoutMs: 80_000 }]), mayOverrun: true });
+  system.advance(60_000 + limits.overrunMaxMs - 1);
+  assert.deepEqual(rows(), []);
+  system.advance(1);
+  assert.deepEqual(rows().map(brief), ["1/1 timeout"]);
+  const leaving = runner.giveBack();
+  system.advance(limits.killGraceMs);
+  await leaving;
+  assert.deepEqual(rows().map(brief), ["1/1 timeout", "2/2 timeout"]);
+});
+
+test("a run without a handler is handed back, if every member understands that", () => {
+  const { runner, rows } = runnerWith([]);
+  runner.start({ ...startBatch([hand(1, 1)]), mayGiveBack: true });
+  assert.deepEqual(rows().map(brief), ["1/1 not_started"]);
+});
+
 test("an unknown type fails with what to do, a throwing executor fails its attempt only", () => {
   const throwing = { type: "throwing", validate: () => undefined, run: () => { throw new Error("at once"); } };
   const { runner, rows } = runnerWith([throwing]);

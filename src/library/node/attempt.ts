@@ -1,18 +1,15 @@
 // One attempt in a worker. Runs the handler, and holds the attempt's reports until the cluster confirms them. session.ts sends them.
 
-import { PawlError, messageOf } from "../../base/errors.ts";
 import type { TakeResult, TakenAttempt } from "../../client/take.ts";
 import type { FinishedStep } from "../../definition/steps.ts";
+import type { RunOutcome, StepHost, StepRefusal } from "../../handler/host.ts";
+import { runHandler, type HostedAttempt } from "../../handler/run.ts";
+import type { StepBatches } from "../../handler/step-batches.ts";
+import { workStops } from "../../handler/stops.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
 import type { System } from "../../system.ts";
-import { checkpointText } from "../../handler/values.ts";
-import type { StepRefusal } from "../../handler/host.ts";
-import { SUPERVISE } from "../../handler/errors.ts";
-import type { StepBatches } from "../../handler/step-batches.ts";
-import { AttemptSteps, type StepOptions, type Unfinished } from "../../handler/steps.ts";
-import { followedRun } from "../../handler/upstream.ts";
-import { withSignalOf, type HostContext, type HostHandler } from "../handlers.ts";
+import type { HostHandler } from "../handlers.ts";
 
 export type AttemptReport = TakeResult & { heartbeat?: true };
 type Ending = Omit<TakeResult, "token">;
@@ -20,6 +17,7 @@ export type TakenStep = { readonly attempt: TakenRun; readonly step: FinishedSte
 type Owner = {
   readonly system: System;
   readonly offersSteps: boolean;
+  readonly mayOverrun: boolean;
   readonly steps: StepBatches<TakenStep>;
   hasWarnedOfUpgrade: boolean;
   warn(message: string): void;
@@ -39,6 +37,7 @@ export class TakenRun {
   private readonly controller = new AbortController();
   private stopped: { readonly ending: Ending; readonly atMs: number } | undefined;
   private ending: Ending | undefined;
+  private isInterrupted = false;
   private durationMs = 0;
   private output = "";
   private checkpoint: string | undefined;
@@ -65,27 +64,20 @@ export class TakenRun {
 
   /** Runs the handler, unless `startByMs` has passed. By then, the cluster may have given the run to another worker. */
   async run(handler: HostHandler, startByMs: number): Promise<void> {
-    const steps = new AttemptSteps(() => this.stepOptions());
-    try {
-      const result = await steps.supervise(() => handler(this.context(startByMs, steps)));
-      // A handler that returns because its signal aborted hasn't finished its work.
-      this.end(this.stopped?.ending ?? (steps.suspension === undefined ? completed(result) : this.unfinished(steps.suspension)));
-    } catch (error) {
-      if (!this.hasEnded) this.end(this.stopped?.ending ?? this.unfinished(steps.failure(error)));
-    }
+    const begin = (): void => {
+      if (this.isCancellable && this.owner.system.monotonicMs() < startByMs) return;
+      this.end(this.stopped?.ending ?? { outcome: "declined" });
+      throw new Error("the attempt was handed back before its handler started");
+    };
+    const outcome = await runHandler(this.hosted(), this.controller, (context) => handler(Object.assign(context, { begin })));
+    // A handler that returns because its signal aborted hasn't finished its work.
+    this.end(this.stopped?.ending ?? this.endingOf(outcome));
   }
 
-  private stepOptions(): StepOptions {
+  private stepHost(): StepHost | undefined {
     const { system, offersSteps } = this.owner;
     const { execution_id: executionId, step_key: key = executionId, steps: stored = [], ask_first: mustAsk = false } = this.taken;
-    return {
-      host: offersSteps ? { system, atStart: { key, stored, mustAsk }, store: (step) => this.store(step) } : undefined,
-      executionId,
-      attempt: this.taken.attempt,
-      deliverOnce: this.taken.at_most_once,
-      signal: this.controller.signal,
-      output: { write: (_, text) => this.write(String(text)) },
-    };
+    return offersSteps ? { system, atStart: { key, stored, mustAsk }, store: (step) => this.store(step) } : undefined;
   }
 
   private async store(step: FinishedStep | undefined): Promise<StepRefusal | undefined> {
@@ -96,46 +88,50 @@ export class TakenRun {
     return refusal;
   }
 
-  private context(startByMs: number, { step, sleep, supervise }: AttemptSteps): HostContext {
-    const { taken, controller } = this;
-    const { payload, attempt, token, namespace, labels, inputs, traceparent, checkpoint } = taken;
-    const line = (level: string) => (message: string) => this.write(`${level} ${message}\n`);
+  private hosted(): HostedAttempt {
+    const { taken } = this;
+    const { payload, attempt, token, namespace, labels, inputs, traceparent } = taken;
     // oxfmt-ignore
-    return withSignalOf<Omit<HostContext, "signal">>(controller, {
-      payload, attempt, token, namespace, labels, inputs, traceparent, checkpoint, step, sleep,
+    return {
+      payload, attempt, token, namespace, labels, inputs, traceparent,
       jobId: taken.job_id,
       executionId: taken.execution_id,
       scheduledAtMs: Date.parse(taken.scheduled_at),
+      deliverOnce: taken.at_most_once,
+      checkpoint: JSON.stringify(taken.checkpoint),
       upstream: taken.upstream?.map(({ job_id: jobId, execution_id: id, status, result, result_omitted: resultOmitted }) =>
-        followedRun({ jobId, executionId: id ?? undefined, status, result: JSON.stringify(result), resultOmitted })),
-      logger: { info: line("info"), warn: line("warn"), error: line("error") },
+        ({ jobId, executionId: id ?? undefined, status, result: JSON.stringify(result), resultOmitted })),
+      // Only the cluster knows whether the job keeps its result.
+      keepsResult: true,
+      output: { write: (_, text) => this.write(String(text)) },
+      stepHost: () => this.stepHost(),
       heartbeat: () => void (this.hasHeartbeat = true),
-      save: (value) => {
-        this.checkpoint = checkpointText(value);
+      save: (text) => {
+        this.checkpoint = text;
         this.hasHeartbeat = true;
       },
-      progress: (value) => {
-        this.progress = progressText(value);
+      progress: (text) => {
+        this.progress = text;
         this.resendProgress();
       },
-      begin: () => {
-        if (this.isCancellable && this.owner.system.monotonicMs() < startByMs) return;
-        this.end(this.stopped?.ending ?? { outcome: "declined" });
-        throw new Error("the attempt was handed back before its handler started");
-      },
-      [SUPERVISE]: supervise,
-    });
+    };
   }
 
   private write(text: string): void {
+    if (this.ending?.outcome === "declined") return;
     const { unsentOutputMaxChars: most } = libraryLimits;
     this.output += text;
     if (this.output.length > 2 * most) this.output = `warn some output was dropped, because it came too fast\n${this.output.slice(-most)}`;
     this.hasHeartbeat = true;
   }
 
-  private unfinished({ error: whole, isFinal, isGivenBack, waitMs, snooze }: Unfinished): Ending {
-    const error = whole.slice(0, ERROR_MAX_CHARS).toWellFormed();
+  private endingOf(outcome: RunOutcome): Ending {
+    if (outcome.ok) {
+      const { result, warning } = outcome;
+      return { outcome: "completed", ...(result !== undefined && { result: JSON.parse(result) as unknown }), ...(warning && { warning }) };
+    }
+    const { isFinal, isGivenBack, waitMs, snooze } = outcome;
+    const error = outcome.error.slice(0, ERROR_MAX_CHARS).toWellFormed();
     if (snooze !== undefined) {
       const { name, forMs, untilMs } = snooze;
       // Clamp the wake-up time, because a date that the API can't parse would fail the whole request.
@@ -170,7 +166,13 @@ export class TakenRun {
   stop(why: string, ending: Ending = { outcome: "interrupted" }): void {
     if (!this.isCancellable) return;
     this.stopped = { ending, atMs: this.owner.system.monotonicMs() };
-    this.controller.abort(new DOMException(why, ending.outcome === "timeout" ? "TimeoutError" : "AbortError"));
+    this.controller.abort(workStops.reason(why, ending.outcome === "timeout"));
+  }
+
+  /** Stops the attempt because its worker is ending, and so can't wait for an overrun. */
+  interrupt(why: string): void {
+    this.isInterrupted = true;
+    this.stop(why);
   }
 
   /** Enforces the attempt's timeout, even if the cluster is unreachable. Returns whether a report is due. */
@@ -181,7 +183,8 @@ export class TakenRun {
       const error = `timed out after ${taken.timeout_ms} ms`;
       this.stop(error, { outcome: "timeout", error });
     }
-    if (stopped !== undefined && nowMs - stopped.atMs >= libraryLimits.farewellMs) {
+    const isOverrun = stopped?.ending.outcome === "timeout" && this.owner.mayOverrun && !this.isInterrupted;
+    if (stopped !== undefined && nowMs - stopped.atMs >= (isOverrun ? limits.overrunMaxMs : workStops.waitMs)) {
       this.owner.warn(`the handler of ${taken.job_id} ignores ctx.signal, and is no longer waited for`);
       this.end(stopped.ending);
     }
@@ -230,31 +233,4 @@ export class TakenRun {
     if (name === "result") report.warning = "result omitted: the cluster refused it; see the worker's log";
     return name;
   }
-}
-
-/** The handler has succeeded, so a result that can't be stored causes a warning instead of failing the attempt. */
-function completed(result: unknown): Ending {
-  try {
-    return result === undefined
-      ? { outcome: "completed" }
-      : { outcome: "completed", result: JSON.parse(jsonWithin(result, limits.resultMaxBytes)) };
-  } catch (error) {
-    return { outcome: "completed", warning: `result omitted: ${messageOf(error).slice(0, ERROR_MAX_CHARS).toWellFormed()}` };
-  }
-}
-
-function progressText(value: unknown): string {
-  try {
-    return jsonWithin(value, limits.progressMaxBytes);
-  } catch (error) {
-    throw new PawlError(error instanceof RangeError ? "too_large" : "invalid", `progress: ${messageOf(error)}`, { field: "progress" });
-  }
-}
-
-function jsonWithin(value: unknown, maxBytes: number): string {
-  const text = JSON.stringify(value) as string | undefined;
-  if (text === undefined) throw new TypeError("expected a JSON-serializable value");
-  const bytes = Buffer.byteLength(text);
-  if (bytes > maxBytes) throw new RangeError(`${bytes} bytes as JSON, but the limit is ${maxBytes}`);
-  return text;
 }

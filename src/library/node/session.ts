@@ -123,7 +123,7 @@ export class TakeSession {
   private close(error?: unknown): void {
     this.end ??= { error };
     for (const call of [...this.open.values(), ...this.stepStops.open]) call.abort(REPLACED);
-    for (const attempt of this.attempts.values()) attempt.stop("the worker has stopped");
+    for (const attempt of this.attempts.values()) attempt.interrupt("the worker has stopped");
     this.schedule();
   }
 
@@ -149,7 +149,7 @@ export class TakeSession {
     const nowMs = this.system.monotonicMs();
     this.ticking = undefined;
     for (const attempt of this.attempts.values()) {
-      if (nowMs >= this.interruptAtMs) attempt.stop("the worker is stopping");
+      if (nowMs >= this.interruptAtMs) attempt.interrupt("the worker is stopping");
       if (attempt.tick(nowMs)) this.due.add(attempt);
     }
     if (this.isLeaving && this.isIdle()) this.giveUpAtMs = Math.min(this.giveUpAtMs, nowMs + libraryLimits.farewellMs);

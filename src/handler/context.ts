@@ -1,0 +1,64 @@
+// The context that every host gives to a handler. The job library imports this file, so it must load without Node.js.
+
+import type { StepFunctions } from "./step-types.ts";
+import type { FollowedRun } from "./upstream.ts";
+
+/** Lines that a handler writes; they are kept as the attempt's output, each with its level. */
+export type HandlerLogger = { info(message: string): void; warn(message: string): void; error(message: string): void };
+
+export type AttemptContext = StepFunctions & {
+  readonly payload: unknown;
+  readonly executionId: string;
+  readonly jobId: string;
+  /** The job's namespace. */
+  readonly namespace?: string | undefined;
+  /** The job's labels. Empty if it has none. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** This run's inputs, which are also fields of the payload. Empty if the job has none. */
+  readonly inputs: Readonly<Record<string, string>>;
+  /** The W3C trace context that the job was submitted with. Use it as the parent of this attempt's span. */
+  readonly traceparent?: string | undefined;
+  /** Fencing token, decimal: whoever stores something by it refuses lower ones. Compare as BigInt. */
+  readonly token: string;
+  /** From 1. */
+  readonly attempt: number;
+  /** Milliseconds since 1970 UTC. */
+  readonly scheduledAtMs: number;
+  /** Aborts at the timeout or a cancellation. */
+  readonly signal: AbortSignal;
+  readonly logger: HandlerLogger;
+  /** What the attempts before this one have saved last, wherever they ran; undefined for nothing. */
+  readonly checkpoint?: unknown;
+  /**
+   * Saves how far this attempt has got, any JSON value up to 4 KiB: a next attempt begins with it.
+   * It returns before the value is stored: the newest is sent once a second, so a crash can lose the latest saves.
+   * Throws when it is too large.
+   */
+  save(value: unknown): void;
+  /** Says that this attempt is alive, where its job has a heartbeat_timeout; log lines and save() say so too. */
+  heartbeat(): void;
+  /** Shows callers and the dashboard how far this attempt has got: any JSON value up to 4 KiB. It counts as a heartbeat. */
+  progress(value: unknown): void;
+  /** The executions that this one follows, where its job has `depends_on`, in that order. */
+  readonly upstream?: readonly FollowedRun[] | undefined;
+};
+
+const SIGNAL_SOURCE = Symbol("signal source");
+export type SignalSource = { readonly signal: AbortSignal };
+
+const lazySignal = {
+  enumerable: true,
+  configurable: true,
+  get(this: { readonly [SIGNAL_SOURCE]: SignalSource }): AbortSignal {
+    return this[SIGNAL_SOURCE].signal;
+  },
+};
+
+/**
+ * Adds a lazy `signal` property to `context`, because an AbortSignal is costly to create and most handlers never read it. Creating a getter
+ * for each context would be costly too, so all contexts share the same getter.
+ */
+export function withSignalOf<Context extends object>(source: SignalSource, context: Context): Context & SignalSource {
+  (context as Record<symbol, unknown>)[SIGNAL_SOURCE] = source;
+  return Object.defineProperty(context, "signal", lazySignal) as Context & SignalSource;
+}

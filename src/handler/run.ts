@@ -1,0 +1,71 @@
+// Runs one attempt of a handler. `work`, `createWorker`, embedded nodes, plugins and tests all come through here, so a handler gets the
+// same context everywhere, and what it returns or throws means the same.
+
+import type { UpstreamRun } from "../jobs/about.ts";
+import { withSignalOf, type AttemptContext, type SignalSource } from "./context.ts";
+import { SUPERVISE } from "./errors.ts";
+import type { RunOutcome, StepHost } from "./host.ts";
+import { AttemptSteps, type StepOptions } from "./steps.ts";
+import { followedRun } from "./upstream.ts";
+import { Losses, checkpointText, progressJson, succeededWith } from "./values.ts";
+
+/** An attempt, and the transport for its reports. Checkpoints, progress and results travel as JSON text. */
+export type HostedAttempt = Omit<StepOptions, "host" | "signal"> &
+  Pick<AttemptContext, "payload" | "jobId" | "namespace" | "traceparent" | "token" | "scheduledAtMs"> & {
+    readonly labels?: AttemptContext["labels"] | undefined;
+    readonly inputs?: AttemptContext["inputs"] | undefined;
+    readonly upstream?: readonly UpstreamRun[] | undefined;
+    readonly checkpoint?: string | undefined;
+    readonly keepsResult?: boolean | undefined;
+    readonly heartbeat?: (() => void) | undefined;
+    readonly save?: ((text: string) => void) | undefined;
+    readonly progress?: ((text: string) => void) | undefined;
+    /** Returns undefined until every member supports steps. */
+    readonly stepHost?: (() => StepHost | undefined) | undefined;
+  };
+
+/** Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. Never rejects. */
+export async function runHandler(
+  host: HostedAttempt,
+  stop: SignalSource,
+  handler: (context: AttemptContext) => unknown,
+): Promise<RunOutcome> {
+  const steps = new AttemptSteps(() => ({ ...host, signal: stop.signal, host: host.stepHost?.() }));
+  try {
+    const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps))));
+    if (steps.suspension !== undefined) return steps.suspension;
+    if (host.keepsResult !== true || value === undefined) return { ok: true };
+    const losses = new Losses("result", host.output);
+    const outcome = succeededWith(value, host, losses.replacer);
+    return losses.warning === undefined ? outcome : { warning: losses.warning, ...outcome };
+  } catch (error) {
+    return steps.failure(error);
+  }
+}
+
+function contextOf(
+  host: HostedAttempt,
+  { step, sleep, supervise }: AttemptSteps,
+): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown } {
+  const { payload, executionId, jobId, namespace, token, attempt, scheduledAtMs, traceparent, upstream, checkpoint, output } = host;
+  const line = (level: string) => (message: string) => output.write("log", `${level} ${message}\n`);
+  let losses: Losses | undefined;
+  // oxfmt-ignore
+  return {
+    payload, executionId, jobId, namespace, token, attempt, scheduledAtMs, step, sleep,
+    labels: { ...host.labels },
+    inputs: { ...host.inputs },
+    logger: { info: line("info"), warn: line("warn"), error: line("error") },
+    heartbeat: () => host.heartbeat?.(),
+    save: (value) => host.save?.(checkpointText(value, (losses ??= new Losses("checkpoint", output)).replacer)),
+    progress(value) {
+      const text = progressJson(value);
+      host.heartbeat?.();
+      host.progress?.(text);
+    },
+    [SUPERVISE]: supervise,
+    ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
+    ...(traceparent !== undefined && { traceparent }),
+    ...(upstream !== undefined && { upstream: upstream.map(followedRun) }),
+  };
+}
