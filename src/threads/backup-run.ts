@@ -73,7 +73,12 @@ async function writeToS3(host: BackupHost, context: RunContext): Promise<RunOutc
       done(new PawlError("forbidden", `backups may not reach ${target.hostname}: ${fix}`), null);
     });
   try {
-    return await write(host, context, { endpoint, region, credentials: JSON.parse(secret) as S3Access["credentials"], connect });
+    return await write(host, context, {
+      endpoint,
+      region,
+      credentials: JSON.parse(secret) as S3Access["credentials"],
+      network: { connect },
+    });
   } finally {
     guard.close();
   }

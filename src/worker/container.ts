@@ -5,6 +5,7 @@
 // (D3) Pawl attaches to the container's output before starting it, and the engine never writes that output to disk.
 // (D4) If the engine fails, a run is handed back only if its container certainly never started. Otherwise the attempt is lost.
 
+import { backoffMs } from "../base/backoff.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { EngineError, isOutage, read, wasNeverSent } from "./container/engine.ts";
@@ -279,7 +280,7 @@ class Containers {
           logger.error({ jobId, executionId, container: name, reason: messageOf(error) }, "failed to remove a container");
           break;
         }
-        await new Promise<void>((resolve) => void system.after(limits.containerRemovalWaitMs * 2 ** (tries - 1), resolve));
+        await new Promise<void>((resolve) => void system.after(backoffMs(tries - 1, limits.containerRemovalWaitMs, Infinity), resolve));
       }
     }
     this.running.delete(name);

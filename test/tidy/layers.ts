@@ -35,7 +35,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   storage: ["base", "definition", "raft", "jobs", ...everywhere],
   net: ["base", "raft", ...everywhere],
   handler: ["base", "definition", "jobs", ...everywhere],
-  worker: ["base", "definition", "jobs", "handler", "config/admin-token.ts", ...everywhere],
+  kubernetes: ["base", "definition", ...everywhere],
+  worker: ["base", "definition", "jobs", "kubernetes", "handler", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
   protocol: ["base", "definition", "jobs", ...everywhere],
@@ -43,8 +44,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   api: ["base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
-    "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts",
-    "worker/kubernetes/executor.ts", "worker/http/trusted-cas.ts", "protocol", ...everywhere,
+    "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/executor.ts", "kubernetes", "protocol", ...everywhere,
   ],
   library: ["base", "client", "config", "handler", "protocol", "jobs/access.ts", "definition:types", ...everywhere],
   config: ["base", ...everywhere],
@@ -92,7 +92,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
 /** Rooms that may import `node:` modules; the others see Node through base, system.ts or an interface handed to them. */
 const nodeRooms = [
   "base", "system", "worker", "api", "cli", "net", "storage", "config", "threads", "node", "offline", "core", "embed", "workernode",
-  "testing", "index", "packed", "library", "handler",
+  "testing", "index", "packed", "library", "kubernetes", "handler",
 ];
 
 /** Packages and Node modules with one home. Rooms that are pure import no other package than those named for them here. */
@@ -100,14 +100,14 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   "node:http": ["net", "api"],
   "node:https": ["net", "api"],
   "node:http2": ["net", "api"],
-  "node:tls": ["net", "api", "worker", "library"],
+  "node:tls": ["base", "net", "api", "worker", "library"],
   "classic-level": ["storage"],
   level: ["storage"],
   aws4fetch: ["storage"],
   "@rgrove/parse-xml": ["storage"],
   "cron-parser": ["base", "schedule"],
   "smol-toml": ["config"],
-  yaml: ["cli", "worker"],
+  yaml: ["cli", "kubernetes"],
   "js-yaml": ["cli"],
   nodemailer: ["worker"],
   "openid-client": ["api"],

@@ -10,7 +10,7 @@ import { test, type TestContext } from "node:test";
 import { pino } from "pino";
 import { realSystem, type System } from "../../src/system.ts";
 import type { EndedTokens, Executor, PodHost, RunOutcome } from "../../src/worker/executor.ts";
-import { fromKubeconfig, inCluster } from "../../src/worker/kubernetes/credentials.ts";
+import { fromKubeconfig, inCluster } from "../../src/kubernetes/credentials.ts";
 import { podExecutor } from "../../src/worker/kubernetes/executor.ts";
 import { marks } from "../../src/worker/kubernetes/pod.ts";
 import { ranWith } from "../cli/helpers.ts";

@@ -3,6 +3,7 @@
 // (B2) When there are too many sources, the least recently seen source is evicted.
 
 import { isIPv6 } from "node:net";
+import { backoffMs } from "../../base/backoff.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal, problems } from "../problem.ts";
@@ -51,7 +52,7 @@ export class BackOff {
     const known = this.sources.get(source) ?? noFailures;
     const isExpired = nowMs - Math.max(known.lastMs, known.untilMs) > limits.wrongForgottenMs;
     const wrong = isExpired ? 1 : known.wrong + 1;
-    const waitMs = wrong < max ? 0 : Math.min(limits.backOffMaxMs, limits.backOffMinMs * 2 ** (wrong - max));
+    const waitMs = wrong < max ? 0 : backoffMs(wrong - max, limits.backOffMinMs, limits.backOffMaxMs);
     this.sources.delete(source);
     this.sources.set(source, { wrong, lastMs: nowMs, untilMs: nowMs + waitMs });
     const oldest = this.sources.keys().next().value;

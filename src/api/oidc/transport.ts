@@ -1,12 +1,11 @@
 // HTTP transport for the OIDC provider. Supports a proxy and a private CA, limits response size, and never follows redirects.
 
-import { createSecureContext } from "node:tls";
 import type { CustomFetch } from "openid-client";
-import { Agent, ProxyAgent, request } from "undici";
+import { request } from "undici";
 import { isProtected } from "../../base/address.ts";
 import type { CompanySettings } from "../../base/oidc.ts";
+import { allAuthorities, firstBytes, serviceDispatcher } from "../../base/outgoing-http.ts";
 import { limits } from "../../limits.ts";
-import { allAuthorities } from "../../worker/http/trusted-cas.ts";
 
 /** The provider gave no usable response. The message contains no code, token or secret. */
 export class ProviderAway extends Error {}
@@ -15,15 +14,16 @@ export class ProviderAway extends Error {}
 export class ProviderBusy extends ProviderAway {}
 
 export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">): (signal: AbortSignal) => CustomFetch {
-  const tls = { secureContext: createSecureContext({ ca: allAuthorities(ca) }), timeout: limits.companyProviderMs };
-  const dispatcher = proxy === undefined ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls: tls });
+  const dispatcher = serviceDispatcher({ tls: { ca: allAuthorities(ca) }, proxy, connectMs: limits.companyProviderMs });
+  const maxBytes = limits.companyAnswerMaxBytes;
   const exchange = async (...[url, { method, headers, body }, signal]: [...Parameters<CustomFetch>, AbortSignal]): Promise<Response> => {
     // Check every URL, not just the issuer's. An issuer on loopback may use http:, and could advertise http: URLs on other hosts.
     if (!isProtected(new URL(url))) throw new ProviderAway("it doesn't use https");
     const form = body instanceof URLSearchParams ? body.toString() : null;
     // Logins are rare, so no connection is kept open.
     const response = await request(url, { dispatcher, method, headers, body: form, signal, reset: true });
-    const content = await readBody(response.body);
+    const content = await firstBytes(response.body, maxBytes + 1);
+    if (content.length > maxBytes) throw new ProviderAway(`its answer is larger than ${maxBytes} bytes`);
     if (response.statusCode === 429) throw new ProviderBusy("it answered with status 429");
     if (response.statusCode >= 500) throw new ProviderAway(`it answered with status ${response.statusCode}`);
     const pairs = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
@@ -48,17 +48,6 @@ function withStandardNames(content: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> | 
   } catch {
     return content;
   }
-}
-
-async function readBody(body: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {
-  const pieces: Buffer[] = [];
-  let bytes = 0;
-  for await (const piece of body) {
-    bytes += piece.length;
-    if (bytes > limits.companyAnswerMaxBytes) throw new ProviderAway(`its answer is larger than ${limits.companyAnswerMaxBytes} bytes`);
-    pieces.push(piece);
-  }
-  return Buffer.concat(pieces);
 }
 
 function reasonOf(error: unknown, proxy: string | undefined): string {

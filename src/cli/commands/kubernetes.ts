@@ -28,11 +28,13 @@ export function addKubernetes(program: Command, context: Context): void {
     .action((from: string, to: string) => copy(from, to, context));
   group
     .command("setup <release> <cluster> <servers>", { hidden: true })
-    .action((name: string, cluster: string, servers: string) => setUp(openRelease(name, env), cluster, servers.split(","), context));
+    .action(async (name: string, cluster: string, servers: string) =>
+      setUp(await openRelease(name, env), cluster, servers.split(","), context),
+    );
   group
     .command("prepare <release> <settings-file> <domain> [hosts...]", { hidden: true })
     .action(async (name: string, file: string, domain: string, hosts: string[]) => {
-      const member = memberOf(name, context);
+      const member = await memberOf(name, context);
       await writeCertificate(member, domain, hosts, system.wallMs());
       const config = configOf({}, context);
       const parts = partsOf(name, context);
@@ -41,12 +43,12 @@ export function addKubernetes(program: Command, context: Context): void {
     });
   group
     .command("leave <release>", { hidden: true })
-    .action((name: string) => leaveIfScaledDown(memberOf(name, context), partsOf(name, context)));
+    .action(async (name: string) => leaveIfScaledDown(await memberOf(name, context), partsOf(name, context)));
 }
 
 /** Describes this pod's member. Reads environment variables directly, since the settings can't be loaded until the certificate exists. */
-function memberOf(name: string, { io: { env } }: Context): MemberPod {
-  const release = openRelease(name, env);
+async function memberOf(name: string, { io: { env } }: Context): Promise<MemberPod> {
+  const release = await openRelease(name, env);
   const { PAWL_NODE_ID: id, PAWL_CLUSTER_NAME: cluster, PAWL_NODE_DATA_DIR: dataDir } = env;
   if (id && cluster && dataDir) return { release, id, cluster, dataDir, secretDir: SECRET_DIR };
   throw new PawlError("config", "set PAWL_NODE_ID, PAWL_CLUSTER_NAME and PAWL_NODE_DATA_DIR");

@@ -2,6 +2,7 @@
 // (B1) Operations run on the cluster. Ctrl-C stops only the progress display, and prints how to check on or cancel the operation.
 
 import type { Command } from "commander";
+import { backoffMs } from "../../base/backoff.ts";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "../../client/index.ts";
@@ -139,8 +140,10 @@ export async function waitForOperation(
   onProgress: (done: number) => void,
 ): Promise<Operation> {
   let operation = started;
-  for (let waitMs: number = limits.operationPollMinMs; operation.status === "running"; waitMs *= 2) {
-    await new Promise<void>((resolve) => void io.system.after(Math.min(waitMs, limits.operationPollMs), resolve));
+  for (let polls = 0; operation.status === "running"; polls++) {
+    await new Promise<void>(
+      (resolve) => void io.system.after(backoffMs(polls, limits.operationPollMinMs, limits.operationPollMs), resolve),
+    );
     operation = await client.operations.get(started.operation_id);
     onProgress(operation.done);
   }

@@ -1,10 +1,8 @@
 // Helpers shared by the Helm chart's pods. They build member names and URLs, read and write the Helm release's Kubernetes objects, and
 // retry steps that can't succeed yet.
 
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { formatAddress } from "../../base/address.ts";
-import { PawlError, messageOf, type ErrorCode } from "../../base/errors.ts";
+import { PawlError, type ErrorCode } from "../../base/errors.ts";
+import type { KubernetesCall } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import { pause } from "../bench/crew.ts";
@@ -12,7 +10,6 @@ import type { Context } from "../context.ts";
 
 export const API_PORT = 7500;
 export const PEER_PORT = 7600;
-const ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
 /**
  * How many recent error messages `persist` remembers, to avoid logging them again. Remembering only the last message isn't enough, because
  * each attempt may reach a different member and get a different error.
@@ -51,43 +48,34 @@ export function serversOf(release: string, ids: readonly string[]): string[] {
 }
 
 /** Returns a client for the Helm release's Kubernetes objects. It authenticates as the pod's service account. */
-export function openRelease(name: string, env: Context["io"]["env"]): Release {
+export async function openRelease(name: string, env: Context["io"]["env"], accountFolder?: string): Promise<Release> {
   const host = env["KUBERNETES_SERVICE_HOST"];
   if (!host) throw new PawlError("config", "this command works only in the pods of Pawl's Helm chart; see docs/kubernetes.md");
-  const server = `https://${formatAddress({ host, port: Number(env["KUBERNETES_SERVICE_PORT"]) })}`;
-  const namespace = accountFile("namespace");
-  const urlOf = (kind: Kind, object: string): string =>
-    `${server}/${kind === "StatefulSet" ? "apis/apps" : "api"}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${object}`;
+  const { KubernetesClient, requestFailure } = await import("../../kubernetes/client.ts");
+  const { inCluster } = await import("../../kubernetes/credentials.ts");
+  const { ownNamespace: namespace } = inCluster(env, accountFolder);
+  const send = async (kind: Kind, object: string, call?: KubernetesCall): Promise<KubernetesObject> => {
+    const path = `${kind === "StatefulSet" ? "apis/apps" : "api"}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${object}`;
+    const client = new KubernetesClient(inCluster(env, accountFolder), limits.clientConnectMs);
+    try {
+      return await client.json(path, { ...call, signal: AbortSignal.timeout(limits.clientConnectMs) });
+    } catch (error) {
+      const { status, message, reply } = requestFailure(error);
+      if (reply === undefined) throw new PawlError("unavailable", message, { cause: error });
+      throw new PawlError(ERROR_CODES[status] ?? "unavailable", `Kubernetes refused a request: ${message}`);
+    } finally {
+      client.close();
+    }
+  };
   return {
     name,
     namespace,
-    get: (kind, object) => call("GET", urlOf(kind, object), null),
+    get: send,
     apply(kind, object, owner, data) {
       const body = { apiVersion: "v1", kind, metadata: { name: object, labels: { app: name } }, data };
-      return call("PATCH", `${urlOf(kind, object)}?fieldManager=${owner}`, JSON.stringify(body));
+      return send(kind, object, { method: "PATCH", patchType: "apply-patch+yaml", query: { fieldManager: owner }, body });
     },
   };
-}
-
-function accountFile(name: string): string {
-  return readFileSync(join(ACCOUNT_FOLDER, name), "utf8").trim();
-}
-
-async function call(method: "GET" | "PATCH", url: string, body: string | null): Promise<KubernetesObject> {
-  const { Agent, request } = await import("undici");
-  const dispatcher = new Agent({ connect: { ca: accountFile("ca.crt"), timeout: limits.clientConnectMs } });
-  const headers = { authorization: `Bearer ${accountFile("token")}`, "content-type": "application/apply-patch+yaml" };
-  try {
-    const response = await request(url, { dispatcher, method, headers, body, signal: AbortSignal.timeout(limits.clientConnectMs) });
-    const object = (await response.body.json()) as KubernetesObject & { readonly message?: string };
-    if (response.statusCode < 300) return object;
-    throw new PawlError(ERROR_CODES[response.statusCode] ?? "unavailable", `Kubernetes refused a request: ${object.message}`);
-  } catch (error) {
-    if (error instanceof PawlError) throw error;
-    throw new PawlError("unavailable", `can't reach the Kubernetes API server: ${messageOf(error)}`, { cause: error });
-  } finally {
-    await dispatcher.destroy();
-  }
 }
 
 /** Repeats `attempt` until it succeeds, and logs each new reason for waiting. */

@@ -26,8 +26,8 @@ export async function inStore<T>(
     const where = flags.s3Env ?? "the environment, or in a file that you name with --s3-env";
     throw new PawlError("config", `to read ${address}, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in ${where}`);
   }
-  const { allAuthorities } = await import("../../worker/http/trusted-cas.ts");
-  return withStore(address, { ...access, system, connect: { ca: allAuthorities(undefined) } }, use);
+  const { allAuthorities } = await import("../../base/outgoing-http.ts");
+  return withStore(address, { ...access, system, network: { tls: { ca: allAuthorities(undefined) } } }, use);
 }
 
 export async function withBackup<T>(text: string, flags: S3Flags, io: Io, use: Use<T>): Promise<T> {

@@ -4,6 +4,7 @@
 // (D4) If the cluster has no majority, reads fall back to stale data, which is always shown with its age.
 
 import { signal } from "@preact/signals";
+import { backoffMs } from "../../base/backoff.ts";
 import type { ProblemBody } from "./types.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -167,7 +168,7 @@ export async function change<T>(
         }
         if (Date.now() > untilMs) throw new Error("Pawl couldn't confirm this change. You can safely send it again.");
         unconfirmedChange.value = { what, isLost: isMaybeDone };
-        await pause(Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** retries));
+        await pause(backoffMs(retries, RETRY_MIN_MS, RETRY_MAX_MS));
       }
     }
   } finally {

@@ -3,6 +3,7 @@
 // (L1) Statistics cover only the user's namespaces. A user with no permission to view the cluster gets just the connection status.
 
 import { signal } from "@preact/signals";
+import { backoffMs } from "../../base/backoff.ts";
 import { asOfMs, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
 import { ELECTING, isMajority } from "../overview/health.ts";
@@ -41,15 +42,15 @@ let attempt: { readonly stop: AbortController; readonly sinceMs: number } | unde
 
 /** Keeps the stream open, reconnecting with jittered backoff so that clients don't all return at once. */
 async function listen(stop: AbortSignal): Promise<void> {
-  let waitMs = RETRY_MIN_MS;
+  let retries = 0;
   while (!stop.aborted) {
     const beforeMs = heardMs;
     // Errors are ignored, because connection status depends only on when the last frame arrived.
     attempt = { stop: new AbortController(), sinceMs: Date.now() };
     await readFrames(AbortSignal.any([stop, attempt.stop.signal])).catch(() => undefined);
     if (signedOut.value) return setLiveUpdates(false);
-    waitMs = heardMs > beforeMs ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 1.6 * waitMs);
-    const pauseMs = waitMs * (0.5 + Math.random() / 2);
+    retries = heardMs > beforeMs ? 0 : retries + 1;
+    const pauseMs = backoffMs(retries, RETRY_MIN_MS, RETRY_MAX_MS, Math.random());
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }

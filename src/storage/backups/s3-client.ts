@@ -3,16 +3,18 @@
 import { createHash } from "node:crypto";
 import { XmlElement, parseXml } from "@rgrove/parse-xml";
 import { AwsV4Signer } from "aws4fetch";
-import { Agent, request, type Dispatcher, type buildConnector } from "undici";
+import { request, type Dispatcher } from "undici";
+import { backoffMs } from "../../base/backoff.ts";
 import { parseEndpoint, type S3Access, type S3Credentials } from "../../base/backup-address.ts";
 import { PawlError, messageOf, type ErrorCode } from "../../base/errors.ts";
+import { firstBytes, serviceDispatcher, type ServiceOptions } from "../../base/outgoing-http.ts";
 import { orElse } from "../../base/values.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import type { System } from "../../system.ts";
 
 export type StoreOptions = S3Access & {
   readonly system: System;
-  readonly connect?: buildConnector.connector | { readonly ca: string[] } | undefined;
+  readonly network?: Pick<ServiceOptions, "tls" | "connect">;
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number | undefined;
 };
@@ -58,10 +60,10 @@ export class S3Client {
   private readonly options: StoreOptions;
   private readonly signing: S3Credentials & { readonly region: string };
   private readonly url: string;
-  private readonly agent: Agent;
+  private readonly agent: Dispatcher;
 
   constructor(bucket: string, options: StoreOptions) {
-    const { credentials, endpoint, region = "us-east-1", connect = {}, timeoutMs = storeLimits.s3TimeoutMs } = options;
+    const { credentials, endpoint, region = "us-east-1", network, timeoutMs = storeLimits.s3TimeoutMs } = options;
     if (credentials === undefined) throw new PawlError("config", `s3://${bucket} needs an access key and its secret key`);
     // Otherwise the error about an invalid header would quote them.
     if (/[^!-~]/.test(credentials.accessKeyId + (credentials.sessionToken ?? ""))) {
@@ -70,7 +72,7 @@ export class S3Client {
     this.options = options;
     this.signing = { ...credentials, region };
     this.url = bucketUrl(bucket, region, endpoint);
-    this.agent = new Agent({ allowH2: false, connect, headersTimeout: timeoutMs, bodyTimeout: timeoutMs });
+    this.agent = serviceDispatcher({ ...network, silenceMs: timeoutMs, allowH2: false });
   }
 
   /** `root` names the XML element that the response must consist of, so that a stray web server can't pass for an empty bucket. */
@@ -107,7 +109,9 @@ export class S3Client {
         const failure = this.failure(call, error);
         if (failure.code !== "unavailable" || attempt === storeLimits.s3AttemptsMax || signal?.aborted === true) throw failure;
       }
-      await new Promise<void>((resolve) => void this.options.system.after(attempt * storeLimits.s3RetryMs, resolve));
+      await new Promise<void>(
+        (resolve) => void this.options.system.after(backoffMs(attempt - 1, storeLimits.s3RetryMs, Infinity), resolve),
+      );
     }
   }
 
@@ -142,14 +146,9 @@ function encode(text: string): string {
 
 /** Returns undefined if the body is empty, too large or not XML. */
 async function xmlIn(body: AsyncIterable<Uint8Array>): Promise<XmlElement | undefined> {
-  const pieces: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const piece of body) {
-    bytes += piece.length;
-    if (bytes > storeLimits.s3XmlMaxBytes) return undefined;
-    pieces.push(piece);
-  }
-  return orElse(() => parseXml(Buffer.concat(pieces).toString().trim()).root ?? undefined, undefined);
+  const bytes = await firstBytes(body, storeLimits.s3XmlMaxBytes + 1);
+  if (bytes.length > storeLimits.s3XmlMaxBytes) return undefined;
+  return orElse(() => parseXml(bytes.toString().trim()).root ?? undefined, undefined);
 }
 
 function refusal({ action }: S3Request, status: number, xml: XmlElement | undefined): PawlError {

@@ -3,6 +3,7 @@
 // (N2) Every request has a timeout, except "pull", "attach" and "wait", which last as long as the work does.
 
 import { Agent, request, type Dispatcher } from "undici";
+import { firstBytes } from "../../base/outgoing-http.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -143,17 +144,6 @@ export async function* linesOf(response: AsyncIterable<Uint8Array>): AsyncIterab
     yield* lines;
   }
   yield rest;
-}
-
-async function firstBytes(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of body) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (bytes >= maxBytes) break;
-  }
-  return Buffer.concat(chunks);
 }
 
 async function readText(body: AsyncIterable<Uint8Array>): Promise<string> {

@@ -1,12 +1,12 @@
 // Fetches the access tokens for logging in to the mail server with XOAUTH2 (RFC 6749, sections 4.4 and 6). This isn't left to Nodemailer,
 // which doesn't support the client credentials grant and would send a refresh token to Google by default.
 
-import { Agent, request } from "undici";
+import { request, type Dispatcher } from "undici";
 import type { MailOAuth } from "../../base/mailoauth.ts";
+import { allAuthorities, serviceDispatcher } from "../../base/outgoing-http.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { allAuthorities } from "../http/trusted-cas.ts";
 import { failureText } from "../http/failures.ts";
 import { Mask } from "../secrets/mask.ts";
 import { quotedReply } from "./failures.ts";
@@ -28,7 +28,7 @@ export class AccessTokens {
   private readonly settings: MailOAuth;
   private readonly system: Pick<System, "monotonicMs" | "after">;
   private readonly ca: string | undefined;
-  private dispatcher: Agent | undefined;
+  private dispatcher: Dispatcher | undefined;
   private refreshToken: string | undefined;
   private cached: { readonly token: string; readonly untilMs: number } | undefined;
   private fetching: Promise<string> | undefined;
@@ -73,8 +73,8 @@ export class AccessTokens {
       ...(scope !== undefined && { scope }),
     }).toString();
     const headers = { "content-type": "application/x-www-form-urlencoded", accept: "application/json" };
-    const connect = { timeout: limits.emailConnectTimeoutMs };
-    this.dispatcher ??= new Agent({ connect: { ...connect, ca: allAuthorities(this.ca) }, maxResponseSize: limits.emailTokenMaxBytes });
+    const bounds = { connectMs: limits.emailConnectTimeoutMs, responseMaxBytes: limits.emailTokenMaxBytes };
+    this.dispatcher ??= serviceDispatcher({ tls: { ca: allAuthorities(this.ca) }, ...bounds });
     const deadline = new AbortController();
     const timer = this.system.after(limits.emailTokenTimeoutMs, () => deadline.abort());
     try {

@@ -6,6 +6,7 @@
 //      the minimum cooldown. If the probe fails, the cooldown doubles.
 
 import type { buildConnector } from "undici";
+import { backoffMs } from "../../base/backoff.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
@@ -17,7 +18,7 @@ const UNREACHABLE = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "EHO
 type Circuit = {
   failures: number;
   failedAtMs: number;
-  restMs: number;
+  cooldowns: number;
   /** The end of the cooldown. */
   untilMs: number;
   isTrying: boolean;
@@ -71,8 +72,7 @@ export class Circuits {
     // Don't extend the cooldown if the failed attempt started before the circuit opened.
     if (circuit.failures < limits.circuitFailures || (circuit.untilMs > 0 && !circuit.isTrying)) return;
     circuit.isTrying = false;
-    circuit.restMs = Math.min(limits.circuitRestMaxMs, Math.max(limits.circuitRestMinMs, 2 * circuit.restMs));
-    circuit.untilMs = nowMs + circuit.restMs;
+    circuit.untilMs = nowMs + backoffMs(circuit.cooldowns++, limits.circuitRestMinMs, limits.circuitRestMaxMs);
   }
 
   private added(origin: string): Circuit {
@@ -89,7 +89,7 @@ export class Circuits {
   }
 }
 
-const CLOSED_CIRCUIT = { failures: 0, restMs: 0, untilMs: 0, isTrying: false };
+const CLOSED_CIRCUIT = { failures: 0, cooldowns: 0, untilMs: 0, isTrying: false };
 
 function originOf({ protocol, hostname, port }: buildConnector.Options): string {
   const name = hostname.includes(":") ? `[${hostname}]` : hostname;

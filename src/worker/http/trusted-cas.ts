@@ -3,6 +3,7 @@
 
 import tls from "node:tls";
 import { buildConnector } from "undici";
+import { allAuthorities } from "../../base/outgoing-http.ts";
 
 /** Options for starting TLS on an open socket. The socket has already been checked, and already has keep-alive probes set. */
 const common = { allowH2: false, timeout: 0, keepAlive: false } as const;
@@ -19,11 +20,6 @@ const UNKNOWN_AUTHORITY = new Set([
 
 export function isUnknownAuthority(error: Error | null): boolean {
   return error !== null && "code" in error && UNKNOWN_AUTHORITY.has(String(error.code));
-}
-
-export function allAuthorities(own: string | undefined): string[] {
-  const known = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
-  return own === undefined ? [...known] : [...known, own];
 }
 
 export class Authorities {

@@ -3,16 +3,17 @@
 // the old token.
 
 import type { PodRef } from "../../jobs/pods.ts";
+import { requestFailure, type KubernetesError } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { parseContainerSpec } from "../container/payload.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
 import { missingSecret } from "../secrets/references.ts";
-import { requestFailure, type KubernetesApi, type KubernetesError } from "./api.ts";
+import type { KubernetesApi } from "./api.ts";
 import { pause } from "./pause.ts";
 import { planPod, type PodPlan } from "./pod-spec.ts";
 import { marks } from "./pod.ts";
-import { templateFor, type PodTemplates } from "./templates.ts";
+import { templateFor, type PodTemplates } from "../../kubernetes/templates.ts";
 
 export type CreateOptions = {
   readonly api: KubernetesApi;

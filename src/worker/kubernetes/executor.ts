@@ -6,15 +6,16 @@ import { readFileSync } from "node:fs";
 import { assert, messageOf, PawlError } from "../../base/errors.ts";
 import { textOfFile } from "../../base/textfile.ts";
 import { templateTag } from "../../definition/pod-templates.ts";
+import { requestFailure } from "../../kubernetes/client.ts";
 import type { System } from "../../system.ts";
 import { checkOrder } from "../container/payload.ts";
 import { failedWith, type Executor, type ExecutorHost, type Logger, type RunContext, type RunOutcome } from "../executor.ts";
-import { KubernetesApi, requestFailure } from "./api.ts";
+import { KubernetesApi } from "./api.ts";
 import { createPod, handedBack, planFor, type CreateOptions } from "./create.ts";
-import { fromKubeconfig, inCluster } from "./credentials.ts";
+import { fromKubeconfig, inCluster } from "../../kubernetes/credentials.ts";
 import { PodFollower } from "./follower.ts";
 import { removePod, Sweeper } from "./sweep.ts";
-import { kubernetesNamespacesOf, parseTemplates, type PodTemplates } from "./templates.ts";
+import { kubernetesNamespacesOf, parseTemplates, type PodTemplates } from "../../kubernetes/templates.ts";
 import { PodWatch, type PodWatchOptions } from "./watch.ts";
 
 export type KubernetesSettings = {

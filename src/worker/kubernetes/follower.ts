@@ -5,11 +5,11 @@
 import { messageOf } from "../../base/errors.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { PodRef } from "../../jobs/pods.ts";
+import { requestFailure } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import { failedWith, type PodHost, type RunContext, type RunOutcome } from "../executor.ts";
 import { exitOutcome, keepingWarning } from "../exit-codes.ts";
 import { resultIn } from "../output/job-files.ts";
-import { requestFailure } from "./api.ts";
 import { handedBack } from "./create.ts";
 import { PodLog } from "./log.ts";
 import { pause } from "./pause.ts";

@@ -2,10 +2,11 @@
 // still running.
 
 import type { PodRef } from "../../jobs/pods.ts";
+import { requestFailure, type KubernetesError } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { OutputSink } from "../executor.ts";
-import { requestFailure, type KubernetesApi, type KubernetesError } from "./api.ts";
+import type { KubernetesApi } from "./api.ts";
 import { LogCursor } from "./log-cursor.ts";
 import { pauseBeforeRetry } from "./pause.ts";
 

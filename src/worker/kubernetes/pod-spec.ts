@@ -9,8 +9,8 @@ import { registryOf } from "../container/pull.ts";
 import type { RunContext } from "../executor.ts";
 import { environmentOf } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
-import { escaped, parseQuantity, referencesIn } from "./notation.ts";
-import { VOLUME_PREFIX, type PodTemplate, type TemplateContainer } from "./templates.ts";
+import { escaped, parseQuantity, referencesIn } from "../../kubernetes/notation.ts";
+import { VOLUME_PREFIX, type PodTemplate, type TemplateContainer } from "../../kubernetes/templates.ts";
 
 type Texts = Readonly<Record<string, string>>;
 

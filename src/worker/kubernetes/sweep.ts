@@ -2,10 +2,12 @@
 // disappears. The worker takes container jobs only after a sweep. That way, a pod left over from an outage or a restore is stopped before
 // its run is retried.
 
+import { backoffMs } from "../../base/backoff.ts";
 import { forEachLimited } from "../../base/concurrency.ts";
+import { requestFailure } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import type { ExecutorHost, Logger } from "../executor.ts";
-import { requestFailure, type KubernetesApi } from "./api.ts";
+import type { KubernetesApi } from "./api.ts";
 import { pause } from "./pause.ts";
 import { isDeleted, marks, type Pod } from "./pod.ts";
 import { CONNECTING, type PodWatch, type PodWatchOptions } from "./watch.ts";
@@ -36,12 +38,12 @@ export class Sweeper {
 
   async run(host: ExecutorHost): Promise<void> {
     const { system, closed } = this.options;
-    for (let intervalMs: number = limits.podSweepMinMs; !closed.aborted; intervalMs = Math.min(2 * intervalMs, limits.podSweepMaxMs)) {
-      await pause(system, intervalMs, this.hurried.signal);
+    for (let sweeps = 0; !closed.aborted; sweeps++) {
+      await pause(system, backoffMs(sweeps, limits.podSweepMinMs, limits.podSweepMaxMs), this.hurried.signal);
       if (this.hurried.signal.aborted) {
         this.hurried = new AbortController();
-        intervalMs = limits.podSweepMinMs;
-        await pause(system, intervalMs, closed);
+        sweeps = 0;
+        await pause(system, limits.podSweepMinMs, closed);
       }
       const watches = [...this.watches.values()];
       if (closed.aborted || watches.some(({ problem }) => problem === CONNECTING)) continue;

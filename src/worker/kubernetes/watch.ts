@@ -1,7 +1,8 @@
 // Caches a worker pool's pods in one Kubernetes namespace. The cache can lag, so a pod that is missing from it may still exist.
 
+import { requestFailure } from "../../kubernetes/client.ts";
 import type { System } from "../../system.ts";
-import { requestFailure, type KubernetesApi } from "./api.ts";
+import type { KubernetesApi } from "./api.ts";
 import { pauseBeforeRetry } from "./pause.ts";
 import type { Pod } from "./pod.ts";
 

@@ -6,6 +6,7 @@
 
 import type { Readable } from "node:stream";
 import { WebSocket, type ClientOptions } from "ws";
+import { backoffMs } from "../../base/backoff.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { WorkerOffer } from "../../jobs/attach.ts";
 import { PODS_PENDING } from "../../jobs/pods.ts";
@@ -78,7 +79,7 @@ export class MemberConnection {
   private dials = 0;
   private socket: Socket | undefined;
   private next = 0;
-  private delayMs: number = limits.workerReconnectMinMs;
+  private retries = 0;
   private timer: Timer | undefined;
   private isClosed = false;
   /** Warnings logged since the worker last attached (L2). */
@@ -99,7 +100,7 @@ export class MemberConnection {
     else if (this.isTryingRemembered) this.told = this.remembered;
     this.remembered = [];
     this.user.learned?.(this.told);
-    this.delayMs = limits.workerReconnectMinMs;
+    this.retries = 0;
     this.warned.clear();
   }
 
@@ -181,8 +182,8 @@ export class MemberConnection {
     if (isNew) this.user.warn(`${server}: ${why}; retrying`);
     if (isNew) this.warned.add(why);
     this.timer?.cancel();
-    this.timer = this.options.system.after(this.delayMs * (0.5 + this.options.system.random()), () => this.connect());
-    this.delayMs = Math.min(2 * this.delayMs, limits.workerReconnectMaxMs);
+    const delayMs = backoffMs(this.retries++, limits.workerReconnectMinMs, limits.workerReconnectMaxMs, this.options.system.random());
+    this.timer = this.options.system.after(delayMs, () => this.connect());
   }
 
   /** Gives up if the hello was invalid, and otherwise retries slowly (L2). */
@@ -191,7 +192,7 @@ export class MemberConnection {
       void this.close();
       return this.user.failed(new PawlError(code, text));
     }
-    this.delayMs = limits.workerReconnectMaxMs / 2;
+    this.retries = Math.floor(Math.log2(limits.workerReconnectMaxMs / limits.workerReconnectMinMs));
     const { socket } = this;
     this.socket = undefined;
     socket?.close();

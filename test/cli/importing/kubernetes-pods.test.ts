@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { readDocuments } from "../../../src/cli/import/documents/documents.ts";
 import type { ImportedFile } from "../../../src/cli/import/imported-jobs.ts";
 import { enginesIn } from "../../../src/cli/import/pod-templates.ts";
-import { parseTemplates } from "../../../src/worker/kubernetes/templates.ts";
+import { parseTemplates } from "../../../src/kubernetes/templates.ts";
 import { NOW_MS, ranWith, type Ran } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason } from "./translated.ts";
 

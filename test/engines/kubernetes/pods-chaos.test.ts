@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { forEachLimited } from "../../../src/base/concurrency.ts";
 import type { Execution } from "../../../src/client/index.ts";
 import { KubernetesApi } from "../../../src/worker/kubernetes/api.ts";
-import { fromKubeconfig } from "../../../src/worker/kubernetes/credentials.ts";
+import { fromKubeconfig } from "../../../src/kubernetes/credentials.ts";
 import { marks } from "../../../src/worker/kubernetes/pod.ts";
 import { PodWatch } from "../../../src/worker/kubernetes/watch.ts";
 import { realSystem } from "../../../src/system.ts";

@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { KubernetesApi } from "../../../src/worker/kubernetes/api.ts";
-import { fromKubeconfig } from "../../../src/worker/kubernetes/credentials.ts";
+import { fromKubeconfig } from "../../../src/kubernetes/credentials.ts";
 import { marks } from "../../../src/worker/kubernetes/pod.ts";
 import { ran } from "../../support/processes.ts";
 import { requires } from "../../support/requires.ts";

@@ -6,7 +6,7 @@ import { messageOf } from "../../../base/errors.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { upstreamsFirst } from "../../../client/dependency-order.ts";
 import { limits } from "../../../limits.ts";
-import { rereadPodScalars } from "../../../worker/kubernetes/notation.ts";
+import { rereadPodScalars } from "../../../kubernetes/notation.ts";
 import { RefusedFile, type ImportedFile, type ImportedJob, type RefusedEntry } from "../imported-jobs.ts";
 import { listIn, recordIn, textIn } from "../unknown-values.ts";
 import { OtherFormats } from "../schedulers/readers.ts";

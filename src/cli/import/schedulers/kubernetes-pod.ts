@@ -2,7 +2,7 @@
 
 import { isObject } from "../../../base/values.ts";
 import { limits } from "../../../limits.ts";
-import { parseQuantity } from "../../../worker/kubernetes/notation.ts";
+import { parseQuantity } from "../../../kubernetes/notation.ts";
 import { listIn, definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { isSet, isYamlTrue, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote, type Obstacles } from "./translation.ts";
 

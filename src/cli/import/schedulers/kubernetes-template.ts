@@ -3,8 +3,8 @@
 import { hash } from "node:crypto";
 import { isObject } from "../../../base/values.ts";
 import { TEMPLATE_NAME_MAX_CHARS } from "../../../definition/pod-templates.ts";
-import { referencesIn, unescaped } from "../../../worker/kubernetes/notation.ts";
-import { templateProblems } from "../../../worker/kubernetes/templates.ts";
+import { referencesIn, unescaped } from "../../../kubernetes/notation.ts";
+import { templateProblems } from "../../../kubernetes/templates.ts";
 import { definedFields, listIn, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { isSet, isYamlTrue, noteOthers, unlessEmpty, type AddNote, type Obstacles } from "./translation.ts";
 

@@ -4,9 +4,9 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
-import { isLoopback } from "../../base/address.ts";
-import { messageOf, PawlError } from "../../base/errors.ts";
-import { isObject, orElse } from "../../base/values.ts";
+import { isLoopback } from "../base/address.ts";
+import { messageOf, PawlError } from "../base/errors.ts";
+import { isObject, orElse } from "../base/values.ts";
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const UNSUPPORTED = ["exec", "auth-provider", "username", "as", "proxy-url", "insecure-skip-tls-verify"];
@@ -22,7 +22,7 @@ export type Credentials = {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-export function inCluster(env: Readonly<Record<string, string | undefined>>, folder = SERVICE_ACCOUNT): Credentials {
+export function inCluster(env: Readonly<Record<string, string | undefined>>, folder = SERVICE_ACCOUNT): Required<Credentials> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443" } = env;
   if (!host) throw new PawlError("config", "this process isn't running in a Kubernetes pod: name a cluster with --kubeconfig");
   const read = (name: string): string => readFileSync(join(folder, name), "utf8").trim();

@@ -2,12 +2,12 @@
 
 import { posix } from "node:path";
 import { LineCounter, parseDocument } from "yaml";
-import { nearest } from "../../base/didyoumean.ts";
-import { PawlError, messageOf } from "../../base/errors.ts";
-import { isObject } from "../../base/values.ts";
-import { NAMESPACE } from "../../definition/fields.ts";
-import { DEFAULT_TEMPLATE, TEMPLATE_NAME, TEMPLATE_NAME_MAX_CHARS } from "../../definition/pod-templates.ts";
-import { limits } from "../../limits.ts";
+import { nearest } from "../base/didyoumean.ts";
+import { PawlError, messageOf } from "../base/errors.ts";
+import { isObject } from "../base/values.ts";
+import { NAMESPACE } from "../definition/fields.ts";
+import { DEFAULT_TEMPLATE, TEMPLATE_NAME, TEMPLATE_NAME_MAX_CHARS } from "../definition/pod-templates.ts";
+import { limits } from "../limits.ts";
 import { parseQuantity, rereadPodScalars } from "./notation.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
