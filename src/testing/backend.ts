@@ -17,6 +17,8 @@ const NONCE = new Uint8Array(12);
 export type SimulatedBackendParts = {
   readonly cluster: SimulatedCluster;
   readonly executors: ReadonlyMap<string, Executor>;
+  /** The job types that only workers run. */
+  readonly workerTypes: ReadonlySet<string>;
   readonly vault: Vault;
   isOver(): boolean;
 };
@@ -25,7 +27,7 @@ function unsupported(what: string): PawlError {
   return new PawlError("unprocessable", `a simulated cluster doesn't support ${what}`);
 }
 
-export function simulatedBackend({ cluster, executors, vault, isOver }: SimulatedBackendParts): Backend {
+export function simulatedBackend({ cluster, executors, workerTypes, vault, isOver }: SimulatedBackendParts): Backend {
   const leader = { now: async () => cluster.waits(), forTeams: async () => cluster.waits() };
   const refuse = async (): Promise<never> => {
     throw unsupported("membership changes or backups");
@@ -54,7 +56,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
     watchPrincipals: (changed) => changed([]),
     health: () => ({ live: true, ready: true }),
     metrics: refuse,
-    jobTypes: () => [...executors.keys()],
+    jobTypes: () => [...executors.keys(), ...workerTypes],
     validatePayload: (jobType, payload, isAlert) => {
       checkReferences(jobType, payload);
       executors.get(jobType)?.validate(payload, isAlert);

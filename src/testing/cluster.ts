@@ -4,7 +4,7 @@
 // (S2) As in a real cluster, a dead node is declared lost when its lease expires. Until then, the clock advances one heartbeat at a time.
 
 import { DAY_MS } from "../base/duration.ts";
-import type { PawlError } from "../base/errors.ts";
+import { PawlError } from "../base/errors.ts";
 import { Queries } from "../cluster/answers/queries.ts";
 import { Timings } from "../cluster/figures/timings.ts";
 import { Leadership } from "../cluster/leading/leadership.ts";
@@ -12,6 +12,8 @@ import { Proposals } from "../cluster/leading/proposals.ts";
 import { fingerprintOf } from "../cluster/members/clusterkey.ts";
 import { TrustedClock } from "../cluster/time/clock.ts";
 import { usualPace } from "../cluster/time/pace.ts";
+import type { WorkerMessage } from "../dispatch/messages.ts";
+import { workStops } from "../handler/stops.ts";
 import { applyEntry } from "../jobs/apply/apply.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { KeyUse } from "../jobs/command.ts";
@@ -25,6 +27,7 @@ import { testingLimits } from "../limits/testing.ts";
 import { entryKinds } from "../raft/wire.ts";
 import { Wheel } from "../wheel/wheel.ts";
 import { OutputStore } from "../worker/outputs.ts";
+import type { CallingWorker } from "../worker/remote/calls.ts";
 import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
 import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.ts";
@@ -150,7 +153,32 @@ export class SimulatedCluster {
     for (const { id } of this.options.machines) this.restart(id);
   }
 
-  private start(machine: SimulatedMachine): void {
+  /** Attaches a worker like that of `work`, and returns a function that drains and detaches it. */
+  attach(worker: CallingWorker, executorsOf: MemberIo["executorsOf"], graceMs: number): () => Promise<void> {
+    const { clock, machines } = this.options;
+    const { node: id, slots, tags } = worker;
+    if (this.members.has(id)) throw new PawlError("conflict", `a worker named ${id} is already running: choose another name`);
+    const relay = (message: WorkerMessage): void => this.leadership?.desk.receive(id, message, clock.monotonicMs(), machines[0]?.id);
+    const toLeader: MemberIo["toLeader"] = (_, message) => {
+      if (message.kind === "join") {
+        const { incarnation: connection, known, held } = message;
+        relay({ ...worker, kind: "attach", connection, known, held, turn: 0, newest: 0 });
+      } else relay(message.kind === "beat" ? { ...message, mayOverrun: true } : message);
+      return true;
+    };
+    const member = this.start({ id, slots, tags }, { executorsOf, toLeader, stops: workStops });
+    this.turn();
+    return async () => {
+      await member.drain(graceMs);
+      // Apply its last results first, or those attempts would count as lost.
+      this.turn();
+      relay({ kind: "bye", session: member.session.number });
+      this.crash(id);
+      this.turn();
+    };
+  }
+
+  private start(machine: SimulatedMachine, own?: Partial<MemberIo>): SimulatedMember {
     const { clock, executorsOf, vault } = this.options;
     const incarnation = (this.incarnations.get(machine.id) ?? 0) + 1;
     this.incarnations.set(machine.id, incarnation);
@@ -171,8 +199,10 @@ export class SimulatedCluster {
       },
       recordOf: (ordinal) => this.history.record(ordinal),
     };
-    this.members.set(machine.id, new SimulatedMember(machine, incarnation, io));
+    const member = new SimulatedMember(machine, incarnation, { ...io, ...own });
+    this.members.set(machine.id, member);
     this.leadership ??= this.elected();
+    return member;
   }
 
   /** Like kill -9. Scheduling stops when the last node crashes. */

@@ -4,11 +4,13 @@ import { Readable } from "node:stream";
 import type { TSchema } from "typebox";
 import { admin } from "../api/access/authentication.ts";
 import { BodyStream } from "../api/bodystream.ts";
+import { parseBody } from "../api/json.ts";
 import { problemOf } from "../api/problem.ts";
 import { callOf, type Route } from "../api/registry.ts";
 import { bodyValidator, validator, type Validator } from "../api/validation.ts";
 import { PawlError } from "../base/errors.ts";
 import type { Transport, TransportRequest, TransportResponse } from "../client/index.ts";
+import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
 
 /** Cached, because compiling a validator takes longer than most simulations. */
@@ -22,7 +24,10 @@ function validate(schema: TSchema, value: unknown, make: () => Validator): unkno
   return found.value;
 }
 
-export function routeTransport(routes: readonly Route[]): Transport {
+/** Called with the error for a body that the server's parser would refuse. Unless it throws, the body is accepted. */
+export type BodyRefused = (error: PawlError) => void;
+
+export function routeTransport(routes: readonly Route[], refused?: BodyRefused): Transport {
   const table = routes.map((row) => ({ row, pattern: patternOf(row.path) }));
   return {
     close: async () => undefined,
@@ -31,7 +36,7 @@ export function routeTransport(routes: readonly Route[]): Transport {
       for (const { row, pattern } of table) {
         const params = row.method === request.method ? pattern.exec(path)?.groups : undefined;
         if (params !== undefined || (row.method === request.method && row.path === path))
-          return callRoute(row, request, params ?? {}, search);
+          return callRoute(row, request, params ?? {}, refused, search);
       }
       throw new PawlError("unprocessable", `a simulated cluster doesn't support ${request.method} ${path}`);
     },
@@ -46,9 +51,11 @@ async function callRoute(
   row: Route,
   { path: url, headers, body }: TransportRequest,
   found: Readonly<Record<string, string>>,
+  refused: BodyRefused | undefined,
   search = "",
 ): Promise<TransportResponse> {
   try {
+    if (refused !== undefined && body !== undefined && !row.isList) checkBody(row, Buffer.from(body), refused);
     const params = Object.fromEntries(Object.entries(found).map(([name, value]) => [name, decodeURIComponent(value)]));
     const query = validate(row.query, Object.fromEntries(new URLSearchParams(search)), () => validator(row.query, false));
     const call = callOf(row, { params, headers, body: bodyOf(row, body), query, url }, admin, "");
@@ -58,6 +65,16 @@ async function callRoute(
     if (!(error instanceof PawlError)) throw error;
     const { problem } = problemOf(error, row.change);
     return toResponse(problem.status, problem);
+  }
+}
+
+function checkBody(row: Route, body: Uint8Array, refused: BodyRefused): void {
+  try {
+    if (body.length > limits.bodyMaxBytes) throw new PawlError("too_large", `the body is larger than ${limits.bodyMaxBytes} bytes`);
+    parseBody(body, row.isSecret, row.mend);
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    refused(error);
   }
 }
 

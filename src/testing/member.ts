@@ -1,4 +1,4 @@
-// A simulated node: the real runner and session, without a process or network.
+// A simulated node or worker: the real runner and session, without a process or network.
 // (M1) While the node is idle, its lease is renewed without heartbeats. Simulating two heartbeats a second would take most of a test's
 //      time.
 
@@ -11,6 +11,7 @@ import { Runner, type RunnerOptions } from "../worker/runner.ts";
 import { WorkerSession, type SessionMessage } from "../worker/session.ts";
 import type { Vault } from "../worker/secrets/vault.ts";
 import { allRefused } from "../handler/step-batches.ts";
+import type { StartBatch } from "../worker/types.ts";
 import type { SimulatedClock } from "./clock.ts";
 
 export type SimulatedMachine = { readonly id: string; readonly slots: number; readonly tags: readonly string[] };
@@ -19,6 +20,7 @@ export type MemberIo = {
   readonly clock: SimulatedClock;
   readonly state: State;
   executorsOf(node: string, system: System): ReadonlyMap<string, Executor>;
+  readonly stops?: RunnerOptions["stops"];
   readonly outputs: OutputStore;
   readonly vault: Vault;
   readonly saveCheckpoint: RunnerOptions["saveCheckpoint"];
@@ -37,6 +39,8 @@ export class SimulatedMember {
   isAlive = true;
   private readonly runner: Runner;
   private readonly system: System;
+  /** Starts that reach the runner when the clock next runs its events. */
+  private readonly arriving = new Set<StartBatch>();
 
   constructor(machine: SimulatedMachine, incarnation: number, io: MemberIo) {
     const { clock, outputs, vault, saveCheckpoint } = io;
@@ -54,6 +58,7 @@ export class SimulatedMember {
       saveCheckpoint: (...sent) => (this.isAlive ? saveCheckpoint(...sent) : new Promise(noop)),
       // On a dead node, refuse the steps instead of hanging. The handler must end, because the simulated clock waits for it.
       storeSteps: async (writes) => (this.isAlive ? io.storeSteps(writes) : allRefused(writes)),
+      stops: io.stops,
       stepSystem: clock.reading(),
       reportProgress: io.reportProgress,
       report: (batch) => {
@@ -62,11 +67,28 @@ export class SimulatedMember {
     });
     this.session = new WorkerSession({ node: id, incarnation, slots, tags }, io.state, {
       toLeader: (message) => this.isAlive && io.toLeader(id, message),
-      start: (batch) => this.system.soon(() => this.runner.start(batch)),
+      start: (batch) => {
+        this.arriving.add(batch);
+        this.system.soon(() => this.arrive(batch));
+      },
       stop: (batch) => this.system.soon(() => this.runner.stop(batch)),
       recordOf: (ordinal) => io.recordOf(ordinal),
       wantsDetails: true,
     });
+  }
+
+  private arrive(batch: StartBatch): void {
+    if (this.arriving.delete(batch)) this.runner.start(batch);
+  }
+
+  /** Gives running attempts `graceMs` to finish, and hands back all others. */
+  async drain(graceMs: number): Promise<void> {
+    const { session, runner, system } = this;
+    session.leave(system.monotonicMs(), system.wallMs());
+    const drained = runner.drain(graceMs);
+    for (const batch of this.arriving) this.arrive(batch);
+    await drained;
+    await runner.giveBack();
   }
 
   /** Renews the lease without a heartbeat round trip (M1). */

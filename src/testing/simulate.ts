@@ -26,17 +26,17 @@ import { upstreamsFirst } from "../client/dependency-order.ts";
 import { limits } from "../limits.ts";
 import { testingLimits } from "../limits/testing.ts";
 import type { System } from "../system.ts";
-import type { Executor } from "../worker/executor.ts";
+import type { CallingWorker } from "../worker/remote/calls.ts";
 import { Vault } from "../worker/secrets/vault.ts";
 import { simulatedBackend } from "./backend.ts";
 import { SimulatedClock } from "./clock.ts";
 import { SimulatedCluster } from "./cluster.ts";
-import { routeTransport } from "./door.ts";
+import { routeTransport, type BodyRefused } from "./door.ts";
 import { seeded } from "./eventqueue.ts";
-import type { SimulatedMachine } from "./member.ts";
+import type { MemberIo, SimulatedMachine } from "./member.ts";
 import { collectResults, type SimulatedRun } from "./run.ts";
 import { Script, spanOf, invalidOption, type Failure, type Lasting, type TimeSpan } from "./script.ts";
-import { standIns, type SimulatedHandler, type StandInParts } from "./standins.ts";
+import { standIns, type SimulatedHandler, type StandInParts, type Supervisor } from "./standins.ts";
 import { UserCodeRunner } from "./usercode.ts";
 
 export type SimulatedNode = { readonly slots?: number | undefined; readonly tags?: readonly string[] | undefined };
@@ -97,7 +97,18 @@ function checkNames(options: SimulateOptions): void {
   }
 }
 
+/** What `testPawl` adds to a simulation. */
+type Harness = {
+  readonly remote?: StandInParts["remote"] | undefined;
+  readonly supervisor?: Supervisor;
+  readonly bodyRefused?: BodyRefused | undefined;
+  /** What to do about a handler that doesn't finish. */
+  readonly advice?: string;
+};
+
 export class Simulation {
+  readonly workerTypes = new Set<string>();
+  private readonly executorsWith: (handlers: StandInParts["handlers"]) => MemberIo["executorsOf"];
   private readonly options: SimulateOptions;
   private readonly seed: number;
   private readonly span: TimeSpan;
@@ -111,12 +122,8 @@ export class Simulation {
   private starts = 0;
   private failure: PawlError | undefined;
 
-  constructor(
-    options: SimulateOptions,
-    seed: number,
-    jobsMore: number = testingLimits.simulatedJobsMore,
-    remote: StandInParts["remote"] = new Map(),
-  ) {
+  constructor(options: SimulateOptions, seed: number, jobsMore: number = testingLimits.simulatedJobsMore, harness: Harness = {}) {
+    const { remote = new Map(), supervisor } = harness;
     const { handlers = {}, takes = {}, failures = [], patience } = options;
     this.options = options;
     this.seed = seed;
@@ -125,18 +132,23 @@ export class Simulation {
     // Start 1 ms early, so that the jobs already exist when runs fall due at `from`. The user's clock never shows that millisecond.
     this.clock = new SimulatedClock(this.span.fromMs - 1, seed, (nowMs) => options.setTime?.(Math.max(nowMs, this.span.fromMs)));
     this.script = new Script(this.span, takes, failures, this.clock.random);
-    this.userCode = new UserCodeRunner(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
+    this.userCode = new UserCodeRunner(
+      patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"),
+      harness.advice,
+    );
     const vault = new Vault();
     vault.take([CLUSTER_KEY]);
-    const executorsOf = (node: string, system: System): ReadonlyMap<string, Executor> =>
-      standIns({ system, handlers, remote, script: this.script, userCode: this.userCode, begun: ({ jobId }) => this.begun(node, jobId) });
+    const parts = { remote, supervisor, script: this.script, userCode: this.userCode };
+    this.executorsWith = (own) => (node, system) =>
+      standIns({ ...parts, system, handlers: own, begun: ({ jobId }) => this.begun(node, jobId) });
+    const executorsOf = this.executorsWith(handlers);
     const executors = executorsOf("", this.clock);
     const machines = machinesOf(options.nodes);
     const jobsMax = Math.min(testingLimits.simulatedJobsMax, options.jobs.length + jobsMore);
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax, vault, types: [...executors.keys()], executorsOf });
-    const backend = simulatedBackend({ cluster: this.cluster, executors, vault, isOver: () => this.isOver });
+    const backend = simulatedBackend({ cluster: this.cluster, executors, workerTypes: this.workerTypes, vault, isOver: () => this.isOver });
     const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_SEED_SALT) };
-    const direct = routeTransport(routesOf(backend, reading));
+    const direct = routeTransport(routesOf(backend, reading), harness.bodyRefused);
     const transport: Transport = {
       ...direct,
       send: async (request) => {
@@ -160,6 +172,11 @@ export class Simulation {
       clock.after(fromMs - clock.nowMs, () => cluster.crashAll());
       clock.after(toMs - clock.nowMs, () => cluster.up());
     }
+  }
+
+  attach(worker: CallingWorker, handlers: StandInParts["handlers"], graceMs: number): () => Promise<void> {
+    for (const type of worker.offer.types) this.workerTypes.add(type);
+    return this.cluster.attach(worker, this.executorsWith(handlers), graceMs);
   }
 
   async run(): Promise<SimulatedRun> {

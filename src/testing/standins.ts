@@ -33,11 +33,15 @@ export type StandInParts = {
   readonly handlers: Readonly<Record<string, SimulatedHandler>>;
   /** Handlers that run in another process, by job type. */
   readonly remote: ReadonlyMap<string, Work>;
+  readonly supervisor: Supervisor | undefined;
   /** Called when an attempt starts. The simulation fails if there are too many attempts. */
   begun(context: RunContext): void;
 };
 
 type Work = (context: RunContext) => Promise<RunOutcome> | RunOutcome;
+
+/** Wraps each call of a handler. `wait` is that of `UserCodeRunner.run`. */
+export type Supervisor = (context: RunContext, wait: (time: Promise<void>) => Promise<void>, run: Work) => Promise<RunOutcome>;
 
 const done = (): RunOutcome => succeeded;
 
@@ -62,7 +66,7 @@ export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
       const other: Work =
         remote === undefined ? work : (context) => parts.userCode.run(`the handler of ${context.jobId}`, () => remote(context));
       const own = handler === undefined ? other : (context: RunContext) => callHandler(parts, type, handler, context);
-      return [type, { type, validate, run: (context) => attempt(parts, own, context) }];
+      return [type, { type, validate, isHandler: handler !== undefined, run: (context) => attempt(parts, own, context) }];
     }),
   );
 }
@@ -83,7 +87,7 @@ async function attempt({ system, script, begun }: StandInParts, work: Work, cont
 }
 
 function callHandler(
-  { system, userCode }: StandInParts,
+  { system, userCode, supervisor }: StandInParts,
   type: string,
   handler: SimulatedHandler,
   context: RunContext,
@@ -98,12 +102,13 @@ function callHandler(
         args.length === 1 ? pass(...args) : given.sleep(...args);
       return handler({ ...given, sleep });
     };
-    return pluginExecutor({ type, run }).run(context);
+    const work: Work = (own) => pluginExecutor({ type, run }).run(own);
+    return supervisor === undefined ? work(context) : supervisor(context, wait, work);
   });
 }
 
 /** Waits in simulated time, and resolves early if the attempt is aborted. */
-function delay(system: System, forMs: number, signal: AbortSignal): Promise<void> {
+export function delay(system: System, forMs: number, signal: AbortSignal): Promise<void> {
   if (forMs <= 0 || signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {
     const end = (): void => {

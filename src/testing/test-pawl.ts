@@ -1,13 +1,13 @@
 // The job library on a simulated cluster, whose clock moves only when the test says so.
 
-import { once } from "node:events";
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatDuration, formatInstant, parseInstant } from "../base/time.ts";
 import type { Client, Execution, TransportRequest } from "../client/index.ts";
-import { createConnection, type LibraryPlatform } from "../library/connection.ts";
+import { createConnection } from "../library/connection.ts";
 import { checkNames, invalid } from "../library/errors.ts";
 import { toHandlers, type AroundHook, type Duration, type JobDefinition, type Pawl } from "../library/exports.ts";
+import { checkDefinition } from "../library/fields.ts";
 import type { HostContext, HostHandler } from "../library/handlers.ts";
 import { ClusterLink } from "../library/link.ts";
 import { workSettings } from "../library/node/work.ts";
@@ -17,14 +17,21 @@ import { limits } from "../limits.ts";
 import { libraryLimits } from "../limits/library.ts";
 import { testingLimits } from "../limits/testing.ts";
 import { realSystem, type System, type Timer } from "../system.ts";
+import { handlerSupervisor, releaseClock } from "./handler-time.ts";
 import { byDueTime } from "./run.ts";
 import { Simulation, type SimulateOptions } from "./simulate.ts";
-import type { StandInParts } from "./standins.ts";
+import { delay, type StandInParts } from "./standins.ts";
+import { TestWorkers, type TestWorkersIo } from "./workers.ts";
 
 /** Options for `testPawl`. */
 export type TestPawlOptions = Pick<SimulateOptions, "seed" | "nodes" | "setTime"> & {
-  /** The definitions to run. Jobs of other types can be enqueued, but they never start. */
+  /** The definitions to run. `work` can add more. Jobs of other types can be enqueued, but they don't start. */
   readonly jobs: readonly JobDefinition[];
+  /**
+   * Makes jobs end as they would on a real cluster: with the concurrency and tags of `work`, the server's limits, and timeouts. Handlers
+   * can await results. Without it, a difference is only a warning.
+   */
+  readonly strict?: boolean | undefined;
   /** Where the clock starts, such as "2027-03-27T00:00:00Z". Defaults to the real time. */
   readonly now?: string | Date | undefined;
   /** Wraps every attempt, as in `work`. */
@@ -41,6 +48,8 @@ export type TestPawl = Pawl & {
   advance(by?: Duration): Promise<void>;
   /** Like `advance`, but up to a time. */
   advanceTo(time: string | Date): Promise<void>;
+  /** Resolves after this much simulated time, or rejects when `signal` aborts. Await it in a mock to make a handler slow. */
+  delay(duration: Duration, options?: { readonly signal?: AbortSignal | undefined }): Promise<void>;
   /** The simulated time. */
   now(): Date;
   /** The runs so far, oldest first, with their status, attempt and error. Pass a definition to get only its runs. */
@@ -53,27 +62,37 @@ export type TestPawl = Pawl & {
  * Starts Pawl's real scheduler in memory, with a clock that your test moves.
  *
  * @example
- * await using pawl = await testPawl({ jobs: [welcome] });
+ * await using pawl = await testPawl({ jobs: [welcome], strict: true });
  * await pawl.enqueue(welcome, { userId: "ann" }, { in: "10m" });
  * await pawl.advance("10m");
  */
 export async function testPawl(options: TestPawlOptions): Promise<TestPawl> {
-  checkNames(options, ["jobs", "now", "around", "namespace", "patience", "seed", "nodes", "setTime"]);
+  checkNames(options, ["jobs", "strict", "now", "around", "namespace", "patience", "seed", "nodes", "setTime"]);
   const stepper = new Stepper(options);
-  const { simulation, link, handlers } = stepper;
+  const { simulation, link, workers } = stepper;
   const { clock, client } = simulation;
   await simulation.start();
-  await stepper.step((nowMs) => nowMs);
-  const work: LibraryPlatform["work"] = async (jobs, own, stop) => {
-    const given = workSettings(link, jobs, own, options.around).handlers;
-    const other = Object.keys(given).find((type) => !Object.hasOwn(handlers, type));
-    if (other !== undefined) throw invalid("jobs", `pass ${other} to testPawl() too`);
-    Object.assign(handlers, given);
-    if (!stop.aborted) await once(stop, "abort");
+  await simulation.pass(clock.nowMs);
+  // Send jobs one at a time, because the batch route uses real timers, which a test may have replaced with fake ones.
+  const connection = createConnection(link, {
+    work: (jobs, own, stop) => workers.work(jobs, own, stop),
+    outcomes: stepper,
+    batchJobsMax: 1,
+  });
+  const close = (): Promise<void> => {
+    workers.close();
+    return connection.close();
   };
   return {
-    // Send jobs one at a time, because the batch route uses real timers, which a test may have replaced with fake ones.
-    ...createConnection(link, { work, outcomes: stepper, batchJobsMax: 1 }),
+    ...connection,
+    close,
+    [Symbol.asyncDispose]: close,
+    async delay(duration, own = {}) {
+      checkNames(own, ["signal"]);
+      const { signal = new AbortController().signal } = own;
+      await delay(clock, durationMsOf(duration, "delay"), signal).then(releaseClock(clock));
+      signal.throwIfAborted();
+    },
     client,
     now: () => new Date(clock.nowMs),
     advance: (by = 0) => stepper.step((nowMs) => nowMs + durationMsOf(by, "advance")),
@@ -86,6 +105,11 @@ export async function testPawl(options: TestPawlOptions): Promise<TestPawl> {
   };
 }
 
+function hasRun(job: JobDefinition): boolean {
+  checkDefinition(job, "jobs");
+  return job.options.run !== undefined;
+}
+
 function instantMs(time: string | Date, field: string): number {
   return parseInstant(String(typeof time === "string" ? time : time?.toJSON?.()), field);
 }
@@ -95,8 +119,12 @@ export class Stepper implements OutcomeSource {
   readonly simulation: Simulation;
   readonly link: ClusterLink;
   readonly system: System;
-  readonly handlers: Record<string, HostHandler>;
+  readonly workers: TestWorkers;
   readonly waiters = new Set<PendingResult>();
+  /** The waiters that are handlers, each with the function that ends its wait for the clock. */
+  private readonly inHandlers = new Map<PendingResult, () => void>();
+  private readonly warned = new Set<string>();
+  private readonly isStrict: boolean;
   private readonly patienceMs: number;
   private readonly endMs: number;
   /** The jobs that were set to run immediately since the last step. */
@@ -106,25 +134,37 @@ export class Stepper implements OutcomeSource {
   private watchdog: Timer | undefined;
 
   constructor(
-    { jobs, now, around, namespace = "default", patience, seed = 1, nodes, setTime }: TestPawlOptions,
+    { jobs, strict = false, now, around, namespace = "default", patience, seed = 1, nodes, setTime }: TestPawlOptions,
     remote?: StandInParts["remote"],
   ) {
     if (!Number.isSafeInteger(seed)) throw invalid("seed", "expected a whole number");
     const fromMs = now === undefined ? realSystem.wallMs() : instantMs(now, "now");
     this.endMs = fromMs + testingLimits.simulatedSpanMaxMs;
     this.patienceMs = durationMsOf(patience ?? testingLimits.simulatedPatienceMs, "patience");
-    this.handlers = toHandlers(jobs, { around });
-    const tags = [...new Set(jobs.flatMap(({ options }) => options.tags ?? []))];
+    if (typeof strict !== "boolean") throw invalid("strict", "expected true or false");
+    if (strict && nodes !== undefined) throw invalid("nodes", "can't be combined with `strict`; pass `concurrency` and `tags` to work()");
+    this.isStrict = strict;
+    const runnable = Array.isArray(jobs) ? jobs.filter(hasRun) : jobs;
+    const handlers = toHandlers(runnable, { around });
+    const onNodes = strict ? {} : handlers;
+    const tags = strict ? [] : [...new Set(jobs.flatMap(({ options }) => options.tags ?? []))];
     const options: SimulateOptions = {
       jobs: [],
-      handlers: Object.fromEntries(jobs.map(({ type }) => [type, (host: HostContext) => this.runHandler(type, host)])),
+      handlers: this.observed(onNodes),
       from: formatInstant(fromMs),
       for: formatDuration(testingLimits.simulatedSpanMaxMs),
       patience: formatDuration(this.patienceMs),
       nodes: nodes ?? [{ tags }],
       setTime,
     };
-    this.simulation = new Simulation(options, seed, testingLimits.steppedJobsMax, remote);
+    const warn = (difference: string): void => this.warn(difference);
+    this.simulation = new Simulation(options, seed, testingLimits.steppedJobsMax, {
+      remote,
+      supervisor: handlerSupervisor(this.patienceMs, strict ? undefined : warn),
+      bodyRefused: remote === undefined ? (error) => this.bodyRefused(error) : undefined,
+      advice: `To let time pass, await pawl.delay()${strict ? "" : ". To await a result in a handler, pass `strict: true`"}`,
+    });
+    for (const { type } of jobs) if (!Object.hasOwn(onNodes, type)) this.simulation.workerTypes.add(type);
     const { clock, transport: direct } = this.simulation;
     const send = (request: TransportRequest): ReturnType<typeof direct.send> => direct.send(request).finally(() => this.noteSet(request));
     const transport = { ...direct, send };
@@ -137,10 +177,33 @@ export class Stepper implements OutcomeSource {
       transport,
       system,
     });
+    const io: TestWorkersIo = {
+      onNodes,
+      warn,
+      nodeTags: typeof nodes === "number" ? [] : (nodes?.flatMap((node) => node.tags ?? []) ?? tags),
+      settingsOf: (given, own) => workSettings(this.link, given, own, around),
+      attach: (worker, own, graceMs) => this.simulation.attach(worker, this.observed(own), graceMs),
+    };
+    this.workers = new TestWorkers(io, strict ? runnable : []);
+  }
+
+  private warn(difference: string): void {
+    if (!this.warned.has(difference)) this.link.options.warn(`on a real cluster, ${difference}. Pass \`strict: true\` to testPawl`);
+    this.warned.add(difference);
+  }
+
+  private bodyRefused(error: PawlError): void {
+    if (this.isStrict) throw error;
+    this.warn(`a request would be refused: ${error.message}`);
+  }
+
+  /** Looks up each handler when it is called, because `work` may replace it. */
+  private observed(handlers: Record<string, HostHandler>): StandInParts["handlers"] {
+    return Object.fromEntries(Object.keys(handlers).map((type) => [type, (host: HostContext) => this.runHandler(handlers[type], host)]));
   }
 
   /** Passes a handler's progress directly to pending `result()` calls. Polling would miss it, as a handler takes no simulated time. */
-  private runHandler(type: string, host: HostContext): unknown {
+  private runHandler(handler: HostHandler | undefined, host: HostContext): unknown {
     const progress = (value: unknown): void => {
       host.progress?.(value);
       const outcome = { done: false, status: "running", progress: JSON.parse(JSON.stringify(value)) as unknown };
@@ -148,7 +211,7 @@ export class Stepper implements OutcomeSource {
     };
     // Always call `sleep` with two arguments. The simulator also accepts `sleep(duration)`, which would pass a test but fail in production.
     const { sleep } = host;
-    return this.handlers[type]?.({ ...host, progress, sleep: sleep && ((name, until) => sleep(name, until)) });
+    return handler?.({ ...host, progress, sleep: sleep && ((name, until) => sleep(name, until)) });
   }
 
   step(target: (nowMs: number) => number): Promise<void> {
@@ -163,6 +226,7 @@ export class Stepper implements OutcomeSource {
     if (toMs < nowMs) throw invalid("advanceTo", `the clock is already at ${formatInstant(nowMs)}, and can't go back`);
     if (toMs > this.endMs) throw invalid("advance", "a test can cover at most ten years");
     this.watchdog?.cancel();
+    this.workers.startDefault();
     const update = async (): Promise<void> => {
       for (const waiter of [...this.waiters]) await readOutcome(this.link, waiter).then(waiter.update, waiter.fail);
     };
@@ -173,7 +237,7 @@ export class Stepper implements OutcomeSource {
       await simulation.pass(toMs + 1, update);
       await simulation.pass(toMs + 1, update);
     }
-    if (this.waiters.size > 0) this.watchdog = realSystem.after(this.patienceMs, () => this.giveUp());
+    if (this.waiters.size > this.inHandlers.size) this.watchdog = realSystem.after(this.patienceMs, () => this.giveUp());
   }
 
   private noteSet({ path, body }: TransportRequest): void {
@@ -193,12 +257,19 @@ export class Stepper implements OutcomeSource {
   }
 
   private giveUp(): void {
-    const advice = "If it runs later or waits for a retry, call advance(). Its definition must be in testPawl's `jobs`";
-    for (const { id, fail } of this.waiters) fail(new PawlError("timeout", `${id} hasn't finished, and the clock stands still. ${advice}`));
+    const advice =
+      "If it runs later or waits for a retry, call advance(). Its definition must be in testPawl's `jobs`, or passed to a work() that has its tags";
+    for (const waiter of this.waiters) {
+      if (!this.inHandlers.has(waiter))
+        waiter.fail(new PawlError("timeout", `${waiter.id} hasn't finished, and the clock stands still. ${advice}`));
+    }
   }
 
   add(waiter: PendingResult): void {
     this.waiters.add(waiter);
+    const resume = this.isStrict ? releaseClock(this.system) : undefined;
+    // The step that runs the handler will update it.
+    if (resume !== undefined) return void this.inHandlers.set(waiter, resume);
     if (this.isCheckQueued) return;
     this.isCheckQueued = true;
     this.step((nowMs) => {
@@ -209,7 +280,9 @@ export class Stepper implements OutcomeSource {
 
   remove(waiter: PendingResult): void {
     this.waiters.delete(waiter);
-    if (this.waiters.size === 0) this.watchdog?.cancel();
+    this.inHandlers.get(waiter)?.();
+    this.inHandlers.delete(waiter);
+    if (this.waiters.size === this.inHandlers.size) this.watchdog?.cancel();
   }
 }
 

@@ -16,11 +16,13 @@ type Call = { readonly what: string; sleeps: number };
 
 export class UserCodeRunner {
   private readonly patienceMs: number;
+  private readonly advice: string;
   private readonly calls = new Set<Call>();
   private setUpUntilMs: number | undefined;
   private changed: () => void = () => undefined;
 
-  constructor(patienceMs: number) {
+  constructor(patienceMs: number, advice = "To let time pass, set the job's duration in `takes`, or await its context's `sleep`") {
+    this.advice = advice;
     this.patienceMs = patienceMs;
   }
 
@@ -85,10 +87,7 @@ export class UserCodeRunner {
 
   private stuck(): PawlError {
     const within = `within ${formatDuration(this.patienceMs)} of real time, and simulated time is stopped until it does`;
-    const instead =
-      this.setUpUntilMs !== undefined
-        ? "No job runs before it returns, so it can't wait for one"
-        : "To let time pass, set the job's duration in `takes`, or await its context's `sleep`";
+    const instead = this.setUpUntilMs !== undefined ? "No job runs before it returns, so it can't wait for one" : this.advice;
     return new PawlError("timeout", `${this.busy?.what} didn't finish ${within}. ${instead}. To wait longer, raise \`patience\``);
   }
 }

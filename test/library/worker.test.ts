@@ -88,6 +88,7 @@ test("a timeout is held back while its handler runs, if the cluster waits and th
     [["overrun"], true, 20],
   ] as const) {
     const { cluster } = await working([() => new Promise(() => undefined)], [...features]);
+    (await cluster.one()).reply(QUIET);
     if (isClosed) void cluster.pawl.close();
     let [seconds, results] = [0, [] as object[]];
     for (; results.length === 0 && seconds < 60; seconds++) {
