@@ -12,6 +12,7 @@ import { shapeOf, shownShapes } from "./job-input/field-schemas.ts";
 import { alert, dependsOn, schedule } from "./schemas.ts";
 import { copyShapes } from "./responses/every-node-schemas.ts";
 import { stepKinds } from "../definition/steps.ts";
+import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
 
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });
@@ -55,7 +56,9 @@ export const resumed = done("resumed");
 export const grown = Type.Object({ status: Type.Literal("grown"), jobs_max: count });
 export const lowered = Type.Object({ status: Type.Literal("lowered") });
 export const confirmed = Type.Object({ status: Type.Literal("confirmed") });
-export const triggered = Type.Object({ status: Type.Literal("triggered"), job_id: text, execution_id: text });
+const repeats = Type.Optional(Type.Enum([...repeatedWorkKinds], { description: "A triggered run repeats a one-off job, or stored steps" }));
+export const triggered = Type.Object({ status: Type.Literal("triggered"), job_id: text, execution_id: text, repeats });
+export const woken = Type.Object({ status: Type.Literal("woken"), job_id: text });
 const skips = Type.Array(
   Type.Object({ at: orNull(instant), by: text, reason: text, requested_at: instant }),
   { description: "Upcoming runs that will be skipped; at is null for the next run of a job with after_end while its time isn't known" },
@@ -243,6 +246,8 @@ const jobFields = {
   revision: count,
   ...shownShapes,
   managed_by: managedBy,
+  actions: Type.Optional(Type.Array(Type.Enum([...jobActionNames]), { description: "With actions=true. Ignores your permissions" })),
+  trigger_repeats: repeats,
   ...copyShapes,
   priority: shapeOf("priority"),
   queue: text,

@@ -53,7 +53,7 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
     }),
     route({
       method: "POST", path: `${one}/wake`, permission: "jobs:trigger", reach: "execution", change: true, audit: "command",
-      summary: "Ends an execution's current sleep early",
+      summary: "Ends an execution's sleep, or its wait for a retry",
       query: noQuery, answers: { 200: answers.executionWoken },
       handle: (call) => steer(backend, call, "wake", "jobs:trigger"),
     }),

@@ -26,7 +26,7 @@ import { nextLink, pageLimit, pagesSummary, read } from "./reading.ts";
 import { deleteQuery, jobChange, jobsQuery, newJob, noQuery, readQuery, triggering, createQuery, type CreateQuery } from "./schemas.ts";
 import { checkSecrets } from "./routes/secrets.ts";
 import { etagOf, firstAnswer, updateJob } from "./routes/update-job.ts";
-import type { JobsQuery, NewJobBody } from "./schemas.ts";
+import { jobQuery, type JobsQuery, type NewJobBody } from "./schemas.ts";
 import { givenInputs } from "./job-input/inputs.ts";
 import { skipRoutes } from "./routes/skips.ts";
 import { refuseCopy } from "./job-input/every-node.ts";
@@ -34,9 +34,10 @@ import { scheduleInWords } from "../schedule/words.ts";
 import { BulkWriter, type CreateMode } from "../jobs/bulk.ts";
 import { modeOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
 import { jobFilterOf } from "./routes/list-filters.ts";
+import { jobGroupRoutes } from "./routes/job-groups.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
-  return [...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system)];
+  return [...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system), ...jobGroupRoutes(backend)];
 }
 
 function fixedRoutes(backend: Backend, system: System): readonly Route[] {
@@ -67,10 +68,11 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
     route({
       method: "GET", path: one, permission: "jobs:read", reach: "job", change: false,
       summary: "Returns a job. A one-off job has the status of its execution",
-      query: readQuery, answers: { 200: answers.job },
+      query: jobQuery, answers: { 200: answers.job },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
+        const question = { kind: "job", jobId, ...(query.actions && { withActions: query.actions }) } as const;
+        const { answer, headers } = await read(backend, origin, question, query.consistency);
         if (answer.job === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
         return { body: presentFor(caller)(answer.job), headers: { ...headers, etag: etagOf(answer.job) } };
       },
@@ -108,6 +110,12 @@ function aroundRoutes(backend: Backend): readonly Route[] {
       summary: "Resumes a paused job",
       query: noQuery, answers: { 200: answers.resumed },
       handle: ({ param, origin }) => changedJob(backend, { kind: "resume", jobId: param("job_id") }, origin),
+    }),
+    route({
+      method: "POST", path: `${one}/wake`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
+      summary: "Ends the backoffs and sleeps of a job's runs, or makes a delayed one-off job due now. Never adds a run",
+      query: noQuery, answers: { 200: answers.woken },
+      handle: ({ param, origin }) => changedJob(backend, { kind: "wake_job", jobId: param("job_id") }, origin),
     }),
     route({
       method: "POST", path: `${one}/trigger`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
@@ -197,9 +205,10 @@ async function list(backend: Backend, system: System, { query, url, origin, call
       kind: "jobs",
       filter: jobFilterOf(query),
       ...(sort && { sort }),
-      limit: Math.min(pageLimit(query.limit), ...most),
+      limit: Math.min(pageLimit(query.limit), ...most, query.actions ? limits.pageDefault : Infinity),
       cursor: query.cursor,
       recent: query.recent,
+      ...(query.actions && { withActions: query.actions }),
     },
     query.consistency,
   );

@@ -62,6 +62,8 @@ export function presentListedJob(view: JobView): Json {
     revision: view.revision,
     ...showFields(spec),
     ...present("managed_by", view.managedBy),
+    ...present("actions", view.actions),
+    ...present("trigger_repeats", view.triggerRepeats),
     ...(spec.class.everyNode && presentEveryNode(view)),
     ...present("waiting_for", view.waitingFor),
     ...(view.recent === undefined ? {} : { recent: runsOf(view.recent).map(presentRecent) }),

@@ -268,6 +268,8 @@ const search = optional(Type.String({ ...searchText, description: SEARCH }));
 /** A filter may name the backup job's namespace and queue, which no change can. */
 const orSystem = (name: "queue" | "namespace", pattern: string): TUnsafe<string> =>
   Type.Unsafe<string>({ ...shapeOf(name), pattern: `${pattern}|^${SYSTEM_NAMESPACE}$` });
+const ACTIONS = "Include the actions that the job offers in its current state";
+export const jobQuery = input({ consistency, actions: optional(Type.Boolean({ description: ACTIONS })) });
 export const jobsQuery = input({
   ...page,
   status: optional(jobStatus),
@@ -283,6 +285,7 @@ export const jobsQuery = input({
   start_time: optional(Type.String({ maxLength: 128, description: "A timestamp to start from, or from/to, where either can be empty" })),
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
   payload: optional(Type.Boolean({ description: `Include payloads. Limits a page to ${limits.payloadPageMax} jobs` })),
+  actions: optional(Type.Boolean({ description: `${ACTIONS}. Limits a page to ${limits.pageDefault} jobs` })),
   sort: optional(Type.Enum([...jobSorts], { description: "A minus reverses the order. Jobs without a next run come last" })),
 });
 const byJob = { namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, search };
@@ -375,7 +378,9 @@ export const newCode = input({ valid_minutes: optional(Type.Integer({ minimum: 1
 
 const ROOM = "Jobs per second. Default: as fast as other work allows";
 export const newOperation = input({
-  action: Type.Enum([...bulkActions], { description: "redrive runs dead letters again" }),
+  action: Type.Enum([...bulkActions], {
+    description: "redrive and put_aside select dead letters. wake ends backoffs, or the waits of the status sleeping or scheduled",
+  }),
   select: input({
     namespace: optional(namespace),
     labels: optional(labelsUpTo(limits.operationLabelsMax)),
@@ -387,7 +392,7 @@ export const newOperation = input({
     status: optional(jobStatus),
     queue: optional(queueName),
     job_type: optional(jobType),
-    paused: optional(Type.Boolean({ description: "For trigger and redrive: false leaves out paused jobs" })),
+    paused: optional(Type.Boolean({ description: "false leaves out paused jobs. Not for pause, resume or cancel" })),
   }),
   all: optional(Type.Boolean({ description: "Required if `select` is empty" })),
   rate: optional(Type.Integer({ minimum: 1, maximum: limits.operationRateMax, description: ROOM })),
@@ -395,6 +400,7 @@ export const newOperation = input({
   running: optional(Type.Enum(["leave", "cancel"], { description: "For cancel: what happens to running executions" })),
   dependants: optional(Type.Enum(["cancel"], { description: "For cancel: also cancel the jobs that run after them" })),
   steps,
+  reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "For put_aside: stored with each execution" })),
 });
 export const backfill = input({
   from: instant,

@@ -40,6 +40,7 @@ import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trig
 import { resultCalls } from "./results.ts";
 import { backupCalls } from "./backups.ts";
 import { BACKUP_JOB } from "../definition/backup-job.ts";
+import { jobGroupCalls } from "./job-groups.ts";
 
 const API = "/api/v1";
 
@@ -82,6 +83,7 @@ export function createClient(options: ClientOptions) {
     apply: applyCalls(json),
     queues: queueCalls(caller, json),
     operations: operationCalls(json),
+    jobGroups: jobGroupCalls(json),
     ...surveyCalls(json, queryOf),
     secrets: secretCalls(caller, json),
     calendars: calendarCalls({ json, queryOf }),
@@ -168,6 +170,8 @@ function jobCalls(caller: Caller, json: Json, system: System) {
       change<Changed<"updated">>("POST", path(jobId, "/rollback"), options, { to }),
     pause: (jobId: string, options?: ChangeOptions) => change<Changed<"paused">>("POST", path(jobId, "/pause"), options),
     resume: (jobId: string, options?: ChangeOptions) => change<Changed<"resumed">>("POST", path(jobId, "/resume"), options),
+    /** Ends a backoff, a sleep or a one-off job's delay, without adding a run. Rejects with the code "conflict" if there is none. */
+    wake: (jobId: string, options?: ChangeOptions) => change<Changed<"woken">>("POST", path(jobId, "/wake"), options),
     /** Starts an extra run now. */
     trigger: (jobId: string, options?: TriggerOptions) =>
       change<Triggered>("POST", path(jobId, "/trigger"), options, options?.inputs && { inputs: options.inputs }),
@@ -180,7 +184,7 @@ function jobCalls(caller: Caller, json: Json, system: System) {
     backfill: (jobId: string, range: Backfill, options?: ChangeOptions) =>
       change<Operation>("POST", path(jobId, "/backfill"), options, range),
     /** Returns the job with its status and payload. Rejects with the code "not_found" if there is none. */
-    get: (jobId: string, read: ReadOptions = {}) => json<Job>({ method: "GET", path: path(jobId, queryOf(read)) }),
+    get: (jobId: string, read: ReadOptions & { actions?: boolean } = {}) => get<Job>(jobId, queryOf(read)),
     /** Those of many jobs that there are, by their ids. */
     find: (jobIds: Iterable<string>, read: ReadOptions = {}): Promise<Map<string, Job>> =>
       findAll(caller, json, jobIds, read),
@@ -376,7 +380,7 @@ function executionCalls(caller: Caller, json: Json) {
     page: (filter: ExecutionFilter & PageOptions = {}) => page<Execution>(caller, `${API}/executions`, filter),
     cancel: (executionId: string, { idempotencyKey }: ChangeOptions = {}) =>
       json<CancelledExecution>({ method: "POST", path: path(executionId, "/cancel"), change: true, idempotencyKey }),
-    /** Ends the run's current sleep early. Rejects with the code "conflict" if it isn't sleeping. */
+    /** Ends the run's sleep, or its wait for a retry. Rejects with the code "conflict" if it is in neither. */
     wake: (executionId: string, { idempotencyKey }: ChangeOptions = {}) =>
       json<WokenExecution>({ method: "POST", path: path(executionId, "/wake"), change: true, idempotencyKey }),
     /** For targets: whether the work that came with this fencing token may still be done for it. */

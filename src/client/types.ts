@@ -165,7 +165,7 @@ export type Changed<Status extends string> = { status: Status; job_id: string; m
 export type Submitted = Changed<"submitted"> & { next_run?: string; timezone?: string };
 export type Upserted = Override<Submitted, { status: "submitted" | Shape<typeof answers.existing>["status"]; receipt?: string }>;
 export type UpsertOptions = ChangeOptions & Input<Shape<typeof schemas.createQuery>> & { if_exists: "keep" | "replace" };
-export type Triggered = Changed<"triggered"> & { execution_id: string };
+export type Triggered = Changed<"triggered"> & { execution_id: string; repeats?: "job" | "steps" };
 export type WokenExecution = Shape<typeof answers.executionWoken>;
 export type CancelledExecution = Shape<typeof answers.executionCancelled>;
 

@@ -61,6 +61,8 @@ export const commandKind = {
   wake: 97,
   pod: 98,
   adopt: 99,
+  wakeJob: 120,
+  summarize: 121,
 } as const;
 
 export type * from "./commandtypes.ts";
@@ -273,7 +275,7 @@ function encodeUpkeep(out: ByteWriter, command: Upkeep): void {
 
 type Long = Extract<Command, { kind: "begin" | "step" | "finish" }>;
 type Small =
-  | Long | Extract<Command, { kind: "triggerWith" | "skip" | "storeSteps" | "wake" | "pod" | "adopt" }>
+  | Long | Extract<Command, { kind: "triggerWith" | "skip" | "storeSteps" | "wake" | "pod" | "adopt" | "wakeJob" | "summarize" }>
   | Extract<Command, { kind: "calendar" | "cancel" | "pause" | "resume" | "trigger" | "cancelExecution" | "grow" }>;
 
 function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: "copies" }>): void {
@@ -281,6 +283,7 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
   if (command.kind === "begin" || command.kind === "step" || command.kind === "finish") return encodeOperation(out, command);
   putKey(out, command.key);
   if (command.kind === "pod") return out.string(command.text);
+  if (command.kind === "wakeJob" || command.kind === "summarize") return out.string(command.jobId);
   if (command.kind === "storeSteps") {
     out.u32(command.session);
     return out.string(JSON.stringify(command.writes));

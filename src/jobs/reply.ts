@@ -2,11 +2,12 @@
 
 import type { ErrorCode } from "../base/errors.ts";
 import type { Receipt } from "./results.ts";
+import type { RepeatedWork } from "../definition/actions.ts";
 
 /** Order is part of the stored form of Idempotency-Keys. */
 export const doneWords = [
   "submitted", "updated", "cancelled", "paused", "resumed", "triggered", "cancelling", "confirmed", "changed", "lowered",
-  "redriven", "put_aside", "muted", "saved", "begun", "woken",
+  "redriven", "put_aside", "muted", "saved", "begun", "woken", "summarizing",
 ] as const;
 
 /** A job of a batch that was refused: its place in the batch, from 0. */
@@ -30,6 +31,7 @@ export type Reply =
       readonly existing?: readonly ExistingJob[];
       /** The name under which `pawl apply` manages the job. */
       readonly managedBy?: string;
+      readonly repeats?: RepeatedWork;
     }
   | { readonly kind: "refused"; readonly code: ErrorCode; readonly message: string; readonly field?: string }
   /** What the command was computed from has changed: the leader computes it again (H1). */

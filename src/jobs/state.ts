@@ -184,8 +184,9 @@ export class State {
   /** Who asked for the change that is being applied. Not state. */
   changedBy: string | undefined;
   appliedBy: AppliedBy | undefined;
-  /** Failures that were run again, and jobs that `if_exists` kept or replaced, in entries that this process applied. Not state. */
+  /** Redrives, waits that were ended, and jobs that `if_exists` kept or replaced, in entries that this process applied. Not state. */
   redriven = 0;
+  woken = 0;
   kept = 0;
   replaced = 0;
   /** Jobs that ended and are kept. */

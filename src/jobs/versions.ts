@@ -47,6 +47,7 @@ export const ownVersions: Versions = {
     .set(commandKind.replace, 4)
     .set(commandKind.storeSteps, 4).set(commandKind.wake, 4)
     .set(commandKind.pod, 4).set(commandKind.adopt, 4)
+    .set(commandKind.wakeJob, introducedIn.wakeAnyWait).set(commandKind.summarize, introducedIn.groupActions)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
     .set(planType.paused, introducedIn.lifeCycleRules),
@@ -142,6 +143,11 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   const { namespace } = change.kind === "create" ? change.spec : change.kind === "secret" ? change : {};
   if (namespace === SYSTEM_NAMESPACE) needs.push({ version: 4, field: "a backup schedule" });
   if (change.kind === "pod") needs.push({ version: 4, field: "pods" });
+  if (change.kind === "wake_job") needs.push({ version: introducedIn.wakeAnyWait, field: "waking a job" });
+  if (change.kind === "summarize") needs.push({ version: introducedIn.groupActions, field: "summarizing again" });
+  if (change.kind === "operate" && (change.action === "wake" || change.action === "put_aside")) {
+    needs.push({ version: introducedIn.wakeAnyWait, field: "action", value: change.action });
+  }
   if (change.kind === "skip") needs.push({ version: 3, field: "skip" });
   if (change.kind === "trigger" && change.inputs !== undefined) needs.push({ version: 3, field: "inputs" });
   if (change.kind === "save") needs.push({ version: 2, field: "checkpoint" });

@@ -31,6 +31,7 @@ import type { ResultAnswer, ResultQuestion } from "./results.ts";
 import type { AttemptView, StepView, Usage } from "./views/attemptviews.ts";
 import type { BackupStatus } from "./backups.ts";
 import type { HealthReport, NodeSettings } from "./health/facts.ts";
+import type { OfferedActions, RepeatedWork } from "../definition/actions.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 export type { AttemptView, ExecutionFilter, ExecutionViewStatus, JobFilter, JobViewStatus, Usage };
@@ -117,6 +118,7 @@ export type ChangeReply = {
   /** Jobs of a batch that were not made, by their place in it. */
   readonly refused?: readonly RefusedJob[] | undefined;
   readonly existing?: readonly ExistingJob[] | undefined;
+  readonly repeats?: RepeatedWork | undefined;
   /** The name under which `pawl apply` manages the job that was changed. */
   readonly managedBy?: string | undefined;
 };
@@ -142,7 +144,7 @@ export type Query = Question & { readonly reader?: number | undefined };
 
 type Question =
   /** If a run has been due since before `overdueBeforeMs`, the leader is asked whether its nodes are reachable. */
-  | { readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number }
+  | { readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number; readonly withActions?: true }
   | {
       readonly kind: "jobs";
       readonly filter: JobFilter;
@@ -151,6 +153,7 @@ type Question =
       readonly cursor?: string | undefined;
       /** How many of the newest executions to show of each. */
       readonly recent?: number | undefined;
+      readonly withActions?: true;
     }
   | SurveyQuestion
   | { readonly kind: "execution"; readonly executionId: string; readonly withAttempts?: boolean; readonly withSteps?: boolean }
@@ -167,7 +170,7 @@ type Question =
   | ({ readonly kind: "operations"; readonly number?: number | undefined } & Within)
   | ({ readonly kind: "due_times" } & DueTimesAsked)
   | { readonly kind: "namespaces" }
-  | ({ readonly kind: "job_types" } & Within)
+  | ({ readonly kind: "job_types" } & Within) | { readonly kind: "type_names" }
   /** Their names, in order; with what is sealed where a face needs it. */
   | {
       readonly kind: "secrets";
@@ -243,7 +246,7 @@ export type QueueView = {
   readonly oldestDueAtMs: number | undefined;
 };
 
-export type JobView = Remembered & {
+export type JobView = Remembered & Partial<OfferedActions> & {
   readonly jobId: string;
   /** Log index of its creation. */
   readonly uid: number;
@@ -477,6 +480,7 @@ export type Answer =
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }
   | { readonly kind: "namespaces"; readonly namespaces: readonly NamespaceView[] }
   | { readonly kind: "job_types"; readonly types: readonly JobTypeView[] }
+  | { readonly kind: "type_names"; readonly names: readonly string[] }
   | { readonly kind: "audit"; readonly page: Page<StoredAuditRecord> }
   | { readonly kind: "secrets"; readonly page: Page<SecretView> }
   | { readonly kind: "calendars"; readonly calendars: readonly CalendarView[] }

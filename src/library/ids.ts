@@ -5,9 +5,10 @@ import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
 import { invalid } from "./errors.ts";
 import type { JobReference } from "./types.ts";
+import { derivedId, sha256 } from "../base/derived-ids.ts";
 
-const ID_MAX_CHARS = 128;
-const READABLE_CHARS = 83;
+export { derivedId };
+
 const LABEL_DIGITS = 32;
 const encoder = new TextEncoder();
 
@@ -16,15 +17,6 @@ export function keyText(key: unknown): string {
   if (typeof key !== "string" || key === "") throw invalid("key", "expected a whole number, or a text that isn't empty");
   if (!key.isWellFormed()) throw invalid("key", "has an unpaired Unicode surrogate");
   return key;
-}
-
-/**
- * Builds a job id from the namespace, type, key and any further parts. An id that is too long is truncated, and ends in "::" and a hash. No
- * part is empty, so no other id contains "::".
- */
-export async function derivedId(...parts: readonly string[]): Promise<string> {
-  const id = parts.map((part) => part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"))).join(":");
-  return id.length <= ID_MAX_CHARS ? id : `${id.slice(0, READABLE_CHARS)}::${await sha256(id)}`.slice(0, ID_MAX_CHARS);
 }
 
 export async function groupLabel(summaryType: string | null, payloads: readonly unknown[]): Promise<string> {
@@ -37,14 +29,6 @@ function sortedJson(value: unknown): string {
   if (!isObject(value)) return JSON.stringify(value ?? null);
   const names = Object.keys(value).sort();
   return `{${names.map((name) => `${JSON.stringify(name)}:${sortedJson(value[name])}`).join(",")}}`;
-}
-
-async function sha256(text: string): Promise<string> {
-  return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", encoder.encode(text))), "");
-}
-
-function hex(bytes: Uint8Array, prefix: string): string {
-  return Array.from(bytes, (byte) => prefix + byte.toString(16).padStart(2, "0")).join("");
 }
 
 const HEX_CODES = encoder.encode("0123456789abcdef");

@@ -18,6 +18,13 @@ export const operationLimits = {
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,
   operationRefusalsMax: 10,
+  /** How far down a chain a bulk deletion looks for the dependents that it must delete first. */
+  deletedChainDepthMax: 1_000,
+  /** How many of a job's newest runs a trigger searches for stored steps. Never change it, because the reply is stored. */
+  repeatCheckRunsMax: 16,
+  /** How many items of a group, or dead letters, are cancelled or set aside at once. */
+  groupCancelsAtOnce: 64,
+  asidesAtOnce: 32,
   operationLabelsMax: 8,
   operationRateMax: 10_000_000,
 

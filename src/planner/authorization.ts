@@ -22,6 +22,7 @@ import { authorizeManage } from "./managed.ts";
 import { selectionText } from "./operations.ts";
 import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 import { BACKUP_JOB, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
+import { permissionFor } from "../jobs/tables/operations.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
@@ -56,6 +57,8 @@ const jobActions: Readonly<Partial<Record<Change["kind"], readonly [action: stri
   pause: ["job.pause", "jobs:write"],
   resume: ["job.resume", "jobs:write"],
   trigger: ["job.trigger", "jobs:trigger"],
+  wake_job: ["job.wake", "jobs:trigger"],
+  summarize: ["job.summarize", "jobs:trigger"],
   skip: ["job.skip", "jobs:write"],
   redrive: ["job.redrive", "jobs:trigger"],
   put_aside: ["job.put_aside", "jobs:trigger"],
@@ -234,7 +237,7 @@ class Authorizer {
 
   /** Fails early if the caller isn't allowed to change any of the selected jobs. Individual jobs are checked later. */
   private ofOperation({ action, select, isDry }: Extract<Plannable, { kind: "operate" }>): AuditTold {
-    const [, permission] = jobActions[action] as readonly [string, Permission];
+    const permission = permissionFor(action);
     const { namespace } = select;
     if (namespace !== undefined && this.rights.may("jobs:read", namespace)) this.need(permission, namespace);
     else if (!this.rights.mayAnywhere(permission)) this.need(permission, "*");
@@ -247,7 +250,7 @@ class Authorizer {
     const told = { book: "work", action: "operation.cancel", target: String(number) } as const;
     const operation = this.state.operations.rows.get(number);
     if (operation === undefined || operation.by.principal === this.name) return told;
-    const [, permission] = jobActions[operation.action] as readonly [string, Permission];
+    const permission = permissionFor(operation.action);
     this.need(permission, operation.select.namespace ?? "*");
     return told;
   }

@@ -101,6 +101,9 @@ export function planChange(
     const sequence = parseExecutionId(state.idSpace, change.executionId) ?? 0;
     return { settle: undefined, command: { kind: change.kind === "wake" ? "wake" : "cancelExecution", key, sequence } };
   }
+  if (change.kind === "wake_job" || change.kind === "summarize") {
+    return { settle: undefined, command: { kind: change.kind === "wake_job" ? "wakeJob" : "summarize", key, jobId: change.jobId } };
+  }
   const job = jobOf(state, change);
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
@@ -120,7 +123,7 @@ function jobOf(state: State, change: JobChange): number {
 }
 
 type OtherKinds =
-  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod"
+  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod" | "wake_job" | "summarize"
   | "create" | "create_many" | "cancel_execution" | "confirm_clock" | "set" | "redrive" | "put_aside" | "principal" | "record"
   | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation" | "grow";
 type JobChange = Exclude<Plannable, { kind: OtherKinds }>;

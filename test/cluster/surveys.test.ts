@@ -211,7 +211,8 @@ test("a preview describes the jobs that the operation then changes", async () =>
     const changed = before.filter((job) => !after.has(stateOf(job)));
     const [operation] = state.operations.rows.values();
     const paused = changed.filter((job) => job.spec.paused).length;
-    assert.deepEqual(summed(parts), { total: operation?.done, refused: operation?.refused, paused, managed: 0 });
+    const repeated = action === "trigger" && { repeated: changed.filter((job) => job.spec.schedule.kind === "at").length };
+    assert.deepEqual(summed(parts), { total: operation?.done, refused: operation?.refused, paused, managed: 0, ...repeated });
     for (const jobId of parts.flatMap(({ sample }) => sample)) assert.ok(idsOf(changed).includes(jobId), jobId);
   });
   await fc.assert(property, { numRuns });
@@ -265,6 +266,8 @@ test("a deletion's preview refuses a job that others will still run after", asyn
   play.add("R-early", following("Root"));
   assert.deepEqual(await counted(), [["R-early", "Report-1", "Root"], 0]);
   play.add("R-late", following("R-early"));
+  assert.deepEqual(await counted(), [["R-early", "Report-1", "Root", "R-late"], 0]);
+  play.add("unselected", following("R-early"));
   assert.deepEqual(await counted(), [["Report-1", "R-late"], 2]);
   assert.deepEqual(await counted("cancel"), [["R-early", "Report-1", "Root", "R-late"], 0]);
 });

@@ -37,6 +37,10 @@ submitter  job        DELETE /api/v1/jobs/JOB/skip
 submitter  job        POST   /api/v1/jobs/JOB/pause
 submitter  job        POST   /api/v1/jobs/JOB/resume
 submitter  job        POST   /api/v1/jobs/JOB/trigger
+submitter  job        POST   /api/v1/jobs/JOB/wake
+viewer     list       GET    /api/v1/job-groups?job_type=noop&key=k&namespace=NS
+submitter  list       POST   /api/v1/job-groups/cancel               {"job_type":"noop","key":"k","namespace":"NS"}
+submitter  list       POST   /api/v1/job-groups/summarize            {"job_type":"noop","key":"k","namespace":"NS"}
 viewer     job        GET    /api/v1/jobs/JOB/executions
 viewer     job        GET    /api/v1/jobs/JOB/occurrences
 viewer     job        GET    /api/v1/jobs/JOB/result

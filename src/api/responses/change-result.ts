@@ -15,12 +15,15 @@ export async function changed(backend: Backend, change: Change, origin: ChangeOr
 function replyBody(reply: ChangeReply, change: Change): Readonly<Record<string, string>> {
   if (change.kind === "save" || change.kind === "wake") return { status: reply.status, execution_id: change.executionId };
   if (change.kind === "cancel_execution") return { status: reply.status, execution_id: reply.executionId ?? change.executionId };
+  // Waking a managed job changes nothing that an apply would undo.
+  if (change.kind === "wake_job" || change.kind === "summarize") return { status: reply.status, job_id: change.jobId };
   const hasNewRun = (change.kind === "trigger" || change.kind === "redrive") && reply.executionId !== undefined;
   const jobId = reply.jobId ?? ("jobId" in change ? change.jobId : undefined);
   return {
     status: reply.status,
     ...(jobId === undefined ? {} : { job_id: jobId }),
     ...(hasNewRun ? { execution_id: reply.executionId } : {}),
+    ...(reply.repeats && { repeats: reply.repeats }),
     ...(reply.managedBy === undefined ? {} : { managed_by: reply.managedBy }),
   };
 }

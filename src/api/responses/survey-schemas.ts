@@ -4,7 +4,7 @@ import Type from "typebox";
 import { count, input, text } from "../../protocol/schema-parts.ts";
 import { executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
 
-const { limit, job_ids: _ids, recent: _recent, payload: _payload, sort: _sort, ...ofJobs } = jobsQuery.properties;
+const { limit, job_ids: _ids, recent: _recent, payload: _payload, sort: _sort, actions: _actions, ...ofJobs } = jobsQuery.properties;
 const { limit: _limit, ...ofExecutions } = executionsQuery.properties;
 const { consistency, cursor, namespace, search } = ofJobs;
 const { action, select, steps, dependants } = newOperation.properties;
@@ -28,6 +28,7 @@ export const operationPreview = Type.Object({
   refused: count,
   paused: count,
   managed: count,
+  repeated: Type.Optional(Type.Integer({ minimum: 0, description: "For trigger: one-off jobs, and jobs with stored steps" })),
   sample: Type.Array(text),
   ...progress,
 });

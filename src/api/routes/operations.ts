@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { BackfillSpec, Selection } from "../../jobs/tables/operations.ts";
+import { selectsDeadLetters, type BackfillSpec, type Selection } from "../../jobs/tables/operations.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -22,7 +22,7 @@ export function operationRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       ...changes("POST", path, "jobs:trigger", "any"),
-      summary: "Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id",
+      summary: "Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs",
       body: newOperation,
       answers: { 202: answers.operation },
       handle: (call) => begin(backend, call),
@@ -112,7 +112,7 @@ function throwNotFound(id: string): never {
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
-  const { action, all, rate, dry_run: isDry, running, dependants, steps } = body;
+  const { action, all, rate, dry_run: isDry, running, dependants, steps, reason } = body;
   const select = selectionOf(body);
   if (Object.keys(select).every((name) => name === "paused") && select.paused !== true && all !== true) {
     const problem = select.paused === undefined ? "is empty" : "only leaves out paused jobs";
@@ -124,7 +124,10 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   }
   if (action !== "redrive" && steps !== undefined)
     throw new PawlError("unprocessable", "steps: only applies to redrive", { field: "steps" });
+  if (action !== "put_aside" && reason !== undefined)
+    throw new PawlError("unprocessable", "reason: only applies to put_aside", { field: "reason" });
   const also = {
+    ...(reason && { note: reason }),
     ...(running === "cancel" ? { running } : {}),
     ...(dependants === undefined ? {} : { dependants }),
     ...(steps && { steps }),
@@ -138,15 +141,16 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
 
 export function selectionOf({ action, select }: Pick<NewOperationBody, "action" | "select">): Selection {
   const { job_type: jobType, last_status: lastStatus, start_time: start, ...others } = select;
-  if (action === "redrive" && start !== undefined) {
-    throw new PawlError("unprocessable", "select.start_time: a redrive can't select by the next run", { field: "select.start_time" });
+  const subject = action === "redrive" ? "a redrive" : "setting aside";
+  if (selectsDeadLetters(action) && start !== undefined) {
+    throw new PawlError("unprocessable", `select.start_time: ${subject} can't select by the next run`, { field: "select.start_time" });
   }
-  if (action === "redrive" && lastStatus !== undefined) {
+  if (selectsDeadLetters(action) && lastStatus !== undefined) {
     const field = "select.last_status";
-    throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
+    throw new PawlError("unprocessable", `${field}: ${subject} selects dead letters, so it can't select by the last run`, { field });
   }
-  if (select.paused !== undefined && action !== "trigger" && action !== "redrive") {
-    throw new PawlError("unprocessable", "select.paused: only applies to trigger and redrive", { field: "select.paused" });
+  if (select.paused !== undefined && action !== "trigger" && action !== "wake" && !selectsDeadLetters(action)) {
+    throw new PawlError("unprocessable", "select.paused: only applies to trigger, wake, redrive and put_aside", { field: "select.paused" });
   }
   const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
   return Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));

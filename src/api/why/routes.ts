@@ -25,6 +25,7 @@ import { checkZone, TimeFormatter, parseMoment, type Moment } from "./moment.ts"
 import { explainCopiesAt, explainCopiesNow, explainNoCopies } from "./every-node.ts";
 import { hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
+import { offeredStep } from "./offered.ts";
 
 const PAGES_MAX = 8;
 /** When a run was skipped because another was still in progress, search this many earlier runs for that other run. */
@@ -39,7 +40,8 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
       answers: { 200: answers.why },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const { answer, headers } = await read(backend, origin, jobQuery(jobId, system.wallMs()), query.consistency);
+        const question = { ...jobQuery(jobId, system.wallMs()), withActions: true } as const;
+        const { answer, headers } = await read(backend, origin, question, query.consistency);
         const { job: stored } = answer;
         if (stored === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
         const { job, past: changes } = await withDays(backend, stored, fullHistory(stored));
@@ -128,14 +130,15 @@ async function loadRuns(
   return { ...facts, runs, beside };
 }
 
-function present(job: JobView, { code, text, next, dueAtMs, run }: Cause, atMs: number, timezone: string): Json {
+function present(job: JobView, cause: Cause, atMs: number, timezone: string): Json {
+  const { code, text, dueAtMs, run } = cause;
   return {
     job_id: job.jobId,
     at: formatInstant(atMs),
     timezone,
     code,
     text,
-    next_step: next,
+    next_step: offeredStep(job, cause),
     due_at: dueAtMs === undefined ? null : formatInstant(dueAtMs),
     execution: run === undefined ? null : presentExecution(run),
     ...(job.waitingFor && { waiting_for: job.waitingFor }),

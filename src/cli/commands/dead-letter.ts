@@ -1,5 +1,5 @@
 // `pawl dead-letter`: lists, redrives and sets aside jobs whose latest run failed with no retries left.
-// (D1) `redrive --all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
+// (D1) `--all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -27,7 +27,9 @@ type FilterOptions = GlobalOptions &
     readonly prefix?: string;
   };
 type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean };
-type RedriveOptions = FilterOptions & StepFlags & { readonly all?: boolean; readonly dryRun?: boolean };
+type TargetOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?: boolean };
+type RedriveOptions = TargetOptions & StepFlags;
+type AsideOptions = TargetOptions & { readonly reason: string };
 
 const examples = `
 Examples:
@@ -54,14 +56,12 @@ export function addDeadLetter(program: Command, context: Context): void {
     .option("--dry-run", "list the jobs without running them")
     .addHelpText("after", examples)
     .action((ids: string[], options: RedriveOptions) => redrive(ids, options, context));
-  group
-    .command("aside")
-    .argument("<job>")
-    .description("set a dead letter aside as handled; the job keeps its schedule")
+  addFilter(group.command("aside").argument("[job...]"))
+    .description("set dead letters aside as handled; the jobs keep their schedules")
+    .option("--all", "all dead letters, or all that match the filters")
+    .option("--dry-run", "list the jobs without setting them aside")
     .requiredOption("--reason <text>", "a note for others")
-    .action(async (id: string, options: GlobalOptions & { readonly reason: string }) => {
-      showDone(await context.connect(options).deadLetters.putAside(id, options.reason), options, context);
-    });
+    .action((ids: string[], options: AsideOptions) => setAside(ids, options, context));
 }
 
 function addFilter(command: Command): Command {
@@ -157,10 +157,59 @@ function ignoreMissing(error: unknown): readonly Output[] {
   throw error;
 }
 
-async function redrive(ids: readonly string[], options: RedriveOptions, context: Context): Promise<void> {
+function checkTargets(ids: readonly string[], options: TargetOptions): void {
   const isFiltered = Object.keys(filterOf(options)).length > 0;
   if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
   if (ids.length === 0 && !options.all) throw new PawlError("invalid", "name the jobs, or use --all for all dead letters");
+}
+
+async function setAside(ids: readonly string[], options: AsideOptions, context: Context): Promise<void> {
+  checkTargets(ids, options);
+  const { deadLetters } = context.connect(options);
+  const [only, second] = ids;
+  if (only !== undefined && second === undefined && !options.dryRun)
+    return showDone(await deadLetters.putAside(only, options.reason), options, context);
+  const found = options.all
+    ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax })
+    : lookUp([...new Set(ids)], deadLetters);
+  if (options.dryRun) return previewAside(found, options, context);
+  const shown = progress(context.io, "aside", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
+  const refused: AllRedriven["refused"][number][] = [];
+  let count = 0;
+  const setOneAside = async ({ job_id, execution_id: runId }: Target): Promise<void> => {
+    try {
+      await deadLetters.putAside(job_id, options.reason, { execution_id: runId ?? undefined });
+      count++;
+    } catch (error) {
+      if (!isAboutOneJob(error)) throwPartial(error, `at least ${count} were already set aside; it's safe to repeat the command`);
+      refused.push({ job_id, code: error.code, message: error.message });
+    }
+  };
+  for await (const letters of inGroups<Target>(found, limits.asidesAtOnce)) {
+    await Promise.all(letters.map(setOneAside));
+    shown.at(count + refused.length);
+  }
+  shown.end();
+  printResult("put_aside", count, refused, options, context);
+}
+
+function isAboutOneJob(error: unknown): error is PawlError {
+  return (
+    error instanceof PawlError && error.outcome === "rejected" && ["not_found", "conflict", "superseded", "forbidden"].includes(error.code)
+  );
+}
+
+async function previewAside(found: AsyncIterable<Target>, { json }: GlobalOptions, { io, out }: Context): Promise<void> {
+  const jobs: string[] = [];
+  let count = 0;
+  for await (const { job_id: id, execution_id: runId } of found) if (runId !== undefined && count++ < SHOWN_MAX) jobs.push(id);
+  if (json) return out.json({ would_put_aside: count, jobs });
+  for (const id of jobs) out.line(plain(id));
+  io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "dead letter")} would be set aside\n`);
+}
+
+async function redrive(ids: readonly string[], options: RedriveOptions, context: Context): Promise<void> {
+  checkTargets(ids, options);
   const { deadLetters } = context.connect(options);
   const choice = stepChoice(options);
   const [only, second] = ids;
@@ -231,26 +280,32 @@ async function redriveAll(
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
     // Pass the execution id, so a newer failure isn't redriven by mistake (D1).
     const targets = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
-    const done = await deadLetters.redriveAll(targets, stepChoice(options)).catch((error: unknown) => throwPartial(error, redriven));
+    const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
+    const done = await deadLetters.redriveAll(targets, stepChoice(options)).catch((error: unknown) => throwPartial(error, hint));
     redriven += done.redriven;
     paused += jobs.filter((job) => job.paused && !done.refused.some(({ job_id: id }) => id === job.job_id)).length;
     refused.push(...done.refused);
     shown.at(redriven + refused.length);
   }
   shown.end();
-  printResult(redriven, refused, options, context);
+  printResult("redriven", redriven, refused, options, context);
   if (!options.json) notePaused(paused, context.io);
 }
 
-function throwPartial(error: unknown, redriven: number): never {
+function throwPartial(error: unknown, hint: string): never {
   if (!(error instanceof PawlError)) throw error;
-  const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
   throw new PawlError(error.code, `${error.message}; ${hint}`, { outcome: error.outcome, cause: error });
 }
 
-function printResult(redriven: number, refused: AllRedriven["refused"], { json }: GlobalOptions, { io, out, exit }: Context): void {
-  if (json) out.json({ redriven, refused });
-  else out.line(`redriven ${redriven}${refused.length === 0 ? "" : `, refused ${refused.length}`}`);
+function printResult(
+  status: "redriven" | "put_aside",
+  count: number,
+  refused: AllRedriven["refused"],
+  { json }: GlobalOptions,
+  { io, out, exit }: Context,
+): void {
+  if (json) out.json({ [status]: count, refused });
+  else out.line(`${status === "redriven" ? status : "set aside"} ${count}${refused.length === 0 ? "" : `, refused ${refused.length}`}`);
   if (refused.length === 0) return;
   exit(exitCodes.refused);
   if (json) return;

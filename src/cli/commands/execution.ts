@@ -54,7 +54,7 @@ export function addExecution(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     showDone(await context.connect(options).executions.cancel(id), options, context);
   });
-  const wake = execution.command("wake").argument("<execution>").description("end a run's current sleep now");
+  const wake = execution.command("wake").argument("<execution>").description("end a run's sleep, or retry it now");
   wake.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     showDone(await context.connect(options).executions.wake(id), options, context);

@@ -3,7 +3,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { BulkAction, Client } from "../../client/index.ts";
+import type { Client, Triggered } from "../../client/index.ts";
 import type { Context } from "../context.ts";
 import { exitCodeOf } from "../exitcodes.ts";
 import { refusalText } from "../format/error-messages.ts";
@@ -14,12 +14,14 @@ import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 
-type Done = { readonly job_id: string };
+type Done = Pick<Triggered, "job_id" | "repeats"> & { readonly execution_id?: string };
+type JobAction = (typeof actions)[number][1];
 type Options = BulkFlags & StepFlags & { readonly set?: readonly string[] };
 type Failure = { readonly id: string; readonly error: PawlError };
 
 const actions = [
   ["trigger", "trigger", "run a job now, even if it is paused"],
+  ["wake", "wake", "retry a job now, or end its sleep or delay, without adding a run"],
   ["pause", "pause", "stop scheduling a job until you resume it"],
   ["resume", "resume", "schedule a paused job again"],
   ["redrive", "redrive", "run a job again after its last run failed, even if it is paused"],
@@ -45,7 +47,15 @@ export function addSwitches(job: Command, context: Context): void {
   }
 }
 
+const wakeExamples = `
+Examples:
+  pawl job wake report                           end its backoff, sleep or delay
+  pawl job wake --type mail                      retry these jobs now
+  pawl job wake --type mail --status sleeping    end their sleeps instead
+  pawl job wake --type mail --status scheduled   start the delayed ones instead`;
+
 function examplesOf(name: string): string {
+  if (name === "wake") return wakeExamples;
   return `
 Examples:
   pawl job ${name} report backup                 two jobs
@@ -53,7 +63,7 @@ Examples:
   pawl job ${name} --all --rate 1000             all jobs, 1,000 per second`;
 }
 
-function change(action: BulkAction, id: string, options: Options, { jobs, deadLetters }: Client): Promise<Done> {
+function change(action: JobAction, id: string, options: Options, { jobs, deadLetters }: Client): Promise<Done> {
   const { running, dependants, set } = options;
   if (set !== undefined) return jobs.trigger(id, { inputs: setInputs(set) });
   if (action === "redrive") return deadLetters.redrive(id, stepChoice(options));
@@ -61,7 +71,7 @@ function change(action: BulkAction, id: string, options: Options, { jobs, deadLe
   return jobs.cancel(id, { running: running ? "cancel" : "leave", ...(dependants && { dependants: "cancel" }) });
 }
 
-async function changeNamed(action: BulkAction, named: readonly string[], options: Options, context: Context): Promise<void> {
+async function changeNamed(action: JobAction, named: readonly string[], options: Options, context: Context): Promise<void> {
   const client = context.connect(options);
   const ids = [...new Set(named)];
   const results: object[] = [];
@@ -71,6 +81,7 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
       const done = await change(action, id, options, client);
       results.push(done);
       if (!options.json || named.length === 1) (action === "cancel" ? showDeleted : showDone)(done, options, context);
+      if (!options.json && done.repeats !== undefined) context.io.stderr.write(`${plain(repeatNote(done))}\n`);
       if (!options.json && action !== "pause" && action !== "cancel") tellBlockers(await blockersOf(id, client), context);
     } catch (error) {
       if (named.length === 1 || !(error instanceof PawlError)) throw error;
@@ -87,8 +98,13 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
   if (!options.json) context.io.stderr.write(`${plain(summary(action, ids, results.length, failures))}\n`);
 }
 
+function repeatNote({ repeats, execution_id: runId }: Done): string {
+  const what = repeats === "steps" ? "this extra run repeats steps that another run has stored" : "this is an extra run of a one-off job";
+  return `note: ${what}. \`pawl execution cancel ${runId}\` stops it; \`pawl job wake\` hurries a job without repeating it`;
+}
+
 /** Returns a line like "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
-function summary(action: BulkAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
+function summary(action: JobAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
   const idsOf = (outcome: string): string[] => failures.filter(({ error }) => error.outcome === outcome).map(({ id }) => id);
   const lists = Object.entries({ failed: idsOf("rejected"), unknown: idsOf("unknown"), "not attempted": ids.slice(tried) });
   const rest = lists.filter(([, list]) => list.length > 0).map(([what, list]) => `; ${what}: ${list.join(", ")}`);

@@ -47,10 +47,12 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
   cancel: "deleted",
   trigger: "triggered",
   redrive: "redriven",
+  wake: "woken",
+  put_aside: "set aside",
   backfill: "added",
 };
 
-const startsRuns = (action: string): boolean => action === "trigger" || action === "redrive";
+const startsRuns = (action: string): boolean => action === "trigger" || action === "redrive" || action === "wake";
 
 export function addBulkFlags(command: Command): Command {
   const found = command.name() === "rm" ? "contain this as one text; check with --dry-run" : "`pawl job ls --search` finds";
@@ -101,17 +103,25 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
   };
   const client = context.connect(options);
   const mayRunPaused = startsRuns(action) && !skipPaused && !["paused", "scheduled", "waiting"].includes(options.status ?? "");
-  const hasPreview = !options.json && (dryRun === true || mayRunPaused);
+  const hasPreview = !options.json && (dryRun === true || mayRunPaused || action === "trigger");
   // Older nodes have no previews. If the request is wrong, the operation's own refusal explains why.
   const refusals = ignoreErrors("not_found", "invalid", "forbidden", "overloaded");
   const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
   if (mayRunPaused && preview?.paused) {
     context.io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; --skip-paused leaves paused jobs out\n`);
   }
+  if (preview?.repeated) {
+    context.io.stderr.write(
+      `this repeats the work of ${counted(preview.repeated, "job")}; \`pawl job wake\` hurries jobs without adding runs\n`,
+    );
+  }
   const started = await client.operations.begin(request);
   if (started.warning !== undefined) context.io.stderr.write(`warning: ${plain(started.warning)}\n`);
   if (mayRunPaused && hasPreview && preview === undefined) context.io.stderr.write("this includes paused jobs, if any match\n");
   await follow(started, client, options, context);
+  if (action === "cancel" && !options.json && (options.status === "failed" || options.status === "unknown")) {
+    context.io.stderr.write("a filter doesn't delete finished jobs; to clear dead letters, use `pawl dead-letter aside --all`\n");
+  }
   if (!dryRun || preview === undefined) return;
   const { sample, total } = preview;
   if (total > 0)

@@ -15,6 +15,7 @@ const groups: readonly Group[] = [
   { names: ["apply"], load: async () => (await import("../commands/apply.ts")).addApply },
   { names: ["execution"], load: async () => (await import("../commands/execution.ts")).addExecution },
   { names: ["dead-letter"], load: async () => (await import("../commands/dead-letter.ts")).addDeadLetter },
+  { names: ["group"], load: async () => (await import("../commands/group.ts")).addGroup },
   { names: ["alert"], load: async () => (await import("../commands/alert.ts")).addAlert },
   { names: ["inbox"], load: async () => (await import("../commands/inbox.ts")).addInbox },
   { names: ["schedule"], load: async () => (await import("../commands/schedule.ts")).addSchedule },

@@ -17,7 +17,7 @@ const jobSections: Sections = {
 export const commandSections: Readonly<Record<string, Sections>> = {
   "": {
     "Common commands:": "dev job apply alert dashboard schedule inbox",
-    "Run and queue commands:": "execution dead-letter queue operation calendar secret top forecast",
+    "Run and queue commands:": "execution dead-letter group queue operation calendar secret top forecast",
     "Cluster commands:": "start install uninstall cluster node worker health kubernetes",
     "Access commands:": "login logout whoami password user access token namespace audit",
     "Backup commands:": "backup restore",

@@ -1,7 +1,7 @@
 // Lists bulk operations, newest first, with an estimate of the work left in each.
 
 import type { State } from "../../jobs/state.ts";
-import type { OperationRow } from "../../jobs/tables/operations.ts";
+import { selectsDeadLetters, type OperationRow } from "../../jobs/tables/operations.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
@@ -17,7 +17,7 @@ export function operationViews(state: State, number: number | undefined): Operat
 function remainingCount(state: State, { endedAtMs, action, backfill, at, end }: OperationRow): number {
   if (endedAtMs !== 0) return 0;
   if (backfill !== undefined) return backfill.count - Number(at);
-  if (action === "redrive") return state.deadLetters;
+  if (selectsDeadLetters(action)) return state.deadLetters;
   const { pool } = state.jobs;
   return Math.max(0, Math.min(end - Number(at), pool.end - Number(at), pool.count));
 }

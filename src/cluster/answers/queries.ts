@@ -58,6 +58,8 @@ import { ResultWaits } from "./results/waits.ts";
 import { everything } from "../../jobs/access.ts";
 import { showSteps } from "../../jobs/views/steps.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
+import { selectsDeadLetters } from "../../jobs/tables/operations.ts";
+import { offeredActions } from "../../jobs/views/actions.ts";
 
 const EVENTS_PER_STEP = 8;
 
@@ -115,7 +117,7 @@ export class Queries {
     const read = this.slices.begin();
     switch (query.kind) {
       case "job":
-        return { kind: "job", job: await this.job(read, query.jobId) };
+        return { kind: "job", job: await this.job(read, query.jobId).then((job) => job && this.withActions(job, query)) };
       case "jobs":
         return { kind: "jobs", page: await this.jobsBy(read, query) };
       case "job_counts":
@@ -157,6 +159,8 @@ export class Queries {
         return managedAnswer(this.state, this.cold, read, query);
       case "namespaces":
         return { kind: "namespaces", namespaces: this.state.groups.spacesInUse(this.state.steps) };
+      case "type_names":
+        return { kind: "type_names", names: await this.jobTypes.names() };
       case "job_types":
         return { kind: "job_types", types: await this.jobTypes.list(query.namespaces) };
       case "secrets":
@@ -189,7 +193,7 @@ export class Queries {
     if (namespaces === undefined || views.every(({ left }) => left === 0)) return views;
     const [{ jobs }, letters] = [await this.spaceCounts.of(namespaces), await this.followUps.lettersIn(namespaces)];
     return views.map((view) => {
-      return view.backfill === undefined ? { ...view, left: Math.min(view.left, view.action === "redrive" ? letters : jobs) } : view;
+      return view.backfill === undefined ? { ...view, left: Math.min(view.left, selectsDeadLetters(view.action) ? letters : jobs) } : view;
     });
   }
 
@@ -220,9 +224,14 @@ export class Queries {
     return new Attempts(state).add(read, { ...execution, ...(progress !== undefined && { progress }), ...(steps.length > 0 && { steps }) });
   }
 
+  private withActions(job: JobView, { withActions }: { readonly withActions?: true }): JobView {
+    return withActions ? { ...job, ...offeredActions(this.state, job.jobId) } : job;
+  }
+
   private async jobsBy(read: Read, query: Extract<Query, { kind: "jobs" }>): Promise<Page<JobView>> {
     const { sort, filter, limit, cursor } = query;
-    const page = await (sort === undefined ? this.jobs.page(read, filter, limit, cursor) : this.sorted.page(sort, query));
+    const found = await (sort === undefined ? this.jobs.page(read, filter, limit, cursor) : this.sorted.page(sort, query));
+    const page = { ...found, items: found.items.map((job) => this.withActions(job, query)) };
     return query.recent === undefined ? page : { ...page, items: await this.recent.add(read, page.items, query.recent) };
   }
 

@@ -309,6 +309,7 @@ function answerOf(reply: Exclude<Reply, { kind: "stale" }>, idSpace: string): Ch
     index: reply.index,
     ...(reply.refused && { refused: reply.refused }),
     ...(reply.existing && { existing: reply.existing }),
+    ...(reply.repeats && { repeats: reply.repeats }),
     ...(reply.managedBy !== undefined && { managedBy: reply.managedBy }),
   };
 }

@@ -14,7 +14,7 @@ import { liveRowsUsed } from "../../jobs/steps.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import type { OperationFields, OperationRow } from "../../jobs/tables/operations.ts";
+import { selectsDeadLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
 import { limits } from "../../limits.ts";
 import { settleItems } from "../../planner/changes.ts";
 import type { Served } from "../../planner/misfire.ts";
@@ -39,6 +39,8 @@ type PartialStep = {
   next: number;
   readonly runs: JobRangeWriter;
   readonly jobs: number[];
+  /** The jobs that this step deletes, if it orders them. */
+  readonly deleted: Set<number>;
   readonly sinceMs: number;
 };
 type Initiator = { readonly rights: Rights; readonly since: number };
@@ -49,6 +51,8 @@ const perStep: Readonly<Record<OperationFields["action"], number>> = {
   cancel: limits.cancelledPerStepMax,
   trigger: limits.triggeredPerStepMax,
   redrive: limits.cancelledPerStepMax,
+  wake: limits.cancelledPerStepMax,
+  put_aside: limits.cancelledPerStepMax,
   backfill: limits.triggeredPerStepMax,
 };
 /** A scan checks its deadline each time it has read this many rows, whether or not they matched. */
@@ -191,7 +195,7 @@ export class OperationRunner {
     if (makesWork && isDry !== true && liveRowsUsed(this.state) > capacity.liveMax * limits.operationLiveShare)
       return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
-    if (action === "redrive") return this.readLetters(operation, initiator);
+    if (selectsDeadLetters(action)) return this.readLetters(operation, initiator);
     return this.tableLot(operation, initiator, nowMs, clockMs);
   }
 
@@ -210,7 +214,7 @@ export class OperationRunner {
     const { number, at } = operation;
     const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === initiator.since;
     const fresh = { number, at, since: initiator.since, next: Number(at), runs: new JobRangeWriter(), jobs: [], sinceMs: nowMs };
-    const partial = isSame ? (this.gathered as PartialStep) : fresh;
+    const partial = isSame ? (this.gathered as PartialStep) : { ...fresh, deleted: new Set<number>() };
     const max = this.mostOf(operation);
     const isOver = this.gather(partial, operation, initiator.rights, max, nowMs + limits.operationSliceMs, clockMs);
     const { runs, jobs, next, sinceMs } = partial;
@@ -232,16 +236,26 @@ export class OperationRunner {
     if (selector.filter.namespaces?.length === 0) return true;
     const search = new TableSearch(state, selector.filter, partial.next);
     const resumed = new ResumedDue(state, clockMs);
+    const order = operation.isDry === true ? undefined : selector.deletionOrder;
     let isOver = false;
     for (let checkAt = partial.next + CHECK_EVERY; !isOver && runs.count < max && runs.bytes < limits.stepMaxBytes;) {
       const job = search.step();
       isOver = search.isOver || job >= operation.end;
-      if (job !== 0 && job < operation.end && selector.fits(job)) {
+      if (job !== 0 && job < operation.end && !partial.deleted.has(job) && selector.fits(job)) {
         const isForbidden = !selector.mayChange(job);
+        if (order !== undefined && !isForbidden && state.jobs.has(job, jobFlags.followed)) {
+          this.addDependents(partial, job, order.dependentsOf(job, max - runs.count, partial.deleted) ?? []);
+          if (runs.count >= max) {
+            search.close();
+            partial.next = job;
+            return false;
+          }
+        }
         const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
         const isKept = operation.isDry === true && supports(state, "deletedDependantCounts") && selector.isKeptForFollowers(job);
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
-        if (!isForbidden && operation.isDry !== true) jobs.push(job);
+        if (!isForbidden && operation.isDry !== true && operation.action !== "wake") jobs.push(job);
+        if (order !== undefined) partial.deleted.add(job);
       }
       // Check the deadline right away if this iteration was slow, meaning that it found no match or had to search text.
       const wasLong = job === 0 || selector.filter.search !== undefined;
@@ -251,6 +265,15 @@ export class OperationRunner {
     }
     partial.next = search.close() + 1;
     return isOver;
+  }
+
+  private addDependents({ runs, jobs, deleted }: PartialStep, root: number, dependents: readonly number[]): void {
+    const { generation, revision } = this.state.jobs;
+    for (const job of dependents) {
+      runs.add(job, generation[job] as number, revision[job] as number, root, false);
+      jobs.push(job);
+      deleted.add(job);
+    }
   }
 
   /** Prepares a step with as many backfill runs as the concurrency limit allows. */

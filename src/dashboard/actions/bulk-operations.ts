@@ -83,6 +83,8 @@ const WORDS: Readonly<Record<Operation["action"], readonly [string, string, stri
   cancel: ["Delete", "Deleting", "Deleted"],
   trigger: ["Run", "Starting", "Started"],
   redrive: ["Run again", "Redriving", "Redrove"],
+  wake: ["Wake", "Waking", "Woke"],
+  put_aside: ["Set aside", "Setting aside", "Set aside"],
   backfill: ["Backfill", "Backfilling", "Backfilled"],
 };
 

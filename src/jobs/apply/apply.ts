@@ -20,7 +20,7 @@ import { applyNotice, scheduleAlerts } from "./alerting.ts";
 import { applyAs, applyPrincipal, applySecret } from "./applyaccess.ts";
 import { applyAside, applyMute, applyRedrive } from "./applyfailures.ts";
 import { applyManageBegin, applyManageStep, withManager } from "./applymanaged.ts";
-import { applyStoreSteps, applyWake } from "./applysteps.ts";
+import { applyStoreSteps } from "./applysteps.ts";
 import { applySave } from "./checkpoints.ts";
 import { goOnTelling } from "./executions.ts";
 import { recoverMessages } from "./messages.ts";
@@ -42,6 +42,8 @@ import { applyReplace } from "./applyreplace.ts";
 import { applyStartNew } from "./startnew.ts";
 import { supports } from "../../base/state-versions.ts";
 import { cancelDeletedRetries } from "./deleted-runs.ts";
+import { applySummarize } from "./summarize.ts";
+import { applyWake, applyWakeJob } from "./wake.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -63,6 +65,8 @@ const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.save, applySave],
   [commandKind.storeSteps, applyStoreSteps],
   [commandKind.wake, applyWake],
+  [commandKind.wakeJob, applyWakeJob],
+  [commandKind.summarize, applySummarize],
   [commandKind.pod, applyPod],
   [commandKind.put, applyPut],
   [commandKind.grow, applyGrow],

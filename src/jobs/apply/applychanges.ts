@@ -52,6 +52,8 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { forgetBackups } from "./backups.ts";
 import { supports } from "../../base/state-versions.ts";
 import { stopDeletedRuns } from "./deleted-runs.ts";
+import { triggerRepeats } from "../repeats.ts";
+import { deletedEnd, isGroupItem, leaveGroup } from "./group-items.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -322,7 +324,10 @@ export function cancel(state: State, ref: JobRef, bits: number, asked: string, i
   if (problem) return problem;
   const { job } = ref;
   const named = namedOf(state, job);
-  if (state.jobs.has(job, jobFlags.followed)) {
+  if ((bits & 2) === 0 && isGroupItem(state, job)) {
+    // Otherwise the summary hears how the item's last run ends.
+    if (state.jobs.liveCount[job] === 0) leaveGroup(state, job, deletedEnd);
+  } else if (state.jobs.has(job, jobFlags.followed)) {
     if ((bits & 2) === 0) return hasDependants(state, job);
     const done = { kind: "done", status: "cancelling", jobId: asked, sequence: undefined, index } as const;
     if (!cancelDependants(state, named, cancelRunning)) return done;
@@ -469,11 +474,12 @@ export function trigger(state: State, ref: JobRef, index: number, inputs?: About
   if (state.everyNode.isParent(ref.job)) return triggerCopies(state, ref.job, (copy) => trigger(state, copy, index, inputs));
   const { jobId } = definitionOf(state, ref.job);
   const spans = spansByHand(state, ref.job, newestRun(state, ref.job, jobId), false);
+  const repeats = supports(state, "wakeAnyWait") ? triggerRepeats(state, ref.job) : undefined;
   const slot = makeExecution(state, ref.job, state.clockMs, origin.trigger);
   if (slot === 0) return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
   if (state.alerts.rows.has(ref.job)) tellTest(state, slot, jobId);
   else if (spans ?? inputs) addAbout(state, slot, { atMs: state.clockMs, ...(spans && { spans }), ...(inputs && { inputs }) });
-  return { kind: "done", status: "triggered", jobId, sequence: state.live.sequence[slot] as number, index };
+  return { kind: "done", status: "triggered", jobId, sequence: state.live.sequence[slot] as number, index, ...(repeats && { repeats }) };
 }
 
 /** The number of the job's newest execution, if that is live or a dead letter; else 0. */

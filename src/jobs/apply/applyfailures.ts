@@ -3,7 +3,7 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
-import { decodeAbout, encodeAbout, type About } from "../about.ts";
+import { decodeAbout, encodeAbout, type About, type Aside } from "../about.ts";
 import { takeRef } from "../command.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
 import { refused, stale, type Reply } from "../reply.ts";
@@ -53,24 +53,11 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   if (liveRowsUsed(state) >= state.capacity.liveMax) {
     return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
   }
-  const found = findJob(state, jobId);
-  if (hasRunToCome(state, found)) return refused("superseded", `${jobId} was set again after it failed, so it will run anyway`);
-  const isPutBack = wasPutBack(state, found, letter.sequence);
-  if (isPutBack && state.alerts.rows.get(found)?.events.length === 0) {
-    return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
-  }
-  if (isPutBack && steps === "resume" && letter.steps !== undefined) {
-    return refused("conflict", `${jobId} can't resume, because an alert's next message may have other events; start fresh`);
-  }
-  const ended = found === 0 ? findEnded(state, jobId) : undefined;
-  // The job may be gone: state version 2 could purge a finished job but leave its dead letter behind.
-  if (found === 0 && ended === undefined) return refused("not_found", "no such job");
-  const problem =
-    everyNodeProblem(state, jobId, ended) ??
-    (ended && reviveProblem(state, ended)) ??
-    resumeProblem(letter, steps, ended ? decodeDefinition(ended.definition) : definitionOf(state, found));
+  const problem = redriveProblem(state, jobId, letter, steps);
   if (problem !== undefined) return problem;
-  const job = ended === undefined ? found : revive(state, ended);
+  const found = findJob(state, jobId);
+  const isPutBack = wasPutBack(state, found, letter.sequence);
+  const job = found || revive(state, findEnded(state, jobId) as Ended);
   const log = steps === "resume" && letter.steps ? required(state.steps.take(letter.sequence)) : undefined;
   clearDeadLetter(state, job, jobId);
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
@@ -90,6 +77,26 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   return { kind: "done", status: "redriven", jobId, sequence, index };
 }
 
+export function redriveProblem(state: State, jobId: string, letter: DeadLetterRow, steps: RedriveSteps | undefined): Reply | undefined {
+  const found = findJob(state, jobId);
+  if (hasRunToCome(state, found)) return refused("superseded", `${jobId} was set again after it failed, so it will run anyway`);
+  const isPutBack = wasPutBack(state, found, letter.sequence);
+  if (isPutBack && state.alerts.rows.get(found)?.events.length === 0) {
+    return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
+  }
+  if (isPutBack && steps === "resume" && letter.steps !== undefined) {
+    return refused("conflict", `${jobId} can't resume, because an alert's next message may have other events; start fresh`);
+  }
+  const ended = found === 0 ? findEnded(state, jobId) : undefined;
+  // The job may be gone: state version 2 could purge a finished job but leave its dead letter behind.
+  if (found === 0 && ended === undefined) return refused("not_found", "no such job");
+  return (
+    everyNodeProblem(state, jobId, ended) ??
+    (ended && reviveProblem(state, ended)) ??
+    resumeProblem(letter, steps, ended ? decodeDefinition(ended.definition) : definitionOf(state, found))
+  );
+}
+
 /** Refuses to redrive an every-node parent or an orphaned copy. State version 3 could leave dead letters for both. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
   if (!supports(state, "trackedCopies")) return undefined;
@@ -106,9 +113,11 @@ function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined)
 }
 
 export function applyAside(state: State, body: ByteReader, index: number): Reply {
-  const jobId = body.string();
-  const letter = targetLetter(state, jobId, body.u48());
-  const [by, reason] = [body.string(), body.string()];
+  return putAside(state, body.string(), body.u48(), { by: body.string(), reason: body.string() }, index);
+}
+
+export function putAside(state: State, jobId: string, sequence: number, { by, reason }: Omit<Aside, "atMs">, index: number): Reply {
+  const letter = targetLetter(state, jobId, sequence);
   if ("kind" in letter) return letter;
   const about = { atMs: state.clockMs, ...readExtras(state, letter), aside: { atMs: state.clockMs, by, reason } };
   state.cold.put(extrasKey(letter), encodeAbout(about));

@@ -12,13 +12,19 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { BackfillSpec, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
+import {
+  selectsDeadLetters,
+  type BackfillSpec,
+  type OperationFields,
+  type OperationRow,
+  type RefusedChange,
+} from "../tables/operations.ts";
 import type { JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { cancel, current, findJob, hasDependants, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
-import { redrive } from "./applyfailures.ts";
+import { putAside, redrive } from "./applyfailures.ts";
 import { makeExecution, origin } from "./executions.ts";
 import { copiesReached, copyRefusal } from "./operationcopies.ts";
 import { decodeDefinition } from "../definition.ts";
@@ -26,6 +32,7 @@ import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { resumeProblem } from "./steplife.ts";
 import { afterAction } from "../breaks.ts";
+import { endWait, hasWait, selectedWait } from "./wake.ts";
 
 export function applyBegin(state: State, body: ByteReader, index: number): Reply {
   const fields = JSON.parse(body.string()) as OperationFields;
@@ -87,7 +94,7 @@ export function applyStep(state: State, body: ByteReader, index: number): void {
   const step = new Step(state, operation, index);
   state.changedBy = by.principal;
   if (backfill !== undefined) step.fill(backfill, items[0] as number);
-  else if (action === "redrive") step.redrive(items);
+  else if (selectsDeadLetters(action)) step.changeLetters(items);
   else step.change(items);
   state.changedBy = undefined;
   step.close(next, isLast);
@@ -130,7 +137,7 @@ class Step {
     for (const run of decodeRanges(items)) {
       if (run.isForbidden) this.forbidRun(run);
       else if (this.operation.isDry === true) this.countRun(run);
-      else if (!this.changeRun(run)) return;
+      else if (!(this.operation.action === "wake" ? this.wakeRun(run) : this.changeRun(run))) return;
     }
   }
 
@@ -148,6 +155,22 @@ class Step {
     }
   }
 
+  /** Passes over a job whose wait has ended by itself, as many do while retries are frequent. */
+  private wakeRun({ first, count, generation, revision }: JobRange): boolean {
+    const { state, operation } = this;
+    const kind = selectedWait(operation.select);
+    for (let job = first; job < first + count; job++) {
+      if (!isThere(state, job, generation) || isLeftOut(state, operation, job) || !hasWait(state, job, kind)) continue;
+      if (state.jobs.revision[job] !== revision) {
+        this.stoppedAt = String(job);
+        return false;
+      }
+      endWait(state, job, kind);
+      this.done++;
+    }
+    return true;
+  }
+
   private changeRun({ first, count, generation, revision, value }: JobRange): boolean {
     const ref = { job: first, generation, revision };
     for (; ref.job < first + count; ref.job++) {
@@ -157,7 +180,7 @@ class Step {
       if (reply !== undefined && this.note(reply, ref.job)) continue;
       if (reply === undefined) this.done++;
       else {
-        this.stoppedAt = String(ref.job);
+        this.stoppedAt = String(this.operation.action === "cancel" && value !== 0 ? value : ref.job);
         return false;
       }
     }
@@ -218,16 +241,23 @@ class Step {
     this.refuse(jobId, "forbidden", `${this.operation.by.principal} may see this job, but not change it so`);
   }
 
-  redrive(items: Uint8Array): void {
+  changeLetters(items: Uint8Array): void {
     for (const { isForbidden, jobId, sequence } of decodeLetters(items)) {
       if (isForbidden) this.forbid(() => jobId);
       else if (!isLeftOut(this.state, this.operation, findJob(this.state, jobId))) {
-        const { isDry, steps } = this.operation;
-        const reply = isDry === true ? stepsRefusal(this.state, jobId, steps) : redrive(this.state, jobId, sequence, this.index, steps);
+        const reply = this.changeLetter(jobId, sequence);
         if (reply?.kind === "refused") this.refuse(() => jobId, reply.code, reply.message);
         else this.done++;
       }
     }
+  }
+
+  private changeLetter(jobId: string, sequence: number): Reply | undefined {
+    const { action, isDry, steps, by, note = "" } = this.operation;
+    if (action === "redrive") {
+      return isDry === true ? stepsRefusal(this.state, jobId, steps) : redrive(this.state, jobId, sequence, this.index, steps);
+    }
+    return isDry === true ? undefined : putAside(this.state, jobId, sequence, { by: by.principal, reason: note }, this.index);
   }
 
   /** Creates executions for the next due times, up to the backfill's concurrency limit. */

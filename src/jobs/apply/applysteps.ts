@@ -1,17 +1,17 @@
-// Stores steps, puts runs to sleep and wakes them (H30). If a step is refused, the attempt that sent it no longer counts as running.
+// Stores steps and puts runs to sleep (H30). If a step is refused, the attempt that sent it no longer counts as running.
 
 import { utf8Bytes, type ByteReader } from "../../base/bytes.ts";
 import { orElse } from "../../base/values.ts";
 import { stepNameProblem, stepSizeProblem, utf8Length, type Snooze, type StepWrite } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
-import { refused, type RefusedJob, type Reply } from "../reply.ts";
+import type { RefusedJob, Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { stepsObstacle } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { definitionOf, uncacheDefinition } from "../tables/definitionrows.ts";
+import { uncacheDefinition } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState, runKind } from "../tables/livetable.ts";
-import { endSleep, stepCount, type LoggedStep } from "../tables/steplogs.ts";
+import { stepCount, type LoggedStep } from "../tables/steplogs.ts";
 import { endExecution, ending, suspendExecution } from "./executions.ts";
 import { changeKind, openLog } from "./steplife.ts";
 import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
@@ -138,22 +138,4 @@ function endRun(state: State, slot: number, how: number, note: string): void {
 
 function voidAttempt({ live, watcher }: State, slot: number): void {
   watcher.stopped(live.sequence[slot] as number, live.token[slot] as number, live.session[slot] as number, "void");
-}
-
-export function applyWake(state: State, body: ByteReader, index: number): Reply {
-  const { live, clockMs } = state;
-  const sequence = body.u48();
-  if (sequence === 0 || sequence > state.lastSequence) return refused("not_found", "no such execution");
-  const slot = live.find(sequence);
-  if (live.state[slot] !== liveState.sleeping)
-    return refused("conflict", `the run ${slot === 0 ? "has already finished" : "isn't sleeping"}`);
-  if ((live.timerAtMs[slot] as number) > clockMs) {
-    const log = openLog(state, slot);
-    endSleep(log, clockMs);
-    state.steps.write(sequence, log);
-    live.timerAtMs[slot] = clockMs;
-    live.rows.touch(slot);
-    state.armLive(slot);
-  }
-  return { kind: "done", status: "woken", jobId: definitionOf(state, live.job[slot] as number).jobId, sequence, index };
 }

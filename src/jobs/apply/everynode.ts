@@ -25,6 +25,7 @@ import { NEXT_RUN } from "../tables/skips.ts";
 import { takeOverFromCopies } from "./conversion.ts";
 import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
 import { leaveIfDone } from "./executions.ts";
+import { triggerRepeats } from "../repeats.ts";
 
 const HEAD_BYTES = 5;
 const noJob: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -262,9 +263,10 @@ export function triggerCopies(state: State, parent: number, trigger: (copy: JobR
   if (liveRowsUsed(state) + copies.length > capacity.liveMax) {
     return refused("capacity", `all ${capacity.liveMax} live executions are in use; retry when some have ended`);
   }
+  const repeats = supports(state, "wakeAnyWait") ? triggerRepeats(state, parent) : undefined;
   const [first] = copies.map((copy) => trigger(refOfJob(state, copy)));
   if (first === undefined) return refused("conflict", `${jobId} has no node to run on: none matches it, or all its copies are paused`);
-  return first.kind === "done" ? { ...first, jobId } : first;
+  return first.kind === "done" ? { ...first, jobId, ...(repeats && { repeats }) } : first;
 }
 
 /** Ends each parent job once all of its copies have ended. This runs after every log entry. */

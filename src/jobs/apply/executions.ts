@@ -45,6 +45,7 @@ import { holdInterval, startInterval } from "./afterend.ts";
 import { forgetDeleted } from "../tables/deletedrows.ts";
 import { changeKind, closeLog } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
+import { leaveGroup } from "./group-items.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -278,6 +279,9 @@ export function endExecution(
   live.pool.free(slot);
   if (version !== jobs.revision[job] && !live.sharesVersion(slot)) dropVersion(state, job, version);
   if (isFinishing) return finish(state, job);
+  if (leaving && jobs.has(job, jobFlags.followed) && supports(state, "groupActions")) {
+    leaveGroup(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), ...unnumbered });
+  }
   if (leaving) return leave(state, job, leaving);
   if (!jobs.has(job, jobFlags.followed)) return;
   if (isSuperseded) return leaveIfDone(state, job);

@@ -69,10 +69,16 @@ function invalid(why: string): Reply {
 /** Links a job to its upstream jobs, or an alert to its events. Call it after filling in the row and before setting a due time. */
 export function tie(state: State, job: number, when: AfterSpec | AlertSpec | undefined, find: JobFinder): void {
   if (when === undefined) return;
-  const { jobs, links, alerts, clockMs } = state;
+  const { jobs, alerts, clockMs } = state;
   jobs.mark(job, jobFlags.follows, true);
   if (when.kind === "alert") return alerts.define(job, when, clockMs);
   const edges = when.upstreams.map((each) => edgeTo(state, each, find));
+  follow(state, job, edges);
+}
+
+/** Gives a job its dependencies, and releases it if they are already met. */
+export function follow(state: State, job: number, edges: readonly Edge[]): void {
+  const { jobs, links } = state;
   links.add(job, { edges, chain: !supports(state, "numberedChainRuns") ? undefined : newChain(state, edges) });
   for (const { upstream } of edges) {
     if (upstream === 0 || jobs.has(upstream, jobFlags.followed)) continue;
@@ -94,7 +100,7 @@ function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: JobFinder): Edg
 }
 
 /** Returns a finished job's outcome. Prefers the dead letter, because the job's last history record may not describe a run. */
-function lastEnd(state: State, jobId: string, ordinal: number, ending: number): EndRef {
+export function lastEnd(state: State, jobId: string, ordinal: number, ending: number): EndRef {
   if (!supports(state, "numberedChainRuns")) return [ordinal, ending];
   const letter = findDeadLetter(state, jobId);
   if (letter !== undefined) return [letter.ordinal, letter.ending];

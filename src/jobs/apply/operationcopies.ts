@@ -14,7 +14,7 @@ type Action = OperationFields["action"];
 /** How many copies the action would change if it were applied to this job. */
 export function copiesReached(state: State, job: number, action: Action): number {
   const { everyNode, jobs } = state;
-  if (!everyNode.isParent(job)) return 0;
+  if (!everyNode.isParent(job) || action === "wake") return 0;
   if (action === "cancel") return everyNode.countOf(job);
   if (action === "trigger") return copiesToTrigger(state, job).length;
   return everyNode.copiesOf(job).filter((copy) => jobs.has(copy, jobFlags.paused) === (action === "resume")).length;

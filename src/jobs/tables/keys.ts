@@ -9,6 +9,7 @@ import type { KeyUse } from "../command.ts";
 import type { RefusedJob, Reply } from "../reply.ts";
 import { doneWords, existingWords, type ExistingJob } from "../reply.ts";
 import type { State } from "../state.ts";
+import type { RepeatedWork } from "../../definition/actions.ts";
 
 const scratch = new ByteWriter(256);
 const GENERATION_MS = 3_600_000;
@@ -58,6 +59,7 @@ function seenIn(state: State, scope: string, key: KeyUse): Reply | undefined {
   const reply = { kind: "done", status, jobId: jobId === "" ? undefined : jobId, sequence: input.u48() || undefined } as const;
   const index = input.u48();
   const refused = takeRefused(input);
+  if (status === "triggered" && input.left > 0) return { ...reply, index, repeats: input.string() as RepeatedWork };
   return { ...reply, index, ...(refused && { refused }), ...(input.left > 0 && { existing: takeExisting(input) }) };
 }
 
@@ -75,6 +77,7 @@ export function rememberKey(state: State, key: KeyUse, reply: Extract<Reply, { k
   out.u48(reply.sequence ?? 0);
   out.u48(reply.index);
   putRefused(out, reply.refused);
+  if (reply.repeats !== undefined) out.string(reply.repeats);
   if (reply.existing !== undefined) putExisting(out, reply.existing);
   const [scope = key.scope] = scopesOf(state, key);
   state.cold.put(coldKeys.idempotency(scope), out.copy());

@@ -1,6 +1,6 @@
 // Bulk operations with their progress and results. Each is held in memory and stored in a cold row.
-// - `at` is where the next step begins, usually as a job number. For a redrive, it is the last job id scanned. For a backfill, it is the
-//   number of runs created.
+// - `at` is where the next step begins, usually as a job number. For dead letters, it is the last job id scanned. For a backfill, it is
+//   the number of runs created.
 // (O2) Pause and resume operations are kept as long as the run history, because only they explain the gap in a paused job's runs.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
@@ -8,8 +8,17 @@ import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
 
-export const bulkActions = ["pause", "resume", "cancel", "trigger", "redrive"] as const;
+export const bulkActions = ["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"] as const;
 export type OperationAction = (typeof bulkActions)[number];
+
+/** Whether the action goes through the dead letters, instead of the job table. */
+export function selectsDeadLetters(action: OperationFields["action"]): boolean {
+  return action === "redrive" || action === "put_aside";
+}
+
+export function permissionFor(action: OperationFields["action"]): "jobs:write" | "jobs:trigger" {
+  return action === "pause" || action === "resume" || action === "cancel" ? "jobs:write" : "jobs:trigger";
+}
 
 /** All given filters must match. An empty selection matches every job. */
 export type Selection = {
@@ -25,7 +34,7 @@ export type Selection = {
   readonly status?: string | undefined;
   readonly queue?: string | undefined;
   readonly jobType?: string | undefined;
-  /** For a trigger or redrive. Requires state version 4. */
+  /** Not for a pause, resume or cancel. Requires state version 4. */
   readonly paused?: boolean | undefined;
 };
 
@@ -56,6 +65,8 @@ export type OperationFields = {
   readonly dependants?: "cancel" | undefined;
   /** For a redrive. Requires state version 4. */
   readonly steps?: RedriveSteps | undefined;
+  /** Why dead letters are set aside. */
+  readonly note?: string | undefined;
   readonly backfill?: BackfillSpec | undefined;
   readonly by: { readonly number: number; readonly principal: string };
   /** The size of the job table when the operation began. Rows added later are excluded. */

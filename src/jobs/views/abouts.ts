@@ -69,7 +69,7 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
   return after.flatMap(([ordinal, ending], at) => {
     const { jobId } = upstreams[at] ?? {};
     if (jobId === undefined) return [];
-    const record = recordOf(ordinal);
+    const record = ordinal === 0 ? undefined : recordOf(ordinal);
     const sequence = record?.sequence ?? 0;
     const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence) };
     const run = { jobId, status: endings[ending % KEPT] as string, ...id };

@@ -8,6 +8,9 @@ import type { PodWrite } from "../pods.ts";
 export type RunChange =
   | { readonly kind: "cancel_execution"; readonly executionId: string }
   | { readonly kind: "wake"; readonly executionId: string }
+  | { readonly kind: "wake_job"; readonly jobId: string }
+  /** Runs a group's summary again. */
+  | { readonly kind: "summarize"; readonly jobId: string }
   /** Saves a checkpoint. `token` is the counter part of the fencing token. */
   | ({ readonly kind: "save"; readonly executionId: string; readonly token: number } & SavedProgress)
   /** Stores steps. Only nodes send this change, after validating its field types. The reply's `refused` lists the writes that failed. */

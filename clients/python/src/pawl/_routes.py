@@ -33,16 +33,16 @@ class JobsRoutes:
             "cancelled", "unknown", "missed", "skipped"]] = None, job_type: Optional[str] = None, queue: Optional[str] = None,
             namespace: Optional[str] = None, job_ids: Optional[str] = None, prefix: Optional[str] = None, label: Optional[str] = None,
             owner: Optional[str] = None, search: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None,
-            recent: Optional[int] = None, payload: Optional[bool] = None, sort: Optional[Literal["name", "-name", "next_run",
-            "-next_run"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            recent: Optional[int] = None, payload: Optional[bool] = None, actions: Optional[bool] = None, sort: Optional[Literal["name",
+            "-name", "next_run", "-next_run"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/jobs", query={"consistency": consistency, "limit": limit, "status": status, "last_status": last_status,
                 "job_type": job_type, "queue": queue, "namespace": namespace, "job_ids": job_ids, "prefix": prefix, "label": label,
-                "owner": owner, "search": search, "start_time": start_time, "recent": recent, "payload": payload, "sort": sort},
-                headers={"Cache-Control": cache_control})
+                "owner": owner, "search": search, "start_time": start_time, "recent": recent, "payload": payload, "actions": actions,
+                "sort": sort}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def update(self, job_id: str, body: types.JobChange, *, if_match: Optional[str] = None,
@@ -65,12 +65,13 @@ class JobsRoutes:
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Job:
+    def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
+            actions: Optional[bool] = None) -> types.Job:
         """GET /api/v1/jobs/{job_id}
 
         Returns a job. A one-off job has the status of its execution
         """
-        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency})
+        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency, "actions": actions})
         return self._caller.json(call)
 
     def graph(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
@@ -97,6 +98,14 @@ class JobsRoutes:
         Resumes a paused job
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/resume", key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+    def wake(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsWakeResponse:
+        """POST /api/v1/jobs/{job_id}/wake
+
+        Ends the backoffs and sleeps of a job's runs, or makes a delayed one-off job due now. Never adds a run
+        """
+        call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/wake", key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def trigger(self, job_id: str, *, inputs: Optional[dict[str, str]] = None,
@@ -219,6 +228,41 @@ class JobsRoutes:
         return self._caller.json(call)
 
 
+class JobGroupsRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def get(self, *, job_type: str, key: str, namespace: Optional[str] = None, summary_type: Optional[str] = None,
+            consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.JobGroupsGetResponse:
+        """GET /api/v1/job-groups
+
+        Finds a group of the job library by its key, and returns the status of its items and its summary
+        """
+        call = Call("GET", "/api/v1/job-groups", query={"job_type": job_type, "key": key, "namespace": namespace,
+                "summary_type": summary_type, "consistency": consistency})
+        return self._caller.json(call)
+
+    def cancel(self, *, job_type: str, key: str, namespace: Optional[str] = None, summary_type: Optional[str] = None,
+            running: Optional[Literal["leave", "cancel"]] = None, idempotency_key: Optional[str] = None) -> types.JobGroupsCancelResponse:
+        """POST /api/v1/job-groups/cancel
+
+        Cancels a group's summary and items, except those that have finished
+        """
+        call = Call("POST", "/api/v1/job-groups/cancel", body=fields_body({"job_type": job_type, "key": key}, {"namespace": namespace,
+                "summary_type": summary_type, "running": running}), key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+    def summarize(self, *, job_type: str, key: str, namespace: Optional[str] = None, summary_type: Optional[str] = None,
+            idempotency_key: Optional[str] = None) -> types.JobGroupsSummarizeResponse:
+        """POST /api/v1/job-groups/summarize
+
+        Runs a group's summary again with the newest outcomes of its items, once they have all finished
+        """
+        call = Call("POST", "/api/v1/job-groups/summarize", body=fields_body({"job_type": job_type, "key": key}, {"namespace": namespace,
+                "summary_type": summary_type}), key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+
 class ApplyRoutes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
@@ -301,7 +345,7 @@ class ExecutionsRoutes:
     def wake(self, execution_id: str, *, idempotency_key: Optional[str] = None) -> types.ExecutionsWakeResponse:
         """POST /api/v1/executions/{execution_id}/wake
 
-        Ends an execution's current sleep early
+        Ends an execution's sleep, or its wait for a retry
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/wake", key=key_or_new(idempotency_key))
         return self._caller.json(call)
@@ -785,16 +829,18 @@ class OperationsRoutes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
 
-    def start(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive"], select: types.OperationsStartSelect,
-            all: Optional[bool] = None, rate: Optional[int] = None, dry_run: Optional[bool] = None, running: Optional[Literal["leave",
-            "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None, steps: Optional[Literal["resume", "fresh"]] = None,
+    def start(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
+            select: types.OperationsStartSelect, all: Optional[bool] = None, rate: Optional[int] = None, dry_run: Optional[bool] = None,
+            running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
+            steps: Optional[Literal["resume", "fresh"]] = None, reason: Optional[str] = None,
             idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/operations
 
-        Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id
+        Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs
         """
         call = Call("POST", "/api/v1/operations", body=fields_body({"action": action, "select": select}, {"all": all, "rate": rate,
-                "dry_run": dry_run, "running": running, "dependants": dependants, "steps": steps}), key=key_or_new(idempotency_key))
+                "dry_run": dry_run, "running": running, "dependants": dependants, "steps": steps, "reason": reason}),
+                key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
@@ -822,9 +868,9 @@ class OperationsRoutes:
         call = Call("POST", f"/api/v1/operations/{segment(operation_id)}/cancel", key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive"], select: types.OperationsStartSelect,
-            steps: Optional[Literal["resume", "fresh"]] = None, dependants: Optional[Literal["cancel"]] = None,
-            cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
+    def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
+            select: types.OperationsStartSelect, steps: Optional[Literal["resume", "fresh"]] = None,
+            dependants: Optional[Literal["cancel"]] = None, cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
         Counts the jobs that an operation would change, and names some of them
@@ -1192,6 +1238,7 @@ class Routes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
         self.jobs = JobsRoutes(caller)
+        self.job_groups = JobGroupsRoutes(caller)
         self.apply = ApplyRoutes(caller)
         self.executions = ExecutionsRoutes(caller)
         self.results = ResultsRoutes(caller)

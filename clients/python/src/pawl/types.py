@@ -479,6 +479,8 @@ class _JobOptional(TypedDict, total=False):
     inputs: dict[str, str]
     traceparent: str
     managed_by: str
+    actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
+    trigger_repeats: Literal["job", "steps"]
     copies: JobCopies
     copy_of: str
     waiting_for: JobWaitingFor
@@ -542,6 +544,8 @@ class _JobSummaryOptional(TypedDict, total=False):
     inputs: dict[str, str]
     traceparent: str
     managed_by: str
+    actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
+    trigger_repeats: Literal["job", "steps"]
     copies: JobCopies
     copy_of: str
     waiting_for: JobWaitingFor
@@ -1231,10 +1235,23 @@ class JobsResumeResponse(_JobsResumeResponseRequired, _JobsResumeResponseOptiona
     pass
 
 
-class JobsTriggerResponse(TypedDict):
+class JobsWakeResponse(TypedDict):
+    status: Literal["woken"]
+    job_id: str
+
+
+class _JobsTriggerResponseRequired(TypedDict):
     status: Literal["triggered"]
     job_id: str
     execution_id: str
+
+
+class _JobsTriggerResponseOptional(TypedDict, total=False):
+    repeats: Literal["job", "steps"]
+
+
+class JobsTriggerResponse(_JobsTriggerResponseRequired, _JobsTriggerResponseOptional):
+    pass
 
 
 class JobsSkipResponse(TypedDict):
@@ -1447,7 +1464,7 @@ JobsBackfillResponseBackfill = TypedDict("JobsBackfillResponseBackfill", {
 
 class _JobsBackfillResponseRequired(TypedDict):
     operation_id: str
-    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "backfill"]
+    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside", "backfill"]
     select: dict[str, Any]
     dry_run: bool
     rate: Optional[int]
@@ -1470,6 +1487,34 @@ class _JobsBackfillResponseOptional(TypedDict, total=False):
 
 class JobsBackfillResponse(_JobsBackfillResponseRequired, _JobsBackfillResponseOptional):
     pass
+
+
+class _JobGroupsGetResponseItemsItemRequired(TypedDict):
+    job_id: str
+    status: str
+
+
+class _JobGroupsGetResponseItemsItemOptional(TypedDict, total=False):
+    error: str
+
+
+class JobGroupsGetResponseItemsItem(_JobGroupsGetResponseItemsItemRequired, _JobGroupsGetResponseItemsItemOptional):
+    pass
+
+
+class JobGroupsGetResponse(TypedDict):
+    counts: dict[str, int]
+    items: list[JobGroupsGetResponseItemsItem]
+    summary: Optional[JobGroupsGetResponseItemsItem]
+
+
+class JobGroupsCancelResponse(TypedDict):
+    cancelled: int
+
+
+class JobGroupsSummarizeResponse(TypedDict):
+    status: Literal["summarizing"]
+    job_id: str
 
 
 class _ApplyGetResponseLastApplyCommitRequired(TypedDict):
@@ -2016,6 +2061,7 @@ class _OperationsPreviewResponseRequired(TypedDict):
 
 
 class _OperationsPreviewResponseOptional(TypedDict, total=False):
+    repeated: int
     cursor: str
 
 

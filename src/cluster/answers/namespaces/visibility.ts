@@ -24,6 +24,7 @@ const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> 
   execution: "executions:read", executions: "executions:read", dead_letters: "executions:read", failures: "executions:read",
   events: "events:read", secrets: "secrets:write", audit: "audit:read",
   queues: "cluster:read", cluster: "cluster:read", activity: "executions:read", forecast: "jobs:read", job_types: "cluster:read",
+  type_names: "cluster:admin",
   calendars: "jobs:read",
 };
 

@@ -125,6 +125,8 @@ export class OutcomeFinder {
     if (followed !== undefined) return yield* this.newestMatch(job, ({ sequence }) => sequence === followed.sequence);
     const isReleased = state.jobs.has(job.row, jobFlags.follows) && state.jobs.dueAtMs[job.row] !== 0;
     if (job.newestRecord === 0 || isReleased) return withoutRun(job);
+    // A summary that will run again has only an outdated result.
+    if (state.jobs.has(job.row, jobFlags.follows) && state.jobs.has(job.row, jobFlags.revived)) return withoutRun(job);
     const record = history.record(job.newestRecord);
     if (record === undefined) return job.isOver ? withoutResult("unknown", EXPIRED) : withoutRun(job);
     return isCurrent(record) && !wasReplaced(record) ? this.describe(job, record) : withoutRun(job);

@@ -11,7 +11,7 @@ import type { DeadLetterRow } from "../../../jobs/tables/deadletters.ts";
 import { definitionOf, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
-import type { OperationRow } from "../../../jobs/tables/operations.ts";
+import { permissionFor, type OperationRow } from "../../../jobs/tables/operations.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";
 import { isSelected } from "../../../jobs/views/manychanges.ts";
@@ -20,11 +20,17 @@ import { jobStatus } from "../../../jobs/views/show.ts";
 import { limits } from "../../../limits.ts";
 import { hasTraits } from "./tablesearch.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
+import { supports } from "../../../base/state-versions.ts";
+import { isGroupItem } from "../../../jobs/apply/group-items.ts";
+import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
+import { DeletionOrder } from "./deletion-order.ts";
 
-type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants">;
+type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants"> & { readonly end?: number };
 
 export class JobSelector {
   readonly filter: JobFilter;
+  /** Set if the operation deletes selected dependents ahead of their turn. */
+  readonly deletionOrder: DeletionOrder | undefined;
   private readonly state: State;
   private readonly operation: Selecting;
   private readonly rights: Rights;
@@ -43,8 +49,11 @@ export class JobSelector {
     this.rights = rights;
     this.walk = new DefinitionWalk(state);
     this.moreLabels = moreLabels;
+    const isOrdered = operation.action === "cancel" && operation.dependants !== "cancel" && supports(state, "groupActions");
+    this.deletionOrder = isOrdered ? new DeletionOrder(state, (job) => job < (operation.end ?? Infinity) && this.changes(job)) : undefined;
     this.filter = {
-      status: status as JobFilter["status"],
+      // A recurring job never has the status of its run, so `fits` looks at the runs themselves.
+      status: operation.action === "wake" && status === selectedWait(operation.select) ? undefined : (status as JobFilter["status"]),
       queue,
       jobType,
       prefix,
@@ -64,6 +73,7 @@ export class JobSelector {
     const { action, index } = this.operation;
     // Someone who pauses or deletes all jobs doesn't mean to stop the backups (H32).
     if (this.state.classOf(job).spec.namespace === SYSTEM_NAMESPACE) return false;
+    if (action === "wake" && !hasWait(this.state, job, selectedWait(this.operation.select))) return false;
     if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
@@ -81,19 +91,20 @@ export class JobSelector {
   /** Whether the job is a copy of a selected every-node job. Such copies are changed and counted together with their parent. */
   private goesWithParent(job: number): boolean {
     const parent = this.state.everyNode.copies.get(job)?.parent;
-    if (parent === undefined) return false;
+    if (parent === undefined || this.operation.action === "wake") return false;
     const isChanged = this.parents.get(parent) ?? this.changes(parent);
     this.parents.set(parent, isChanged);
     return isChanged;
   }
 
   /**
-   * Whether a deletion would refuse the job, because others still run after it. A deletion goes by row, so each dependent must be selected
-   * and have an earlier row. The search ends after a page of such dependents, and takes the rest as deleted.
+   * Whether a deletion would refuse the job, because others still run after it. Each dependent must be selected and, without
+   * `deletionOrder`, have an earlier row. The search ends after a page of such dependents, and takes the rest as deleted.
    */
   isKeptForFollowers(job: number): boolean {
     const { state, operation } = this;
     if (operation.action !== "cancel" || operation.dependants === "cancel" || !state.jobs.has(job, jobFlags.followed)) return false;
+    if (this.deletionOrder) return !isGroupItem(state, job) && this.deletionOrder.dependentsOf(job, limits.pageMax) === undefined;
     const deleted = new Set([job]);
     for (const upstream of deleted) {
       const followers = state.links.followersOf(upstream);
@@ -127,7 +138,7 @@ export class JobSelector {
   private mayIn(namespace: string): boolean {
     const { action } = this.operation;
     const known = this.allowed.get(namespace);
-    const may = known ?? this.rights.may(action === "trigger" || action === "redrive" ? "jobs:trigger" : "jobs:write", namespace);
+    const may = known ?? this.rights.may(permissionFor(action), namespace);
     if (known === undefined) this.allowed.set(namespace, may);
     return may;
   }

@@ -9,7 +9,7 @@ import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../../jobs/tables/deadletters.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { managerOf, setCount } from "../../../jobs/tables/managedrows.ts";
-import type { OperationAction } from "../../../jobs/tables/operations.ts";
+import { selectsDeadLetters, type OperationAction } from "../../../jobs/tables/operations.ts";
 import type { Query } from "../../../jobs/views.ts";
 import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
 import { limits } from "../../../limits.ts";
@@ -20,13 +20,14 @@ import { findDefinition, namespaceOf, rightsOf } from "../namespaces/visibility.
 import type { Read } from "../slices.ts";
 import type { ColdPages } from "../stores.ts";
 import { JobSelector } from "./jobselector.ts";
+import { triggerRepeats } from "../../../jobs/repeats.ts";
 
 export type PreviewSources = { readonly state: State; readonly jobs: JobList; readonly cold: ColdPages };
 type PreviewQuery = Extract<Query, { kind: "operation_preview" }>;
 type Preview = {
   readonly query: PreviewQuery;
   readonly rights: Rights;
-  readonly counts: Record<"total" | "refused" | "paused" | "managed", number>;
+  readonly counts: Record<"total" | "refused" | "paused" | "managed", number> & { repeated?: number };
   readonly selector: () => JobSelector;
   /** Adds a job to the sample and to the managed jobs, where it belongs there. */
   readonly name: (jobId: string, uid: number) => void;
@@ -39,11 +40,11 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
   const rights = reader === 0 ? everything : rightsOf(state, reader);
   const operation = { action, select, dependants, byWords: selectsByWords(state, query), index: state.appliedIndex };
   if (query.isLiteral === true) operation.byWords = undefined;
-  const counts = { total: 0, refused: 0, paused: 0, managed: 0 };
+  const counts = { total: 0, refused: 0, paused: 0, managed: 0, ...(action === "trigger" && { repeated: 0 }) };
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
   let [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
-  const cursor = await (action === "redrive" ? scanLetters : scanJobs)(sources, read, {
+  const cursor = await (selectsDeadLetters(action) ? scanLetters : scanJobs)(sources, read, {
     query,
     rights,
     counts,
@@ -71,6 +72,7 @@ function scanJobs({ state, jobs }: PreviewSources, read: Read, preview: Preview)
       if (isKept || !selector().mayChange(job)) return void counts.refused++;
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
+      if (counts.repeated !== undefined && triggerRepeats(state, job) !== undefined) counts.repeated++;
       // The selector reads the definition of a job in a reused row.
       if (!preview.needsNames()) return state.jobs.generation[job] === 1 && !state.everyNode.isParent(job) ? "quick" : undefined;
       const { jobId, uid } = table.definitionOf(job);
@@ -105,7 +107,8 @@ async function scanLetters({ state, cold }: PreviewSources, read: Read, preview:
 function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rights, counts, selector, name }: Preview): void {
   const item = selector().letter(jobId, decodeDeadLetter(stored));
   if (item === undefined || (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? ""))) return;
-  if (item.isForbidden || stepsRefusal(state, jobId, query.steps) !== undefined) return void counts.refused++;
+  if (item.isForbidden || (query.action === "redrive" && stepsRefusal(state, jobId, query.steps) !== undefined))
+    return void counts.refused++;
   counts.total++;
   if (state.jobs.has(findJob(state, jobId), jobFlags.paused)) counts.paused++;
   name(jobId, findDefinition(state, jobId)?.uid ?? 0);

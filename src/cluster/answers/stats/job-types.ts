@@ -37,6 +37,13 @@ export class JobTypeCounts {
     this.unfinished = new CachedQuery(system, limits.countsRest, () => countUnfinished(state, slices, nowMs()));
   }
 
+  /** The types of all unfinished jobs, and those that nodes offer. Unlike the counts, this is never cached. */
+  async names(): Promise<string[]> {
+    const tally: Tally = new Map();
+    await this.slices.whole(scanClasses(this.state, tally));
+    return [...new Set([...tally.keys(), ...this.state.nodes.rows.flatMap(({ offer }) => offer?.types ?? [])])];
+  }
+
   /** Sorted by name. Without `namespaces`, counts all of them. */
   async list(namespaces: readonly string[] | undefined): Promise<JobTypeView[]> {
     if (namespaces?.length === 0) return [];

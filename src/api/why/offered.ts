@@ -1,0 +1,16 @@
+// Fits an explanation's next step to the actions that the job offers, so that it never suggests one that is refused or repeats work.
+
+import type { JobView } from "../../jobs/views.ts";
+import { runNow } from "./blockers.ts";
+import type { Cause } from "./facts.ts";
+
+export function offeredStep({ jobId, actions, triggerRepeats, blockers }: JobView, { next, run }: Cause): string {
+  if (actions === undefined) return next;
+  const canWake = actions.includes("wake");
+  if (canWake && run?.status === "retrying" && blockers === undefined) return `${next}; \`pawl job wake ${jobId}\` retries it now`;
+  if (next !== runNow(jobId) || (actions.includes("trigger") && triggerRepeats === undefined)) return next;
+  if (canWake && triggerRepeats === "job") return `\`pawl job wake ${jobId}\` runs it now instead`;
+  if (actions.includes("redrive")) return `\`pawl job redrive ${jobId}\` runs it again`;
+  if (actions.includes("trigger")) return `\`pawl job trigger ${jobId}\` adds an extra run`;
+  return `\`pawl job history ${jobId}\` shows its runs${actions.includes("update") ? "" : "; to run it again, create it again"}`;
+}

@@ -1,0 +1,33 @@
+// Derives job ids from keys. They are stored in clusters and shared with Python, so they can never change (test/library/vectors.json).
+
+/** The label of a group's first item and of its summary. Its value is a hash of the list. */
+export const GROUP_LABEL = "pawl-group";
+
+const ID_MAX_CHARS = 128;
+const READABLE_CHARS = 83;
+const encoder = new TextEncoder();
+
+/**
+ * Builds a job id from the namespace, type, key and any further parts. An id that is too long is truncated, and ends in "::" and a hash. No
+ * part is empty, so no other id contains "::".
+ */
+export async function derivedId(...parts: readonly string[]): Promise<string> {
+  const id = parts.map((part) => part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"))).join(":");
+  return id.length <= ID_MAX_CHARS ? id : `${id.slice(0, READABLE_CHARS)}::${await sha256(id)}`.slice(0, ID_MAX_CHARS);
+}
+
+export function itemId(namespace: string, itemType: string, key: string, at: number): Promise<string> {
+  return derivedId(namespace, itemType, key, String(at));
+}
+
+export function summaryId(namespace: string, itemType: string, key: string, summaryType: string): Promise<string> {
+  return derivedId(namespace, summaryType, key, "of", itemType);
+}
+
+export async function sha256(text: string): Promise<string> {
+  return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", encoder.encode(text))), "");
+}
+
+function hex(bytes: Uint8Array, prefix: string): string {
+  return Array.from(bytes, (byte) => prefix + byte.toString(16).padStart(2, "0")).join("");
+}

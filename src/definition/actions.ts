@@ -1,0 +1,15 @@
+// The names of what can be done to a job, shared by the state and the API.
+
+// oxfmt-ignore
+export const jobActionNames = [
+  "wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel",
+] as const;
+
+/** What a triggered run would do a second time: a one-off job, or steps that another run has stored. */
+export const repeatedWorkKinds = ["job", "steps"] as const;
+export type RepeatedWork = (typeof repeatedWorkKinds)[number];
+
+export type OfferedActions = {
+  readonly actions: readonly (typeof jobActionNames)[number][];
+  readonly triggerRepeats?: RepeatedWork | undefined;
+};

@@ -1,0 +1,93 @@
+// Links a group's summary to its items afresh (H33). It then waits for those that are unfinished, and runs once with their newest outcomes.
+
+import type { ByteReader } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
+import { countingEnds, type UpstreamSpec } from "../../definition/spec.ts";
+import { limits } from "../../limits.ts";
+import { decodeDefinition, lastEndingOf, specOf, type Ended } from "../definition.ts";
+import { refused, type Reply } from "../reply.ts";
+import { unnumbered } from "../spans.ts";
+import type { State } from "../state.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { findDeleted } from "../tables/deletedrows.ts";
+import { findEnded } from "../tables/endedrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import { noEnds, type Edge } from "../tables/linkrows.ts";
+import { findJob } from "./applychanges.ts";
+import { isOver } from "./dependencies.ts";
+import { deletedEnd, itemsOf } from "./group-items.ts";
+import { follow, lastEnd } from "./linking.ts";
+import { revive, reviveProblem } from "./revive.ts";
+
+const COMPLETION = countingEnds.indexOf("completion");
+
+/** `job` is 0 if the summary has finished. */
+type Summary = {
+  readonly job: number;
+  readonly ended: Ended | undefined;
+  readonly namespace: string;
+  readonly items: readonly UpstreamSpec[];
+};
+
+function findSummary(state: State, jobId: string): Summary | Reply {
+  const job = findJob(state, jobId);
+  const ended = job === 0 ? findEnded(state, jobId) : undefined;
+  if (job === 0 && ended === undefined) return refused("not_found", "no such job");
+  const spec = specOf(ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition));
+  const items = itemsOf(spec);
+  if (items === undefined) return refused("conflict", `${jobId} has no items to summarize`);
+  if (ended?.status === "cancelled") return refused("conflict", `${jobId} was cancelled; to bring it back, enqueue the group again`);
+  if (state.jobs.liveCount[job] !== 0) return refused("conflict", `${jobId} has an unfinished run; try again when it has ended`);
+  return { job, ended, namespace: spec.namespace, items };
+}
+
+/** Doesn't look for expired items, because a list would have to read a thousand jobs for each summary. */
+export function canSummarize(state: State, jobId: string): boolean {
+  return supports(state, "groupActions") && !("kind" in findSummary(state, jobId));
+}
+
+export function applySummarize(state: State, body: ByteReader, index: number): Reply {
+  const { jobs, links } = state;
+  const jobId = body.string();
+  const summary = findSummary(state, jobId);
+  if ("kind" in summary) return summary;
+  const edges: Edge[] = [];
+  for (const [at, item] of summary.items.entries()) {
+    const linked = links.edgesOf(summary.job)[at];
+    const edge = linked !== undefined && linked.upstream !== 0 ? { ...linked } : edgeToItem(state, item.jobId, summary.namespace);
+    if (edge === undefined) return refused("conflict", `the item ${item.jobId} has expired, or another job has taken its id`);
+    edges.push(edge);
+  }
+  if (links.count - links.edgesOf(summary.job).length + edges.length > limits.dependenciesMax) {
+    return refused("capacity", `all ${limits.dependenciesMax} dependencies between jobs are in use`);
+  }
+  const problem = summary.ended && reviveProblem(state, summary.ended);
+  if (problem !== undefined) return problem;
+  const job = summary.ended === undefined ? summary.job : revive(state, summary.ended);
+  links.remove(job);
+  jobs.mark(job, jobFlags.oneShot, false);
+  jobs.mark(job, jobFlags.held, false);
+  jobs.mark(job, jobFlags.follows, true);
+  if (edges.some(({ ends }) => ends.length === 0)) jobs.dueAtMs[job] = 0;
+  jobs.rows.touch(job);
+  state.armJob(job);
+  follow(state, job, edges);
+  return { kind: "done", status: "summarizing", jobId, sequence: undefined, index };
+}
+
+/** An id can be reused. Accepting only one-off jobs of the same namespace rules out cycles, and keeps other teams' results private. */
+function edgeToItem(state: State, jobId: string, namespace: string): Edge | undefined {
+  const { jobs } = state;
+  const ended = findEnded(state, jobId);
+  const job = findJob(state, jobId) || (ended?.status === "cancelled" ? findDeleted(state, jobId) : 0);
+  const definition = job === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, job);
+  const spec = definition && specOf(definition);
+  if (spec?.namespace !== namespace || spec.schedule.kind !== "at" || spec.class.everyNode === true) return undefined;
+  if (job !== 0 && (jobs.liveCount[job] !== 0 || !isOver(state, job))) return { upstream: job, on: COMPLETION, ends: noEnds };
+  if (job === 0 && ended?.status === "cancelled") return { upstream: 0, on: COMPLETION, ends: [deletedEnd] };
+  const [ordinal, ending] =
+    job === 0 && ended !== undefined
+      ? lastEnd(state, jobId, ended.ordinal, lastEndingOf(ended))
+      : lastEnd(state, jobId, jobs.history(job), Math.max(0, jobs.lastEnding(job)));
+  return { upstream: 0, on: COMPLETION, ends: [{ ordinal, ending, ...unnumbered }] };
+}

@@ -1,0 +1,127 @@
+// Ends a wait early: a retry's backoff, a sleep, or a one-off job's delay (H33). Waking only moves a time, and never adds a run.
+
+import type { ByteReader } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
+import { classText, specBytes } from "../../definition/stored.ts";
+import { specOf } from "../definition.ts";
+import { refused, type Reply } from "../reply.ts";
+import type { State } from "../state.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import { liveState } from "../tables/livetable.ts";
+import { managerOf } from "../tables/managedrows.ts";
+import type { Selection } from "../tables/operations.ts";
+import { endSleep } from "../tables/steplogs.ts";
+import { findJob, redefine } from "./applychanges.ts";
+import { openLog } from "./steplife.ts";
+
+/** A wait, named after the status that shows it. */
+export type WaitKind = "retrying" | "sleeping" | "scheduled";
+
+/** Sleeps and delays are intended, so a bulk wake ends them only if its filter names them. */
+export function selectedWait({ status }: Selection): WaitKind {
+  return status === "sleeping" || status === "scheduled" ? status : "retrying";
+}
+
+export function applyWake(state: State, body: ByteReader, index: number): Reply {
+  const { live } = state;
+  const sequence = body.u48();
+  if (sequence === 0 || sequence > state.lastSequence) return refused("not_found", "no such execution");
+  const slot = live.find(sequence);
+  if (slot === 0) return refused("conflict", "the run has already finished");
+  if (live.state[slot] !== liveState.sleeping) {
+    if (!supports(state, "wakeAnyWait")) return refused("conflict", "the run isn't sleeping");
+    if (live.state[slot] !== liveState.retrying) return refused("conflict", "the run isn't sleeping or waiting to retry");
+  }
+  if ((live.timerAtMs[slot] as number) > state.clockMs) wakeRun(state, slot);
+  return { kind: "done", status: "woken", jobId: definitionOf(state, live.job[slot] as number).jobId, sequence, index };
+}
+
+export function applyWakeJob(state: State, body: ByteReader, index: number): Reply {
+  const jobId = body.string();
+  const job = findJob(state, jobId);
+  if (job === 0) return refused("not_found", "no such job");
+  if (!canWake(state, job)) return refused("conflict", `${jobId} ${delayObstacle(state, job)}`);
+  for (const [each, kind] of waitsOf(state, job)) endWait(state, each, kind);
+  return { kind: "done", status: "woken", jobId, sequence: undefined, index };
+}
+
+export function canWake(state: State, job: number): boolean {
+  return supports(state, "wakeAnyWait") && waitsOf(state, job).next().done === false;
+}
+
+/** The waits of a job and of its copies. */
+function* waitsOf(state: State, job: number): Generator<readonly [job: number, kind: WaitKind], void> {
+  for (const each of state.everyNode.isParent(job) ? [job, ...state.everyNode.copiesOf(job)] : [job]) {
+    for (const kind of ["retrying", "sleeping", "scheduled"] as const) if (hasWait(state, each, kind)) yield [each, kind];
+  }
+}
+
+export function hasWait(state: State, job: number, kind: WaitKind): boolean {
+  if (kind === "scheduled") return delayObstacle(state, job) === undefined;
+  return nextWaiting(state, state.jobs.liveHead[job] as number, kind) !== 0;
+}
+
+/** The caller has checked `hasWait`. */
+export function endWait(state: State, job: number, kind: WaitKind): void {
+  if (kind === "scheduled") return endDelay(state, job);
+  for (let slot = nextWaiting(state, state.jobs.liveHead[job] as number, kind); slot !== 0;) {
+    wakeRun(state, slot);
+    slot = nextWaiting(state, state.live.nextOfJob[slot] as number, kind);
+  }
+}
+
+/** The job's first run, starting at `from`, whose wait of this kind isn't over yet. Returns 0 if there is none. */
+function nextWaiting({ live, clockMs }: State, from: number, kind: "retrying" | "sleeping"): number {
+  for (let slot = from; slot !== 0; slot = live.nextOfJob[slot] as number) {
+    if (live.state[slot] === liveState[kind] && (live.timerAtMs[slot] as number) > clockMs) return slot;
+  }
+  return 0;
+}
+
+function wakeRun(state: State, slot: number): void {
+  const { live, clockMs } = state;
+  if (live.state[slot] === liveState.sleeping) {
+    const log = openLog(state, slot);
+    endSleep(log, clockMs);
+    state.steps.write(live.sequence[slot] as number, log);
+  }
+  live.timerAtMs[slot] = clockMs;
+  live.rows.touch(slot);
+  state.armLive(slot);
+  state.woken++;
+}
+
+const NO_WAITING_RUN = "has no run that is sleeping or waiting to retry";
+
+/** Why the job has no delay that can be ended, as the rest of a sentence about it. */
+function delayObstacle(state: State, job: number): string | undefined {
+  const { jobs, live } = state;
+  const dueMs = jobs.dueAtMs[job] as number;
+  if (state.classOf(job).spec.everyNode === true) return `${NO_WAITING_RUN}, and runs on every node, so only an update can move its time`;
+  if (!jobs.has(job, jobFlags.oneShot) || jobs.has(job, jobFlags.held)) return NO_WAITING_RUN;
+  // Beside a triggered run, the scheduled one would do the same work at once, or be skipped as an overlap.
+  const newest = jobs.liveHead[job] as number;
+  if (newest !== 0 && !live.isReplaced(newest)) return `is already ${state.occupies(newest) ? "running" : "due"}`;
+  if (jobs.has(job, jobFlags.paused)) return "is paused; resume it first";
+  if (dueMs <= earliestDueMs(state, job)) return "is already due";
+  if (state.skips.ofNext(job, dueMs) !== undefined) return "is set to skip its run; undo that first";
+  // The next apply would restore the file's time, and so run the job again.
+  const { jobId, uid } = definitionOf(state, job);
+  return managerOf(state, jobId, uid) === undefined ? undefined : "is managed by `pawl apply`; change its time in its file";
+}
+
+function earliestDueMs({ jobs, clockMs }: State, job: number): number {
+  return Math.max(clockMs, (jobs.lastAtMs[job] as number) + 1);
+}
+
+/** The new time goes into the definition too. Otherwise pausing and resuming the job would schedule it again. */
+function endDelay(state: State, job: number): void {
+  const definition = definitionOf(state, job);
+  const spec = specOf(definition);
+  const atMs = earliestDueMs(state, job);
+  const specJson = specBytes({ ...spec, schedule: { kind: "at", atMs } });
+  const fields = { specJson, scheduleText: "", classText: classText(spec.class), oneShot: true, paused: false };
+  redefine(state, job, { jobId: definition.jobId, nextDueMs: atMs, fields, runsMax: undefined }, true, definition);
+  state.woken++;
+}

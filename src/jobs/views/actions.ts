@@ -1,0 +1,39 @@
+// Lists the actions that would change a job in its current state. It shares its checks with the code that applies them, but ignores the
+// caller's permissions and the limit on unfinished runs.
+
+import { jobActionNames, type OfferedActions } from "../../definition/actions.ts";
+import { findJob } from "../apply/applychanges.ts";
+import { redriveProblem } from "../apply/applyfailures.ts";
+import { copiesToTrigger } from "../apply/everynode.ts";
+import { isGroupItem } from "../apply/group-items.ts";
+import { canSummarize } from "../apply/summarize.ts";
+import { canWake } from "../apply/wake.ts";
+import { triggerRepeats } from "../repeats.ts";
+import type { State } from "../state.ts";
+import { findDeadLetter } from "../tables/deadletters.ts";
+import { findDeleted } from "../tables/deletedrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import { liveState } from "../tables/livetable.ts";
+
+export function offeredActions(state: State, jobId: string): OfferedActions {
+  const { jobs, live, everyNode } = state;
+  const job = findJob(state, jobId);
+  const letter = findDeadLetter(state, jobId);
+  // A finished job can stay in the table for the sake of its dependents.
+  const isActive = job !== 0 && !jobs.has(job, jobFlags.held);
+  const isEditable = isActive && !everyNode.copies.has(job);
+  const newest = jobs.liveHead[job || findDeleted(state, jobId)] as number;
+  const offers = {
+    wake: isActive && canWake(state, job),
+    redrive: letter !== undefined && redriveProblem(state, jobId, letter, "fresh") === undefined,
+    put_aside: letter !== undefined,
+    summarize: canSummarize(state, jobId),
+    trigger: isActive && (!everyNode.isParent(job) || copiesToTrigger(state, job).length > 0),
+    pause: isActive && !jobs.has(job, jobFlags.paused),
+    resume: jobs.has(job, jobFlags.paused),
+    update: isEditable,
+    cancel_run: newest !== 0 && live.state[newest] !== liveState.cancelling,
+    cancel: isEditable && (!jobs.has(job, jobFlags.followed) || isGroupItem(state, job)),
+  };
+  return { actions: jobActionNames.filter((name) => offers[name]), ...(offers.trigger && { triggerRepeats: triggerRepeats(state, job) }) };
+}
