@@ -13,7 +13,7 @@ test("H26: each node has one run or one missed run for each due time, and one ru
     // The callers usually fill the job table, and then no run is owed, because a node's copy may find no room.
     if (seed > 1) simulation.callers.stop();
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
-    for (const [name, count] of Object.entries(simulation.judge.everyNode?.counts ?? {})) sums[name as keyof typeof sums] += count;
+    for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += simulation.judge.everyNode?.counts[name] ?? 0;
   }
   t.diagnostic(JSON.stringify(sums));
   for (const [name, count] of Object.entries(sums)) assert.ok(count > 0, `no ${name}, which proves nothing`);

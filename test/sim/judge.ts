@@ -143,6 +143,7 @@ export class Judge {
     this.invariants = new Invariants(limits.appendsInFlightMax);
     this.causes = new Causes(this.reference.state);
     this.oracle = new Oracle(this.reference.state, this.causes);
+    this.oracle.owedSince = (jobId) => this.everyNode?.owedSince(jobId);
     this.target = new Target(this.onceOnly);
     this.executions = new Executions(this.target);
     this.followers = new Followers(this.reference.state);
@@ -314,13 +315,14 @@ export class Judge {
     const here = state.jobs.pool.has(event.job) && state.jobs.generation[event.job] === event.generation;
     const departed = state.departed.get(event.job, event.generation) ?? "";
     const jobId = here ? definitionOf(state, event.job).jobId : departed;
-    const seen = this.inTable(event, here) ?? this.ended(jobId);
+    // A job that ends and is redriven within one entry comes back in another row.
+    const seen = this.inTable(here ? event.job : findJob(state, jobId)) ?? this.ended(jobId);
     const shown = this.definitions.get(jobId) ?? [];
     if (seen) this.definitions.set(jobId, [...shown, { index, seen: { ...seen, gone: event.type === "job.cancelled" } }]);
   }
 
-  private inTable({ job }: StoredEvent, here: boolean): Seen | undefined {
-    if (!here) return undefined;
+  private inTable(job: number): Seen | undefined {
+    if (job === 0) return undefined;
     const { state } = this.reference;
     const { description } = specOf(definitionOf(state, job));
     const paused = state.jobs.has(job, jobFlags.paused);

@@ -26,6 +26,8 @@ export function demand(condition: boolean, rule: string, text: string): void {
   if (!condition) throw new Violation(`${rule}: ${text}`);
 }
 
+export type OwedSince = { earliestMs?: number; latestMs?: number };
+
 type Account = {
   readonly id: string;
   schedule: ScheduleSpec;
@@ -33,6 +35,8 @@ type Account = {
   queue: string;
   nextMs: number;
   lastMs: number;
+  /** Its first record may be for any due time after this, up to `nextMs`. */
+  readonly earliestMs: number;
   paused: boolean;
   /** Since when it is so, and has this schedule. */
   sinceMs: number;
@@ -76,6 +80,8 @@ export class Oracle {
   private readonly causes: Causes;
   /** The clock was set back: what was due when is told by no clock any more. */
   private wasSetBack = false;
+  /** Since when a new job may, and must, account for its due times, if that is before it was submitted. */
+  owedSince: (jobId: string) => OwedSince | undefined = () => undefined;
   occurrences = 0;
   /** Of those, such as came due while nobody was there, whether they fired later or not. */
   missed = 0;
@@ -174,10 +180,10 @@ export class Oracle {
     const { id, schedule, misfire, queue, paused, isUntimed, uid } = this.definition(event.job, event.generation);
     const isFree = isBack || isUntimed;
     // A copy that had to wait for room also answers for the times that passed meanwhile (H26h).
-    const fromMs = Math.min(event.atMs, this.state.everyNode.copies.get(event.job)?.undatedSinceMs || event.atMs);
+    const { earliestMs = Number.POSITIVE_INFINITY, latestMs: fromMs = event.atMs } = this.owedSince(id) ?? {};
     const nextMs = paused || isFree ? 0 : schedule.kind === "at" ? schedule.atMs : dueAfter(schedule, fromMs);
     const counts = { made: 0, most: runsMaxOf(schedule) };
-    const since = { lastMs: 0, sinceMs: event.atMs };
+    const since = { lastMs: 0, earliestMs, sinceMs: event.atMs };
     this.accounts.set(key, { id, schedule, misfire, queue, nextMs, ...since, paused, gone: false, records: 0, ...counts, isFree });
     if (!isFree) this.causes.made(key, id, uid, event.atMs);
   }
@@ -281,6 +287,8 @@ export class Oracle {
   private occurred(key: string, atMs: number): void {
     const account = this.of(key);
     demand(!account.gone, "I1", `job ${account.id} fired ${atMs} after it was deleted`);
+    const mayBeFirst = account.records === 0 && atMs > account.earliestMs && atMs < account.nextMs;
+    if (mayBeFirst) account.nextMs = dueAfter(account.schedule, atMs - 1);
     demand(account.nextMs === atMs, "I1", `job ${account.id} has a record for ${atMs}, due was ${account.nextMs}`);
     account.lastMs = atMs;
     account.records++;
