@@ -463,7 +463,11 @@ export const limits = {
   tokenMinChars: 16,
   /** A token that could be found in fewer tries than this many bits stand for is named. */
   tokenStrongBits: 128,
+  /** Where the limit on open files is unknown. Elsewhere it is half of that limit, up to connectionsRaisedMax. */
   connectionsMax: 1024,
+  connectionsRaisedMax: 8_192,
+  /** Further places, which requests in progress can't take. */
+  connectionsSpare: 64,
   /** Beside them. */
   workerConnectionsMax: 2_048,
   /** Connections that have shown no good credential, after a moment of grace. */

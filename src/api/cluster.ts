@@ -17,6 +17,8 @@ import { settingNames } from "../jobs/tables/settings.ts";
 import type { ChangeOrigin, ClusterView, MemberView } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import Type from "typebox";
+import type { Connections } from "../net/connections.ts";
+import { connectionMetrics } from "./http/client-connections.ts";
 import { clusterHealthRoutes } from "./routes/health.ts";
 
 const BACKUP_TYPE = "application/octet-stream";
@@ -24,7 +26,7 @@ const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 /** `metrics`: what the face adds of itself. */
 export function clusterRoutes(
-  backend: Backend, system: System, metrics: () => string, openApi: (host: string) => Promise<object>,
+  backend: Backend, system: System, connections: Connections, metrics: () => string, openApi: (host: string) => Promise<object>,
 ): readonly Route[] {
   return [
     route({
@@ -81,9 +83,9 @@ export function clusterRoutes(
     route({
       method: "GET", path: "/metrics", permission: "metrics:read", reach: "cluster", change: false, summary: "Returns Prometheus metrics",
       query: noQuery, answers: { 200: Type.String() }, contentType: "text/plain",
-      handle: async () => ({ body: (await backend.metrics()) + metrics(), contentType: METRICS_TYPE }),
+      handle: async () => ({ body: (await backend.metrics()) + metrics() + connectionMetrics(connections.use), contentType: METRICS_TYPE }),
     }),
-    ...clusterHealthRoutes(backend),
+    ...clusterHealthRoutes(backend, connections),
     ...healthRoutes(backend),
   ];
 }

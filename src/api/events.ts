@@ -13,6 +13,7 @@ import type { Backend } from "./backend.ts";
 import { positionText, presentEvent } from "./present.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";
+import { FairShare } from "./http/fair-share.ts";
 import { read } from "./reading.ts";
 import type { AnswerOf, Reader } from "./reading.ts";
 import { eventsQuery } from "./schemas.ts";
@@ -24,7 +25,7 @@ export type Streams = {
 };
 
 export function eventStreams(backend: Backend, system: System): Streams {
-  const open = new Set<Readable>();
+  const open = new FairShare(limits.streamsMax, `this node already has ${limits.streamsMax} open event streams`);
   const routes = [
     route({
       method: "GET", path: `${PREFIX}/events`, permission: "events:read", reach: "list", change: false,
@@ -33,18 +34,15 @@ export function eventStreams(backend: Backend, system: System): Streams {
       handle: (call) => openStream(backend, system, open, call),
     }),
   ];
-  return { routes, close: () => open.forEach((stream) => stream.destroy()) };
+  return { routes, close: () => open.close() };
 }
 
 type EventsCall = Call<unknown, { after?: string }>;
 
-async function openStream(backend: Backend, system: System, open: Set<Readable>, call: EventsCall): Promise<Result> {
+async function openStream(backend: Backend, system: System, open: FairShare, call: EventsCall): Promise<Result> {
   const lastSeen = call.header("last-event-id");
   const after = await startingPoint(backend, call.origin, lastSeen === undefined || lastSeen === "" ? call.query.after : lastSeen);
-  if (open.size >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open event streams`);
-  const stream = eventStream(backend, system, after, call.origin);
-  open.add(stream);
-  stream.once("close", () => open.delete(stream));
+  const stream = open.stream(call.caller.name, () => eventStream(backend, system, after, call.origin));
   return { body: stream, contentType: "text/event-stream", headers: { "cache-control": "no-store", "x-accel-buffering": "no" } };
 }
 

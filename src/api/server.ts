@@ -39,6 +39,7 @@ import { jobRoutes } from "./jobs.ts";
 import { FollowedOutputs } from "./routes/follow-output.ts";
 import { insight } from "./routes/stats.ts";
 import { parseBody } from "./json.ts";
+import { closeAfter, connectionLimit } from "./http/client-connections.ts";
 import { linger } from "./http/lingering-close.ts";
 import { TrustedProxies } from "./http/proxies.ts";
 import { occurrenceRoutes } from "./routes/occurrences.ts";
@@ -147,7 +148,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...backupScheduleRoutes(backend, system),
     ...workerRoutes(backend),
     ...taking.routes,
-    ...clusterRoutes(backend, system, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
+    ...clusterRoutes(backend, system, connections, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
   ];
   const routes = rows.map((row) => shared.of(recorded(discreet(row), backend, system, warn)));
   guard(app, access, backend);
@@ -201,12 +202,13 @@ function bareServer({ tls, logger, system }: ApiOptions, access: Access, proxies
     frameworkErrors: (error, request, reply) => void fail(request, reply, refusalBefore(error, request, access), system),
   };
   const app: FastifyInstance = fastify(settings);
-  const connections = boundConnections(app.server, system, limits.connectionsMax, proxies);
+  const connections = boundConnections(app.server, system, connectionLimit(), proxies);
+  connections.onFull = (use) => app.log.warn(use, "the API is at its connection limit, and closes unused connections to make room");
   decideUpgrades(app.server);
   // After the hook that asks for credentials.
-  app.addHook("preParsing", (request, _reply, _payload, done) => {
-    if (routeOf(request)?.permission !== "public") connections.known(request.raw.socket);
-    done();
+  app.addHook("preParsing", (request, reply, _payload, done) => {
+    if (routeOf(request)?.permission === "public" || connections.serve(request.raw.socket, reply.raw)) return done();
+    done(new PawlError("overloaded", "all of this node's connections are in use; retry shortly, or try another node"));
   });
   // Set on the server itself: with TLS it is one of HTTP/2 that takes HTTP/1.1 too, and knows them under no option.
   const { headersTimeoutMs: headersTimeout, requestTimeoutMs: requestTimeout, keepAliveMs: keepAliveTimeout } = limits;
@@ -292,7 +294,9 @@ function guard(app: FastifyInstance, access: Access, backend: Backend): void {
     reply.header("x-content-type-options", "nosniff").header("cache-control", "no-store");
     const route = routeOf(request);
     if (route?.permission === "public" && !route.change) return;
-    if (backend.health().isStarting === true) {
+    const { ready, isStarting } = backend.health();
+    if (!ready) closeAfter(reply);
+    if (isStarting === true) {
       throw starting(selfId);
     }
     if (route?.permission === "public") return;
@@ -323,6 +327,7 @@ function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, syst
   if (unexpected) request.log.error({ err: error, method: request.method, url: request.url }, "a request failed");
   if (error instanceof BugError) system.soon(() => raise(error));
   if (request.body instanceof BodyStream) request.body.leave();
+  if (problem.code === "no_quorum") closeAfter(reply);
   linger(request.raw, system);
   // As bytes: Fastify would add a charset to a text, which this media type does not have.
   return reply.code(problem.status).headers({ ...headers }).type("application/problem+json").send(Buffer.from(JSON.stringify(problem)));

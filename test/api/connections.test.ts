@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
+import { connectionLimit } from "../../src/api/http/client-connections.ts";
 import { boundConnections, decideUpgrades } from "../../src/net/connections.ts";
 import { limits } from "../../src/limits.ts";
-import { TestSystem, TOKEN, face } from "./harness.ts";
+import { TestSystem, TOKEN, ask as inject, face } from "./harness.ts";
 
 let ports = 0;
 
@@ -184,4 +185,53 @@ test("connections that wait for results have their own limit and don't displace 
   first.destroy();
   await undefined;
   assert.ok(server.bound.waiting(next));
+});
+
+/** Starts a request, and returns a function that ends it, or undefined if it is refused. */
+function begin(server: Server, socket: FakeSocket): (() => boolean) | undefined {
+  const response = new EventEmitter();
+  return server.bound.serve(socket, response) ? () => response.emit("close") : undefined;
+}
+
+test("the connection that has been idle longest makes room, but not for a flood", () => {
+  const server = new Server();
+  const pool = Array.from({ length: limits.connectionsMax }, () => server.connect("10.0.0.1", false));
+  for (const socket of pool) begin(server, socket)?.();
+  begin(server, pool[0] as FakeSocket);
+  begin(server, pool[1] as FakeSocket)?.();
+  const probe = server.connect("10.0.0.2", false);
+  assert.deepEqual(
+    [probe, ...pool].filter(({ destroyed }) => destroyed),
+    [pool[2]],
+  );
+  for (let count = 0; count < limits.connectionsMax; count++) server.connect("10.0.0.9", false);
+  assert.equal(countClosed(pool), limits.connectionsMax / 4);
+});
+
+test("requests in progress leave room for a probe, and a wait holds its place only while it lasts", () => {
+  const server = new Server();
+  const waiter = server.connect("10.0.0.1", false);
+  const endWait = begin(server, waiter);
+  server.bound.waiting(waiter);
+  assert.equal(server.bound.use.open, 0);
+  endWait?.();
+  assert.equal(server.bound.use.open, 1);
+  const begun = Array.from({ length: 2 * limits.connectionsMax }, () => begin(server, server.connect("10.0.0.1", false)));
+  assert.equal(begun.filter(Boolean).length, limits.connectionsMax - limits.connectionsSpare);
+  assert.equal(server.connect("10.0.0.2", false).destroyed, false);
+});
+
+test("the connection limit follows the limit on open files", () => {
+  const texts = ["", "Max open files   4096   4096   files", "Max open files   65536   65536   files"];
+  assert.deepEqual(
+    texts.map((text) => connectionLimit(text) - limits.connectionsSpare),
+    [1_024, 2_048, 8_192],
+  );
+});
+
+test("a member that isn't ready closes each connection after its response", async () => {
+  const { api, backend } = await face();
+  assert.notEqual((await inject(api, "GET", "/api/v1/jobs")).headers.connection, "close");
+  backend.healthNow = { live: true, ready: false };
+  assert.equal((await inject(api, "GET", "/api/v1/jobs")).headers.connection, "close");
 });

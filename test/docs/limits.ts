@@ -12,6 +12,8 @@ export type Bound = {
 
 const bound = (what: string, limit: keyof typeof limits, beyond: ErrorCode | { readonly text: string }): Bound => ({ what, limit, beyond });
 
+const SHARED = { text: "`overloaded` for the caller who has most, whose oldest makes room for others" };
+
 export const bounds: readonly Bound[] = [
   bound("unfinished jobs in a cluster", "jobsMax", "capacity"),
   bound("unfinished jobs after [growing](capacity.md#more-than-10-million-jobs)", "jobsGrownMax", "capacity"),
@@ -87,10 +89,12 @@ export const bounds: readonly Bound[] = [
   bound("output in a node's memory", "outputsKeptMaxBytes", { text: "the oldest is dropped" }),
   bound("error text of an attempt", "errorTextMaxBytes", { text: "it is truncated" }),
   bound("changes queued at the leader", "proposalsWaitingMax", "overloaded"),
-  bound("requests that wait for results, per node", "resultWaitsMax", "overloaded"),
-  bound("jobs in those requests, per node", "resultJobsMax", "overloaded"),
-  bound("API connections per node", "connectionsMax", { text: "the oldest unauthenticated one is closed, or else the new one" }),
-  bound("event streams per node", "streamsMax", "overloaded"),
+  bound("requests that wait for results, per node", "resultWaitsMax", SHARED),
+  bound("jobs in those requests, per node", "resultJobsMax", SHARED),
+  bound("API connections per node, up to half of its open files (1,024 outside Linux)", "connectionsRaisedMax", {
+    text: "the longest idle is closed; `overloaded` if all are in use",
+  }),
+  bound("event streams per node", "streamsMax", SHARED),
   bound("events kept for resuming a stream", "eventsKeptMax", "gone"),
   bound("characters in a search", "searchMaxChars", "invalid"),
   bound("jobs or runs per page", "pageMax", "invalid"),

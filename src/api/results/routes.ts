@@ -10,6 +10,7 @@ import type { System, Timer } from "../../system.ts";
 import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
+import { FairShare } from "../http/fair-share.ts";
 import { statusOf } from "../present.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
@@ -78,11 +79,14 @@ function presentOutcome({ jobId, done, status, executionId, result, resultOmitte
   };
 }
 
+const FULL = "too many requests are waiting for results on this node; retry shortly, or try another node";
+
 class ResultPolls {
   private readonly parts: ResultParts;
   /** Holds one function per open request. Calling the function ends that request. */
-  private readonly open = new Set<(why: string) => void>();
-  private jobCount = 0;
+  private readonly open = new Set<(why: PawlError) => void>();
+  private readonly requests = new FairShare(limits.resultWaitsMax, FULL);
+  private readonly jobs = new FairShare(limits.resultJobsMax, FULL);
   private lastId = 0;
   private readyCheck: Timer | undefined;
 
@@ -96,32 +100,43 @@ class ResultPolls {
    */
   ask({ link, caller, origin }: Call<unknown, unknown>, query: Omit<ResultsQuery, "kind" | "waitId">): Promise<readonly IndexedOutcome[]> {
     const { backend, access, connections } = this.parts;
-    const isFull = this.open.size >= limits.resultWaitsMax || this.jobCount + query.jobs.length > limits.resultJobsMax;
-    if (isFull || (link !== undefined && query.waitMs > 0 && connections?.waiting(link.peer) === false)) {
-      throw new PawlError("overloaded", "too many callers are waiting for results on this node; retry shortly, or try another node");
-    }
     if (link?.isClosed() === true) throw new PawlError("unavailable", "the caller disconnected");
     const waitId = ++this.lastId;
     return new Promise((resolve, reject) => {
-      const end = (why: string): void => {
-        if (!this.open.has(end)) return;
-        reject(new PawlError("unavailable", why));
+      const end = (why: PawlError): void => {
+        reject(why);
         backend.query({ kind: "stop_waiting", waitId }, "stale").catch(reject);
       };
+      const release = query.waitMs > 0 ? this.takeRoom(caller.name, query.jobs.length, end) : undefined;
       this.open.add(end);
-      this.jobCount += query.jobs.length;
       read(backend, origin, { kind: "results", waitId, ...query })
         .finally(() => {
           this.open.delete(end);
-          this.jobCount -= query.jobs.length;
+          release?.();
           if (this.open.size === 0) this.stopChecking();
         })
         .then(({ answer }) => resolve(answer.outcomes), reject);
       if (link === undefined) return;
-      link.response.once("close", () => end("the caller disconnected"));
-      access?.holdOpen(link.response, link.headers, caller, () => end("the token or its permissions changed; call again"));
+      if (query.waitMs > 0) connections?.waiting(link.peer);
+      const interrupt = (why: string) => (): void => void (this.open.has(end) && end(new PawlError("unavailable", why)));
+      link.response.once("close", interrupt("the caller disconnected"));
+      access?.holdOpen(link.response, link.headers, caller, interrupt("the token or its permissions changed; call again"));
       if (this.readyCheck === undefined) this.checkReady(0);
     });
+  }
+
+  private takeRoom(caller: string, jobs: number, end: (why: PawlError) => void): () => void {
+    const releaseRequest = this.requests.take(caller, 1, end);
+    try {
+      const releaseJobs = this.jobs.take(caller, jobs, end);
+      return () => {
+        releaseRequest();
+        releaseJobs();
+      };
+    } catch (error) {
+      releaseRequest();
+      throw error;
+    }
   }
 
   /**
@@ -144,6 +159,6 @@ class ResultPolls {
 
   endAll(why: string): void {
     this.stopChecking();
-    for (const end of this.open) end(why);
+    for (const end of this.open) end(new PawlError("unavailable", why));
   }
 }

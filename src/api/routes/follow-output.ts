@@ -5,13 +5,13 @@
 // (F3) If a retry moves to another node, the previous node is polled too, because its last output explains the failure.
 
 import { Readable } from "node:stream";
-import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { endings } from "../../jobs/history.ts";
 import type { ExecutionView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Backend, OutputPart } from "../backend.ts";
+import { FairShare } from "../http/fair-share.ts";
 import { outputSince } from "../responses/output-delta.ts";
 import { presentExecution } from "../present.ts";
 import { read } from "../reading.ts";
@@ -23,17 +23,14 @@ const SLOWER_EACH_CHARS = 65_536;
 export class FollowedOutputs {
   private readonly backend: Backend;
   private readonly system: System;
-  private readonly open = new Set<Readable>();
+  private readonly open = new FairShare(limits.followersMax, `this node is already streaming the output of ${limits.followersMax} runs`);
 
   constructor(backend: Backend, system: System) {
     this.backend = backend;
     this.system = system;
   }
 
-  follow(execution: ExecutionView): Readable {
-    if (this.open.size >= limits.followersMax) {
-      throw new PawlError("overloaded", `this node is already streaming the output of ${limits.followersMax} runs`);
-    }
+  follow(execution: ExecutionView, caller: string): Readable {
     const follower = new Follower(this.backend, this.system, execution);
     const frames = follower.frames();
     // Stop polling explicitly when the reader disconnects. The generator wouldn't notice while it sleeps between polls.
@@ -45,14 +42,11 @@ export class FollowedOutputs {
       },
       [Symbol.asyncIterator]: () => reading,
     };
-    const stream = Readable.from(reading, { objectMode: false, highWaterMark: limits.streamBufferMaxBytes });
-    this.open.add(stream);
-    stream.once("close", () => this.open.delete(stream));
-    return stream;
+    return this.open.stream(caller, () => Readable.from(reading, { objectMode: false, highWaterMark: limits.streamBufferMaxBytes }));
   }
 
   close(): void {
-    for (const stream of this.open) stream.destroy();
+    this.open.close();
   }
 }
 

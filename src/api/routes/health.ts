@@ -3,13 +3,15 @@
 import { PawlError, assert } from "../../base/errors.ts";
 import type { MemberFacts } from "../../jobs/health/facts.ts";
 import { summarize } from "../../jobs/health/summary.ts";
+import type { Connections } from "../../net/connections.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
+import { connectionNotes } from "../http/client-connections.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { clusterHealth, nodeSettings } from "../../protocol/health.ts";
 
-export function clusterHealthRoutes(backend: Backend): readonly Route[] {
+export function clusterHealthRoutes(backend: Backend, connections: Connections): readonly Route[] {
   return [
     route({
       ...reads("GET", `${PREFIX}/cluster/health`, "cluster:read", "any"),
@@ -19,7 +21,8 @@ export function clusterHealthRoutes(backend: Backend): readonly Route[] {
       handle: async ({ caller }) => {
         const { health } = (await read(backend, "itself", { kind: "cluster", withHealth: true }, "stale")).answer.cluster;
         assert(health !== undefined, "the core reports its health when asked");
-        const { findings, judgedBy, members } = health;
+        const { judgedBy, members } = health;
+        const findings = [...health.findings, ...connectionNotes(backend.memberApi().selfId, connections.use)];
         return { body: { ...summarize(findings, caller.rights), judged_by: judgedBy, members: members.map(presentMember) } };
       },
     }),

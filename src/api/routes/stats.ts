@@ -17,6 +17,7 @@ import type { Backend } from "../backend.ts";
 import { presentHalt } from "../present.ts";
 import { writeForecast } from "../responses/forecast-json.ts";
 import { reads } from "../endpoint.ts";
+import { FairShare } from "../http/fair-share.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { read, span } from "../reading.ts";
 import { activityQuery, forecastQuery } from "../schemas.ts";
@@ -41,8 +42,8 @@ export function insight(backend: Backend, system: System): StatsApi {
       summary: `Streams the status once a second, as server-sent events named live. ${scope}; slots, members and pauses are cluster-wide`,
       answers: { 200: Type.String() },
       contentType: "text/event-stream",
-      handle: ({ caller: { rights } }) => {
-        const body = live.open(rights.where("cluster:read"));
+      handle: ({ caller: { name, rights } }) => {
+        const body = live.open(name, rights.where("cluster:read"));
         return { body, contentType: "text/event-stream", headers: { "x-accel-buffering": "no" } };
       },
     }),
@@ -142,6 +143,7 @@ class Streams {
   private readonly system: System;
   /** Keyed by the sorted list of visible namespaces. */
   private readonly bySpaces = new Map<string, StatsPoller>();
+  private readonly room = new FairShare(limits.streamsMax, `this node already has ${limits.streamsMax} open live streams`);
 
   constructor(backend: Backend, system: System) {
     this.backend = backend;
@@ -149,9 +151,11 @@ class Streams {
   }
 
   /** Opens a stream for the `visible` namespaces. Pass undefined to include every namespace. */
-  open(visible: ReadonlySet<string> | undefined): Readable {
-    const open = [...this.bySpaces.values()].reduce((sum, { readers }) => sum + readers.size, 0);
-    if (open >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open live streams`);
+  open(caller: string, visible: ReadonlySet<string> | undefined): Readable {
+    return this.room.stream(caller, () => this.join(visible));
+  }
+
+  private join(visible: ReadonlySet<string> | undefined): Readable {
     const namespaces = visible && [...visible].sort();
     const key = namespaces?.join(" ") ?? "*";
     const live = this.bySpaces.get(key) ?? new StatsPoller(this.backend, this.system, namespaces, () => this.bySpaces.delete(key));
