@@ -76,7 +76,7 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
       handle: async ({ param, header, query, caller }) => {
         const executionId = param("execution_id");
         await checkMayRead(backend, executionId, caller, query.consistency);
-        if (query.follow === true) return follow(backend, followed, executionId, query.consistency);
+        if (query.follow === true) return follow(backend, followed, caller.name, executionId, query.consistency);
         return logs(backend, executionId, header("accept"));
       },
     }),
@@ -120,13 +120,15 @@ async function checkMayRead(backend: Backend, executionId: string, caller: Reque
   throw unknownOutput(executionId);
 }
 
-async function follow(backend: Backend, followed: FollowedOutputs, executionId: string, consistency?: Consistency): Promise<Result> {
+async function follow(
+  backend: Backend, followed: FollowedOutputs, caller: string, executionId: string, consistency?: Consistency,
+): Promise<Result> {
   const { answer } = await read(backend, "itself", { kind: "execution", executionId }, consistency);
   if (answer.execution === undefined) throw unknownExecution(executionId);
   // A node that is away is named now: later nobody knows whether there is nothing new, or nobody to tell of it.
   await backend.logs(executionId);
   const headers = { "cache-control": "no-store", "x-accel-buffering": "no" };
-  return { body: followed.follow(answer.execution), contentType: "text/event-stream", headers };
+  return { body: followed.follow(answer.execution, caller), contentType: "text/event-stream", headers };
 }
 
 async function logs(backend: Backend, executionId: string, accept: string | undefined): Promise<Result> {
