@@ -22,7 +22,7 @@ from urllib.parse import parse_qs, quote, urlencode, urlsplit
 from ._connections import NETWORK_ERRORS, Connections, Response
 from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
 from ._job import duration, instant
-from ._settings import FilePath, Token, find_servers, tls_context
+from ._settings import FilePath, Tls, Token, find_servers
 from ._values import simplify
 from ._version import __version__
 
@@ -57,7 +57,7 @@ class Caller:
         timeout: float, attempts: int,
     ) -> None:
         found = find_servers(servers)
-        tls = tls_context(ca_file) if any(server.is_tls for server in found) else None
+        tls = Tls(ca_file) if any(server.is_tls for server in found) else None
         self.servers = [Connections(server, tls) for server in found]
         self.attempts = max(attempts, len(found))
         self._token = Token(token, token_file)

@@ -6,14 +6,13 @@ import http.client
 import os
 import selectors
 import socket
-import ssl
 import time
 from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress
 
 from ._errors import Rejected
-from ._settings import Server
+from ._settings import Server, Tls
 
 CONNECT_SECONDS = 5.0
 # Nodes close a connection after 72 idle seconds, and many proxies after 60.
@@ -28,7 +27,7 @@ NETWORK_ERRORS = (OSError, http.client.HTTPException)
 class Connections:
     """The idle connections to one server. It needs no lock, which a fork could leave locked: a deque's operations are atomic."""
 
-    def __init__(self, server: Server, tls: ssl.SSLContext | None) -> None:
+    def __init__(self, server: Server, tls: Tls | None) -> None:
         self.server = server
         self.tls = tls
         self._idle: deque[tuple[http.client.HTTPConnection, int, float]] = deque()
@@ -83,8 +82,8 @@ class Connections:
     def _connect(self, timeout: float) -> http.client.HTTPConnection:
         host, port = self.server.host, self.server.port
         connection = (
-            http.client.HTTPSConnection(host, port, timeout=timeout, context=self.tls)
-            if self.server.is_tls
+            http.client.HTTPSConnection(host, port, timeout=timeout, context=self.tls.context())
+            if self.server.is_tls and self.tls is not None
             else http.client.HTTPConnection(host, port, timeout=timeout)
         )
         try:

@@ -9,11 +9,11 @@ from functools import cached_property
 from types import SimpleNamespace
 from typing import Any, Generic, Protocol, TypeVar, get_type_hints, overload
 
-from ._attempt import Attempt, GiveUp, storable_copy
+from ._attempt import Attempt, GiveUp, Retry, storable_copy
 from ._errors import Rejected, invalid
 from ._options import setting_fields
 from ._runner import Handler, is_async
-from ._values import Mismatch, decode, encode
+from ._values import Mismatch, decode, encode, signature_of
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -31,12 +31,13 @@ class JobDefinition(Generic[P, R]):
         self.type = job_type
         self._run = run
         self._fields = fields
+        self._retries_invalid: bool = fields.get("retry", {}).get("invalid", False)
         self._declared = declared
-        parameters = [] if run is None else list(inspect.signature(run).parameters.values())
+        parameters = [] if run is None else list(signature_of(run).parameters.values())
         self._parameters = [each for each in parameters if each.kind in (each.POSITIONAL_ONLY, each.POSITIONAL_OR_KEYWORD)][:2]
         try:
             if run is not None:
-                inspect.signature(run).bind(*self._parameters)
+                signature_of(run).bind(*self._parameters)
         except TypeError:
             raise TypeError(f"the handler of {job_type} must take (payload, attempt), (payload) or nothing") from None
 
@@ -63,9 +64,10 @@ class JobDefinition(Generic[P, R]):
         """The types of the payload and the result. They are resolved on first use, because they may be defined after the handler."""
         if self._run is None:
             return self._declared
-        written = {"result": inspect.signature(self._run).return_annotation}
+        signature = signature_of(self._run, with_types=True)
+        written = {"result": signature.return_annotation}
         if self._parameters:
-            written["payload"] = self._parameters[0].annotation
+            written["payload"] = signature.parameters[self._parameters[0].name].annotation
         holder: Any = SimpleNamespace(__annotations__={name: each for name, each in written.items() if each is not inspect.Parameter.empty})
         function = inspect.unwrap(getattr(self._run, "func", self._run))
         try:
@@ -94,7 +96,9 @@ class JobDefinition(Generic[P, R]):
             try:
                 payload = decode(kind, attempt.payload, "payload")
             except Mismatch as mismatch:
-                raise GiveUp(str(mismatch)) from None
+                if self._retries_invalid:
+                    raise Retry(str(mismatch)) from None
+                raise GiveUp(f'{mismatch}; to retry during a deployment, define the job with retry={{"invalid": True}}') from None
             return run(*(payload, attempt)[: len(self._parameters)])
 
         def in_thread(attempt: Attempt) -> Any:

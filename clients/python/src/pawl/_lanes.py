@@ -9,19 +9,46 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from ._errors import OutcomeUnknown
+from ._errors import OutcomeUnknown, PawlError
 
 # While sets arrive faster than they can be sent, this is the least time between two requests.
 BUSY_GAP_SECONDS = 0.05
 
 
 class _Change:
-    def __init__(self, send: Callable[[], Any], is_replaceable: bool) -> None:
-        self.send = send
-        self.is_replaceable = is_replaceable
-        self.is_shared = False
+    """One call, or consecutive sets or enqueues that wait together."""
+
+    def __init__(self, is_set: bool, is_keep: bool) -> None:
+        self.is_set = is_set
+        self.is_keep = is_keep
+        self.is_open = is_set or is_keep
+        self.calls: list[tuple[Callable[[], Any], Future[Any]]] = []
+        self.is_busy = False
         self.sent_at = 0.0
-        self.reply: Future[Any] = Future()
+        self.over = threading.Event()
+
+    @property
+    def send(self) -> Callable[[], Any]:
+        """The newest set or the oldest enqueue stands for all."""
+        return self.calls[0][0]
+
+    def add(self, send: Callable[[], Any], reply: Future[Any]) -> None:
+        self.is_busy = self.is_set and bool(self.calls)
+        self.calls.insert(0 if self.is_set else len(self.calls), (send, reply))
+
+    def deliver(self) -> None:
+        """If a call's contents are refused, only that call fails, and the next is sent."""
+        while self.calls:
+            try:
+                result = self.send()
+            except PawlError as error:
+                if error.code not in ("invalid", "unprocessable", "too_large"):
+                    raise
+                self.calls.pop(0)[1].set_exception(error)
+            else:
+                for at, (_, reply) in enumerate(self.calls):
+                    reply.set_result({**result, "status": "kept"} if self.is_keep and at > 0 else result)
+                return
 
 
 class Lanes:
@@ -29,31 +56,33 @@ class Lanes:
         # Each process has its own state, because a fork copies locks and waiting changes but not their threads.
         self._processes: dict[int, tuple[threading.Lock, dict[str, _Change]]] = {}
 
-    def run(self, job_id: str, send: Callable[[], Any], *, is_set: bool) -> Any:
-        """A set replaces a set that is still waiting at the end of the line, and both get the same reply."""
+    def run(self, job_id: str, send: Callable[[], Any], *, is_set: bool = False, is_keep: bool = False) -> Any:
         lock, newest = self._processes.setdefault(os.getpid(), (threading.Lock(), {}))
+        reply: Future[Any] = Future()
         with lock:
-            before = newest.get(job_id)
-            if is_set and before is not None and before.is_replaceable:
-                change = before
-                change.send, change.is_shared = send, True
-            else:
-                change = newest[job_id] = _Change(send, is_set)
+            change = before = newest.get(job_id)
+            if change is None or not change.is_open or (change.is_set, change.is_keep) != (is_set, is_keep):
+                change = newest[job_id] = _Change(is_set, is_keep)
+            change.add(send, reply)
         if change is before:
-            return change.reply.result()
+            return reply.result()
+        failure: Exception = OutcomeUnknown("io", "the call was interrupted")
         try:
             if before is not None:
-                before.reply.exception()
-                if change.is_shared or before.is_shared:
+                before.over.wait()
+                if change.is_busy or before.is_busy:
                     time.sleep(max(0, before.sent_at + BUSY_GAP_SECONDS - time.monotonic()))
             with lock:
-                change.is_replaceable, change.sent_at = False, time.monotonic()
-            change.reply.set_result(change.send())
-        except BaseException as error:
-            change.reply.set_exception(error if isinstance(error, Exception) else OutcomeUnknown("io", "the call was interrupted"))
-            raise
+                change.is_open, change.sent_at = False, time.monotonic()
+            change.deliver()
+        except Exception as error:
+            failure = error
         finally:
             with lock:
                 if newest.get(job_id) is change:
                     del newest[job_id]
-        return change.reply.result()
+            for _, each in change.calls:
+                if not each.done():
+                    each.set_exception(failure)
+            change.over.set()
+        return reply.result()

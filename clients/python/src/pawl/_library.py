@@ -18,8 +18,10 @@ from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import Key, derive_id, group_label, key_text, new_id
 from ._job import Duration, to_timedelta
 from ._lanes import Lanes
-from ._options import ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, iso_duration, merge, setting_fields, time_fields
+from ._lazy import LazyClient
+from ._options import ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, iso_duration, merge, setting_fields, time_fields
 from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, result_of, wait_for_outcome
+from ._runner import log
 from ._settings import FilePath, find_devs, find_servers
 from ._worker import Worker
 from .types import NewJob
@@ -38,12 +40,26 @@ WRITERS = ("submitter", "operator", "admin", "jobs:write")
 def connect(
     servers: str | Sequence[str] | None = None, *, token: str | None = None, token_file: FilePath | None = None,
     ca_file: FilePath | None = None, namespace: str | None = None, retry_for: Duration = 15, around: Around | None = None,
+    lazy: bool = False,
 ) -> Pawl:
     """Connects to the cluster in PAWL_SERVER and PAWL_TOKEN, or to a `pawl dev` on this machine. It sends nothing until you use it.
 
     `namespace` defaults to the only one that the token can write to, or else "default". While the cluster is unreachable, a call keeps
     trying for `retry_for`. `around` gets each attempt that `work` runs, and returns a context manager for it.
+    With `lazy`, the servers, token and CA are read at the first call, so that a build can import your code without them.
     """
+    create = partial(_create_client, servers, token, token_file, ca_file, retry_for)
+    try:
+        return Pawl(LazyClient(create) if lazy else create(), namespace=namespace, around=around)
+    except Rejected as error:
+        if error.code != "config":
+            raise
+        raise Rejected("config", f"{error.message}. To check this at the first call instead, pass lazy=True") from None
+
+
+def _create_client(
+    servers: str | Sequence[str] | None, token: str | None, token_file: FilePath | None, ca_file: FilePath | None, retry_for: Duration
+) -> Client:
     if servers is None and not os.environ.get("PAWL_SERVER"):
         servers = next((urls for urls, _ in find_devs()), None)
         if servers is None:
@@ -53,7 +69,7 @@ def connect(
         token_file = next((file for urls, file in find_devs() if all(each.url in urls for each in find_servers(servers))), None)
     client = Client(servers, token=token, token_file=token_file, ca_file=ca_file, attempts=1)
     client._caller.retry_for = to_timedelta(retry_for, "retry_for").total_seconds()
-    return Pawl(client, namespace=namespace, around=around)
+    return client
 
 
 @dataclass(frozen=True)
@@ -85,6 +101,7 @@ class Pawl:
         self._around = around
         self._changes = Changes(client)
         self._lanes = Lanes()
+        self._capped_types: set[str] = set()
 
     def enqueue(
         self, job: JobDefinition[P, R], payload: P = UNSET, *, key: Key = UNSET, in_: Duration | None = None, at: datetime | str = UNSET,
@@ -92,7 +109,9 @@ class Pawl:
     ) -> JobHandle[R]:
         """Adds a job, which is due now unless you pass a time or a schedule. If its `key` is taken, returns the existing job."""
         options = _given(key=key, in_=in_, at=at, cron=cron, every=every, timezone=timezone, traceparent=traceparent, **settings)
-        return self._handle(job, self._changes.keep(self._build(job, payload, options)), key)
+        built = self._build(job, payload, options)
+        send = partial(self._changes.keep, built)
+        return self._handle(job, send() if key is UNSET else self._lanes.run(built["job_id"], send, is_keep=True), key)
 
     def set(
         self, job: JobDefinition[P, R], payload: P = UNSET, *, key: Key, in_: Duration | None = None, at: datetime | str = UNSET,
@@ -211,7 +230,18 @@ class Pawl:
 
     def _fields(self, job: AnyJob, options: Mapping[str, Any], allowed: Sequence[str] = ENQUEUE_OPTIONS) -> dict[str, Any]:
         settings = merge(checked(job)._fields, setting_fields(options, allowed))
+        if "retry" in settings:
+            settings["retry"] = self._retry_policy(job, settings["retry"])
         return {"job_type": job.type, "keep_result": True, **settings, **time_fields(options, self._now())}
+
+    def _retry_policy(self, job: AnyJob, retry: Mapping[str, Any]) -> dict[str, Any]:
+        policy = dict(retry)
+        if policy.pop("invalid", False) != job._retries_invalid:
+            raise invalid("retry.invalid", "belongs in the job's definition, where the worker reads it")
+        if job.type not in self._capped_types and (cap := default_cap_seconds(policy)) is not None:
+            self._capped_types.add(job.type)
+            log.warning("the retry delays of %s stop growing at %g seconds; set max_delay in retry to choose the limit", job.type, cap)
+        return policy
 
     def _build(self, job: AnyJob, payload: object, options: Mapping[str, Any]) -> dict[str, Any]:
         fields = self._fields(job, options)

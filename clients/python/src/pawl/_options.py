@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import importlib
+import math
 import re
 import sys
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from difflib import get_close_matches
 from typing import Any
 
-from ._errors import invalid
+from ._errors import Rejected, invalid
 from ._job import Duration, duration, instant, to_timedelta
 
 SETTINGS = (
@@ -19,7 +21,8 @@ SETTINGS = (
 )
 ONE_OFF_OPTIONS = ("key", "in_", "at", "traceparent", *SETTINGS)
 ENQUEUE_OPTIONS = (*ONE_OFF_OPTIONS, "cron", "every", "timezone")
-_RETRY_OPTIONS = ("attempts", "delay", "max_delay", "backoff", "multiplier", "jitter")
+_RETRY_OPTIONS = ("attempts", "delay", "max_delay", "backoff", "multiplier", "jitter", "invalid")
+_DEFAULT_MAX_DELAY_SECONDS = 300
 _API_NAMES = {"attempts": "max_attempts", "delay": "initial_delay"}
 _DURATIONS = ("timeout", "heartbeat_timeout", "delay", "max_delay", "every")
 # Our names for the options that people know from other libraries.
@@ -52,6 +55,8 @@ def setting_fields(options: Mapping[str, Any], allowed: Sequence[str] = SETTINGS
     if "retry" in fields:
         check_names(fields["retry"], _RETRY_OPTIONS)
         fields["retry"] = _pick(fields["retry"], _RETRY_OPTIONS)
+        if not isinstance(fields["retry"].get("invalid", False), bool):
+            raise invalid("retry.invalid", "must be True or False")
     if "misfire" in fields:
         fields["misfire"] = {"policy": fields["misfire"]}
     if "tags" in fields:
@@ -61,6 +66,19 @@ def setting_fields(options: Mapping[str, Any], allowed: Sequence[str] = SETTINGS
 
 def merge(defaults: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, Any]:
     return {**defaults, **own, **{name: {**defaults.get(name, {}), **own[name]} for name in ("retry", "labels") if name in own}}
+
+
+def default_cap_seconds(retry: Mapping[str, Any]) -> float | None:
+    """The default of max_delay, if it cuts one of this policy's delays."""
+    if "max_delay" in retry or retry.get("backoff") == "fixed":
+        return None
+    # The cluster explains what is wrong with an invalid policy.
+    with suppress(TypeError, ValueError, ArithmeticError, Rejected):
+        first = to_timedelta(retry.get("initial_delay", 1), "delay").total_seconds()
+        cap = max(first, _DEFAULT_MAX_DELAY_SECONDS)
+        if (retry.get("max_attempts", 3) - 2) * math.log(retry.get("multiplier", 2)) > math.log(cap / first):
+            return cap
+    return None
 
 
 def time_fields(options: Mapping[str, Any], now: datetime) -> dict[str, Any]:

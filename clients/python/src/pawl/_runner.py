@@ -5,14 +5,15 @@ from __future__ import annotations
 import asyncio
 import inspect
 import logging
+import queue
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from queue import SimpleQueue
 from typing import Any
 
 from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
+from ._django import SharedConnections, close_old_connections
 from ._steps import run_now
 
 Handler = Callable[[Attempt], Any]
@@ -20,6 +21,7 @@ Caught = tuple[type[BaseException], ...]
 
 # How long the tasks that handlers left behind get to end.
 LOOP_CLOSE_SECONDS = 1.0
+RETRY_WAIT_MAX_MS = 3_600_000
 
 log = logging.getLogger("pawl")
 
@@ -65,7 +67,8 @@ class Runner:
         self._loop = loop
         self._loop_thread: int | None = None
         self._ended = ended
-        self._queue: SimpleQueue[Attempt | None] = SimpleQueue()
+        self._queue: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
+        self._django = SharedConnections()
         self._threads = 0
         self._tasks: dict[Attempt, asyncio.Task[Report]] = {}
 
@@ -94,7 +97,10 @@ class Runner:
     def _work(self) -> None:
         thread = threading.current_thread()
         while (attempt := self._queue.get()) is not None:
-            self._ended(call_handler(self._handlers[attempt.job_type], attempt, thread) if attempt._begin() else attempt._declined())
+            close_old_connections()
+            report = call_handler(self._handlers[attempt.job_type], attempt, thread) if attempt._begin() else attempt._declined()
+            close_old_connections()
+            self._ended(report)
 
     def _start_task(self, attempt: Attempt) -> None:
         def done(task: asyncio.Task[Report]) -> None:
@@ -103,6 +109,7 @@ class Runner:
             self._ended(attempt._declined() if task.cancelled() else task.result())
 
         self._loop_thread = threading.get_ident()
+        self._django.check()
         self._tasks[attempt] = asyncio.create_task(self._await(attempt))
         self._tasks[attempt].add_done_callback(done)
 
@@ -169,6 +176,8 @@ def _failure(attempt: Attempt, error: BaseException) -> Report:
     try:
         if not was_stopped and not isinstance(error, (GiveUp, Retry)):
             log.error("attempt %d of job %s (execution %s) failed", attempt.number, attempt.job_id, attempt.execution_id, exc_info=error)
+        if isinstance(error, Retry) and error._counts and error._after_ms > RETRY_WAIT_MAX_MS:
+            log.warning("job %s: Retry waits at most an hour, whatever max_delay is; to wait longer, pass count=False", attempt.job_id)
         return attempt._failed(error, was_stopped)
     except BaseException:
         # Describing an exception runs its own code. Without a report, the attempt would keep its thread for ever.

@@ -114,9 +114,18 @@ def _checked(token: str, what: str) -> str:
     return token.strip()
 
 
-def tls_context(ca_file: FilePath | None) -> ssl.SSLContext:
-    file = ca_file or os.environ.get("PAWL_CA_FILE") or None
-    try:
-        return ssl.create_default_context(cafile=file and os.path.expanduser(file))
-    except OSError as error:
-        raise Rejected("config", f"can't read a certificate authority from {file}: {error.strerror}") from None
+class Tls:
+    def __init__(self, ca_file: FilePath | None) -> None:
+        self._file = ca_file or os.environ.get("PAWL_CA_FILE") or None
+        self._path = self._file and os.path.abspath(os.path.expanduser(self._file))
+        self._contexts: dict[type, ssl.SSLContext] = {}
+        self.context()
+
+    def context(self) -> ssl.SSLContext:
+        """gevent replaces the classes of `ssl`, for example after gunicorn's fork. A context from before that no longer works."""
+        if ssl.SSLContext not in self._contexts:
+            try:
+                self._contexts[ssl.SSLContext] = ssl.create_default_context(cafile=self._path)
+            except OSError as error:
+                raise Rejected("config", f"can't read a certificate authority from {self._file}: {error.strerror}") from None
+        return self._contexts[ssl.SSLContext]

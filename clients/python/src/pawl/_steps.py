@@ -23,7 +23,7 @@ from ._branches import Failure, current_branch, is_cancelling
 from ._caller import to_json
 from ._errors import Rejected
 from ._job import Duration, instant, to_timedelta
-from ._values import decode, encode
+from ._values import decode, encode, signature_of
 
 STEPS_MAX = 1000
 NAME_MAX_BYTES = 128
@@ -379,7 +379,7 @@ def _wake_fields(wake: Duration | datetime) -> dict[str, str]:
 def _takes_key(run: Callable[..., Any]) -> bool:
     """Only a required parameter gets the key, so that `lambda item=item: ...` keeps its item."""
     try:
-        parameters = inspect.signature(run).parameters.values()
+        parameters = signature_of(run).parameters.values()
     except (TypeError, ValueError):
         return False
     return any(each.default is each.empty and each.kind in (each.POSITIONAL_ONLY, each.POSITIONAL_OR_KEYWORD) for each in parameters)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import dataclasses
+import inspect
 import json
 import re
+import sys
 import types
 from collections import abc
 from collections.abc import Callable, Mapping
@@ -29,6 +31,15 @@ class Mismatch(ValueError):
     def __init__(self, field: str, problem: str) -> None:
         super().__init__(f"{field}: {problem}")
         self.field = field
+
+
+def signature_of(function: Callable[..., Any], *, with_types: bool = False) -> inspect.Signature:
+    """From Python 3.14, inspect.signature() evaluates annotations, and raises if they name something that isn't defined yet."""
+    if sys.version_info >= (3, 14):
+        from annotationlib import Format
+
+        return inspect.signature(function, annotation_format=Format.FORWARDREF if with_types else Format.STRING)
+    return inspect.signature(function)
 
 
 def simplify(value: Any) -> Any:
@@ -104,8 +115,8 @@ def _unwrap(kind: Any) -> Any:
     """Looks through annotations that only name or mark another type."""
     if get_origin(kind) is Annotated or _marker(kind) in ("Required", "NotRequired", "ReadOnly", "Final"):
         return _unwrap(get_args(kind)[0])
-    if type(kind).__name__ == "TypeAliasType":
-        return _unwrap(kind.__value__)
+    if type(alias := get_origin(kind) or kind).__name__ == "TypeAliasType":
+        return _unwrap(_fill(alias.__value__, dict(zip(alias.__type_params__, get_args(kind)))))
     if hasattr(kind, "__supertype__"):
         return _unwrap(kind.__supertype__)
     return type(None) if kind is None else kind
@@ -249,10 +260,12 @@ def _fields(hints: dict[str, Any], required: list[str], value: object, path: str
 def _hints(kind: Any, arguments: tuple[Any, ...]) -> dict[str, Any]:
     """The annotations of a class's fields, with the arguments of a generic class filled in."""
     bound = dict(zip(getattr(kind, "__parameters__", ()), arguments))
+    return {name: _fill(hint, bound) for name, hint in get_type_hints(kind, include_extras=True).items()}
 
-    def fill(hint: Any) -> Any:
-        if isinstance(hint, TypeVar):
-            return bound.get(hint, Any)
-        return hint[tuple(map(fill, hint.__parameters__))] if get_origin(hint) and getattr(hint, "__parameters__", ()) else hint
 
-    return {name: fill(hint) for name, hint in get_type_hints(kind, include_extras=True).items()}
+def _fill(hint: Any, bound: dict[Any, Any]) -> Any:
+    """Replaces the type variables in an annotation."""
+    if isinstance(hint, TypeVar):
+        return bound.get(hint, Any)
+    variables = getattr(hint, "__parameters__", ()) if get_origin(hint) else ()
+    return hint[tuple(_fill(each, bound) for each in variables)] if variables else hint

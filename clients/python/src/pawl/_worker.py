@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import os
+import queue
 import re
 import signal
 import socket
@@ -12,18 +14,21 @@ import uuid
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
-from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from ._caller import segment
 from ._client import Client
 from ._ledger import Ledger
-from ._runner import Handler, is_async, own_loop
+from ._runner import Handler, is_async, log, own_loop
 from ._session import Mailbox, Session
 
 H = TypeVar("H", bound=Handler)
 
 SLOTS_MAX = 4096
+NAME_MAX_CHARS = 63
+
+# The descriptions of the running workers, by process, servers and name.
+_running: dict[tuple[object, str], dict[str, Any]] = {}
 
 
 class Worker:
@@ -51,7 +56,8 @@ class Worker:
         self._lost_after = lost_after
         self._grace = grace
         self._handlers: dict[str, Handler] = {}
-        self._mailbox: Mailbox = SimpleQueue()
+        # Looked up now, because gevent may have replaced the class since this module was imported.
+        self._mailbox: Mailbox = queue.SimpleQueue()
         self._has_run = False
 
     def handler(self, job_type: str) -> Callable[[H], H]:
@@ -85,7 +91,7 @@ class Worker:
         before = {number: signal.signal(number, on_signal) for number in signals}
         try:
             with own_loop() if any(map(is_async, self._handlers.values())) else nullcontext() as loop:
-                self._session(loop).run(self._grace)
+                self._prepare(loop)()
         finally:
             for number, handler in before.items():
                 signal.signal(number, handler)
@@ -94,7 +100,7 @@ class Worker:
         """Like `run`, on your event loop. It leaves signals to you; `stop` or cancelling it stops the worker gracefully."""
         loop = asyncio.get_running_loop()
         executor = ThreadPoolExecutor(1, "pawl-worker")
-        running = loop.run_in_executor(executor, self._session(loop).run, self._grace)
+        running = loop.run_in_executor(executor, self._prepare(loop))
         executor.shutdown(wait=False)
         cancelled: asyncio.CancelledError | None = None
         while not running.done():
@@ -111,7 +117,8 @@ class Worker:
         """Starts a graceful stop and returns. A second call ends the grace period. Any thread or signal handler can call it."""
         self._mailbox.put("stop")
 
-    def _session(self, loop: asyncio.AbstractEventLoop | None) -> Session:
+    def _prepare(self, loop: asyncio.AbstractEventLoop | None) -> Callable[[], None]:
+        """Returns the function that runs the worker."""
         if not self._handlers:
             raise RuntimeError('the worker has no handlers; add one with @worker.handler("resize")')
         if self._has_run:
@@ -123,4 +130,28 @@ class Worker:
         lost_after = f"{round(self._lost_after * 1000)}ms"
         description = {"instance": uuid.uuid4().hex, "types": list(self._handlers), "lost_after": lost_after, **self._offer}
         ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"])
-        return Session(caller, f"/api/v1/workers/{segment(name)}/take", description, self._lost_after, ledger, self._mailbox)
+        home = (os.getpid(), *sorted(each.server.url for each in caller.servers))
+        _warn_of_shared_types(home, description)
+        free_name = _claim_name(home, name, description)
+        path = f"/api/v1/workers/{segment(self._name or free_name)}/take"
+
+        def work() -> None:
+            try:
+                Session(caller, path, description, self._lost_after, ledger, self._mailbox).run(self._grace)
+            finally:
+                del _running[home, free_name]
+
+        return work
+
+
+def _claim_name(home: object, name: str, description: dict[str, Any]) -> str:
+    """The first worker keeps its name, and later ones add .2, .3 and so on. setdefault() is atomic, so this needs no lock."""
+    numbered = (f"{name[: NAME_MAX_CHARS - 1 - len(str(number))]}.{number}" for number in itertools.count(2))
+    return next(each for each in itertools.chain([name], numbered) if _running.setdefault((home, each), description) is description)
+
+
+def _warn_of_shared_types(home: object, own: dict[str, Any]) -> None:
+    for (other_home, _), other in _running.copy().items():
+        shared = [each for each in own["types"] if each in other["types"]]
+        if shared and other_home == home and all(own.get(name) == other.get(name) for name in ("namespaces", "tags")):
+            return log.warning("this process already has a worker for %s, so either may run those jobs", ", ".join(shared))
