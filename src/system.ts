@@ -7,7 +7,8 @@ import { withSleep } from "./base/awake.ts";
 import { untilMoment } from "./base/ticks.ts";
 import { FairQueue } from "./base/fairqueue.ts";
 
-export type Timer = { cancel(): void };
+/** After `unref`, a real timer no longer keeps the process alive. */
+export type Timer = { cancel(): void; unref?(): void };
 
 export interface System {
   /** Wall clock, milliseconds since 1970 UTC. May step in either direction. */
@@ -46,7 +47,7 @@ export const realSystem: System = {
   after(delayMs, run, when) {
     const waitMs = when === "roughly" ? untilMoment(realSystem.monotonicMs(), delayMs) : delayMs;
     const handle = setTimeout(run, Math.min(Math.max(0, Math.ceil(waitMs)), TIMER_MAX_MS));
-    return { cancel: () => clearTimeout(handle) };
+    return { cancel: () => clearTimeout(handle), unref: () => void handle.unref() };
   },
   soon: (run) => soon.add(run),
   restedMs: () => performance.eventLoopUtilization().idle,

@@ -2,8 +2,11 @@
 
 import { inspect, types } from "node:util";
 import { orElse } from "../base/values.ts";
+import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
-import { IS_FINAL, WAIT_MS } from "./errors.ts";
+import { IS_FINAL, IS_UNCOUNTED, WAIT_MS } from "./errors.ts";
+
+export const DELAY_CUT = "Retry waits at most an hour, whatever maxDelay is; to wait longer, pass `count: false`";
 
 const CAUSES_MAX = 5;
 const UNREADABLE = "the handler threw a value that can't be read";
@@ -15,6 +18,8 @@ export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
   const mark = (name: symbol): unknown => orElse(() => (thrown as Record<symbol, unknown>)[name], undefined);
   if (mark(IS_FINAL) === true) return { ok: false, error, isFinal: true };
   const waitMs = mark(WAIT_MS);
+  const isCut = typeof waitMs === "number" && waitMs > limits.retryAfterMaxMs && mark(IS_UNCOUNTED) !== true;
+  if (isCut) output.write("log", `warn ${DELAY_CUT}\n`);
   return typeof waitMs === "number" && waitMs > 0 ? { ok: false, error, waitMs } : { ok: false, error };
 }
 

@@ -7,23 +7,20 @@ import { limits } from "../limits.ts";
 import { portableSystem } from "../system/portable.ts";
 import { createConnection } from "./connection.ts";
 import { ClusterLink } from "./link.ts";
-import { checkedToken, commonSettings, serverUrls } from "./settings.ts";
+import { checkedToken, linkOptions, serverUrls } from "./settings.ts";
 import type { ConnectOptions, Pawl } from "./types.ts";
 
 export * from "./exports.ts";
 
 export function connect(options: ConnectOptions = {}): Pawl {
-  const settings = commonSettings(options);
-  for (const name of ["tokenFile", "ca", "node"] as const) if (options[name] !== undefined) throw needsNode(`the option ${name}`);
+  for (const name of ["tokenFile", "ca", "node"] as const) if (options?.[name] !== undefined) throw needsNode(`the option ${name}`);
   const env = globalThis.process?.env ?? {};
-  const link = new ClusterLink({
-    ...settings,
+  const settings = linkOptions(options, portableSystem, () => ({
     servers: serverUrls(options.servers ?? env["PAWL_SERVER"]),
     token: checkedToken(options.token ?? env["PAWL_TOKEN"]),
     transport: { send, close: async () => undefined },
-    system: portableSystem,
-  });
-  return createConnection(link, { work: () => Promise.reject(needsNode("work()")) });
+  }));
+  return createConnection(new ClusterLink(settings), { work: () => Promise.reject(needsNode("work()")) });
 }
 
 function needsNode(what: string): PawlError {

@@ -3,6 +3,7 @@
 import { durationMsOf } from "../base/duration-option.ts";
 import { isObject } from "../base/values.ts";
 import { checkNames, invalid } from "./errors.ts";
+import type { ClusterLink } from "./link.ts";
 import { traceparentOf } from "./trace.ts";
 import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySettings } from "./types.ts";
 
@@ -15,7 +16,8 @@ export const SETTINGS: readonly (keyof JobSettings)[] = [
 ];
 export const ONE_OFF_OPTIONS = ["key", "in", "at", "traceparent", ...SETTINGS];
 export const ENQUEUE_OPTIONS = [...ONE_OFF_OPTIONS, "cron", "every", "timezone"];
-const RETRY_OPTIONS: readonly (keyof RetrySettings)[] = ["attempts", "delay", "maxDelay", "backoff", "multiplier", "jitter"];
+const RETRY_OPTIONS: readonly (keyof RetrySettings)[] = ["attempts", "delay", "maxDelay", "backoff", "multiplier", "jitter", "invalid"];
+const DEFAULT_MAX_DELAY_MS = 300_000;
 const TIMES = ["in", "at", "cron", "every"] as const;
 
 export function checkDefinition(job: JobDefinition, field = "job"): void {
@@ -28,10 +30,25 @@ export function isoDuration(value: Duration | undefined, field: string): string 
 }
 
 /** All fields except the id, namespace and payload. */
-export function jobFields(job: JobDefinition, options: EnqueueOptions, nowMs: number): Record<string, unknown> {
+export function jobFields(link: ClusterLink, job: JobDefinition, options: EnqueueOptions): Record<string, unknown> {
   const fields = { job_type: job.type, keep_result: true };
   if (mayHaveSettings(job.options) || mayHaveSettings(options)) addDefined(fields, settingFields(job.options, options));
-  return addDefined(fields, timeFields(options, nowMs));
+  if ("retry" in fields) warnOfCap(link, job, options);
+  return addDefined(fields, timeFields(options, link.system.wallMs()));
+}
+
+/** Other job queues let a backoff grow without limit, so a policy that was copied from one gives up far sooner than its author expects. */
+function warnOfCap(link: ClusterLink, { type, options }: JobDefinition, own: JobSettings): void {
+  const get = <Name extends keyof RetrySettings>(name: Name): RetrySettings[Name] => own.retry?.[name] ?? options.retry?.[name];
+  if (get("maxDelay") !== undefined || get("backoff") === "fixed") return;
+  const firstMs = durationMsOf(get("delay") ?? 1_000, "retry.delay");
+  const capMs = Math.max(firstMs, DEFAULT_MAX_DELAY_MS);
+  if (firstMs * (get("multiplier") ?? 2) ** ((get("attempts") ?? 3) - 2) > capMs) {
+    link.warnOnce(
+      `cap ${type}`,
+      `the retry delays of ${type} stop growing at ${capMs / 1_000} seconds; set retry.maxDelay to choose the limit`,
+    );
+  }
 }
 
 function mayHaveSettings(options: object): boolean {
@@ -68,6 +85,10 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
 
 function retryFields(defaults: RetrySettings, own: RetrySettings): WireFields {
   for (const each of [defaults, own]) checkNames(each, RETRY_OPTIONS, "retry");
+  if (typeof (defaults.invalid ?? false) !== "boolean") throw invalid("retry.invalid", "expected true or false");
+  if (own.invalid !== undefined && own.invalid !== (defaults.invalid ?? false)) {
+    throw invalid("retry.invalid", "belongs in the job's definition, where the worker reads it");
+  }
   return {
     max_attempts: own.attempts ?? defaults.attempts,
     initial_delay: isoDuration(own.delay ?? defaults.delay, "retry.delay"),

@@ -33,8 +33,8 @@ export async function prepareList(
   const { then } = options;
   if ("then" in options || "thenPayload" in options) checkGroup(options, list.length);
   const key = "key" in options ? keyText(options.key) : undefined;
-  const fields = jobFields(job, options, link.system.wallMs());
-  const summaryFields = then && jobFields(then, { traceparent: options.traceparent }, 0);
+  const fields = jobFields(link, job, options);
+  const summaryFields = then && jobFields(link, then, { traceparent: options.traceparent });
   const [summaryPayload, payloads] = await Promise.all([
     then && storedPayload(then, "thenPayload" in options ? options.thenPayload : { key }, "thenPayload"),
     Promise.all(list.map((payload, at) => storedPayload(job, payload, `payloads.${at}`))),

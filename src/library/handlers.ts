@@ -70,7 +70,11 @@ async function runAround(job: JobDefinition, host: HostContext, around: AroundHo
 
 async function run({ options }: JobDefinition, host: HostContext, context: JobContext): Promise<unknown> {
   const verdict = options.input === undefined ? { value: host.payload ?? undefined } : await validated(options.input, host.payload);
-  if (verdict.issues !== undefined) throw new GiveUp(refusalOf(verdict, "payload").message);
+  if (verdict.issues !== undefined) {
+    const { message } = refusalOf(verdict, "payload");
+    if (options.retry?.invalid === true) throw new Error(message);
+    throw new GiveUp(`${message}; to retry during a deployment, define the job with \`retry: { invalid: true }\``);
+  }
   host.begin?.();
   return await options.run?.(verdict.value, context);
 }

@@ -5,8 +5,9 @@ import { portableSystem } from "../system/portable.ts";
 import { createConnection } from "./connection.ts";
 import { ClusterLink } from "./link.ts";
 import { findCluster } from "./node/find-cluster.ts";
+import { processWorkers } from "./node/process-workers.ts";
 import { runWorker } from "./node/work.ts";
-import { commonSettings } from "./settings.ts";
+import { linkOptions } from "./settings.ts";
 import type { ConnectOptions, Pawl } from "./types.ts";
 
 export * from "./exports.ts";
@@ -17,6 +18,9 @@ export * from "./exports.ts";
  */
 export function connect(options: ConnectOptions = {}): Pawl {
   const system = { ...realSystem, random: portableSystem.random };
-  const link = new ClusterLink({ ...commonSettings(options), ...findCluster(options, process.env), system });
-  return createConnection(link, { work: (jobs, own, stop) => runWorker(link, jobs, own, stop, options.around) });
+  const link = new ClusterLink(linkOptions(options, system, () => findCluster(options, process.env)));
+  return createConnection(link, {
+    work: (jobs, own, stop, isAwaited) =>
+      runWorker(link, jobs, own, stop, { around: options.around, workers: processWorkers(), isAwaited }),
+  });
 }

@@ -29,6 +29,7 @@ export class ClusterLink {
   readonly caller: Caller;
   readonly system: System;
   private knownNamespace: Promise<string> | undefined;
+  private readonly warned = new Set<string>();
   private fallbackUntilMs: number | undefined;
 
   constructor(options: ClusterLinkOptions) {
@@ -40,6 +41,12 @@ export class ClusterLink {
     this.caller = new Caller(options);
     this.system = options.system;
     if (namespace !== undefined) this.knownNamespace = Promise.resolve(namespace);
+  }
+
+  warnOnce(topic: string, message: string): void {
+    if (this.warned.has(topic)) return;
+    this.warned.add(topic);
+    this.options.warn(message);
   }
 
   json<T>(call: ClientCall): Promise<T> {

@@ -1,76 +1,62 @@
-// Sends the calls for each job id one at a time, in call order, so that a retry never undoes a later call. If several consecutive `set`
-// calls are waiting, only the newest is sent.
+// Sends the calls for each job id in call order, and waits for each reply, so that a retry never undoes a later call. Of consecutive `set`
+// calls that are waiting, only the newest is sent. Consecutive `enqueue` calls can't undo each other, so they share a batch.
 
 import { libraryLimits } from "../limits/library.ts";
-import type { CreateReply } from "./batches.ts";
-import type { JobChanges } from "./changes.ts";
 import { hasCode } from "./errors.ts";
 import type { ClusterLink } from "./link.ts";
-import type { PreparedSet } from "./prepare.ts";
 
-type WaitingSet = PreparedSet & { resolve(reply: CreateReply): void; reject(error: unknown): void };
-type Step = WaitingSet[] | (() => Promise<void>);
+type Kind = "set" | "keep" | "other";
+type Call = { send(): Promise<unknown>; resolve(reply: unknown): void; reject(error: unknown): void };
+/** A call that turns out to be invalid becomes undefined. */
+type Step = { readonly kind: Kind; readonly calls: Promise<Call | void>[] };
 
 export class OrderedCalls {
   private readonly link: ClusterLink;
-  private readonly changes: JobChanges;
   private readonly queues = new Map<string, Step[]>();
   private admitted: Promise<unknown> = Promise.resolve();
 
-  constructor(link: ClusterLink, changes: JobChanges) {
+  constructor(link: ClusterLink) {
     this.link = link;
-    this.changes = changes;
   }
 
-  /** Calls `next` in call order, however long each call takes to validate its payload and derive its id. */
-  admit<T, Result>(preparing: Promise<T>, next: (prepared: T) => Promise<Result>): Promise<Result> {
+  /** The call keeps its place however long `preparing` takes to validate it, and holds up only calls with the same id. */
+  add<T, Reply>(kind: Kind, id: Promise<string>, preparing: Promise<T>, send: (prepared: T) => Promise<Reply>): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      this.admitted = Promise.allSettled([preparing, this.admitted]).then(([prepared]) => {
-        if (prepared.status === "rejected") reject(prepared.reason);
-        else resolve(next(prepared.value));
+      const call = preparing.then((prepared): Call => ({ send: () => send(prepared), resolve, reject }), reject);
+      this.admitted = Promise.allSettled([id, this.admitted]).then(([known]) => {
+        if (known.status === "rejected") reject(known.reason);
+        else this.push(known.value, kind, call);
       });
     });
   }
 
-  set(prepared: PreparedSet): Promise<CreateReply> {
-    return new Promise((resolve, reject) => {
-      const last = this.queues.get(prepared.job.job_id)?.at(-1);
-      if (Array.isArray(last)) last.push({ ...prepared, resolve, reject });
-      else this.push(prepared.job.job_id, [{ ...prepared, resolve, reject }]);
-    });
-  }
-
-  cancel(id: string): Promise<boolean> {
-    return new Promise((resolve, reject) => this.push(id, () => this.changes.cancel(id).then(resolve, reject)));
-  }
-
-  private push(id: string, step: Step): void {
+  private push(id: string, kind: Kind, call: Promise<Call | void>): void {
     const queue = this.queues.get(id);
-    if (queue === undefined) void this.drain(id, [step]);
-    else queue.push(step);
+    const last = queue?.at(-1);
+    if (queue === undefined) void this.drain(id, [{ kind, calls: [call] }]);
+    else if (kind !== "other" && last?.kind === kind) last.calls.push(call);
+    else queue.push({ kind, calls: [call] });
   }
 
   private async drain(id: string, queue: Step[]): Promise<void> {
     this.queues.set(id, queue);
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
-      if (Array.isArray(step))
-        await Promise.all([step.length > 1 ? this.link.sleep(libraryLimits.hotKeyMs) : Promise.resolve(), this.sendNewest(step)]);
-      else await step();
+      const calls = (await Promise.all(step.calls)).filter((call) => call !== undefined);
+      if (step.kind === "set" && calls.length > 1) await Promise.all([this.link.sleep(libraryLimits.hotKeyMs), sendNewest(calls)]);
+      else await Promise.all(calls.map(({ send, resolve, reject }) => send().then(resolve, reject)));
     }
     this.queues.delete(id);
   }
+}
 
-  /**
-   * Sends the newest `set` call on behalf of all of them. If its contents are refused, only that call fails, and the next newest is sent.
-   */
-  private async sendNewest(sets: WaitingSet[]): Promise<void> {
-    for (let newest = sets.at(-1); newest !== undefined; newest = sets.at(-1)) {
-      try {
-        const reply = await this.changes.replace(newest.job, newest.parameters);
-        for (const { resolve } of sets.splice(0)) resolve(reply);
-      } catch (error) {
-        for (const { reject } of sets.splice(hasCode(error, "invalid", "unprocessable", "too_large") ? -1 : 0)) reject(error);
-      }
+/** Sends the newest `set` call on behalf of all of them. If its contents are refused, only that call fails, and the next newest is sent. */
+async function sendNewest(sets: Call[]): Promise<void> {
+  for (let newest = sets.at(-1); newest !== undefined; newest = sets.at(-1)) {
+    try {
+      const reply = await newest.send();
+      for (const { resolve } of sets.splice(0)) resolve(reply);
+    } catch (error) {
+      for (const { reject } of sets.splice(hasCode(error, "invalid", "unprocessable", "too_large") ? -1 : 0)) reject(error);
     }
   }
 }

@@ -23,7 +23,7 @@ export async function prepareJob(link: ClusterLink, job: JobDefinition, given: u
   checkNames(options, ENQUEUE_OPTIONS);
   // An undefined key is refused, because the caller counts on it to prevent duplicates.
   const key = "key" in options ? keyText(options.key) : undefined;
-  const fields = jobFields(job, options, link.system.wallMs());
+  const fields = jobFields(link, job, options);
   fields["payload"] = await checkedPayload(job, given, "payload");
   const namespace = key === undefined ? link.options.namespace : await link.namespace();
   fields["job_id"] = key === undefined ? randomId(link.system) : await derivedId(namespace as string, job.type, key);

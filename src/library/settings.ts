@@ -3,6 +3,7 @@
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
 import { libraryLimits } from "../limits/library.ts";
+import type { System } from "../system.ts";
 import { checkNames } from "./errors.ts";
 import type { ClusterLinkOptions } from "./link.ts";
 import type { ConnectOptions } from "./types.ts";
@@ -17,6 +18,7 @@ const OPTIONS: readonly (keyof ConnectOptions)[] = [
   "retryFor",
   "around",
   "logger",
+  "lazy",
 ];
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/i;
 
@@ -24,6 +26,36 @@ export function commonSettings(options: ConnectOptions): Pick<ClusterLinkOptions
   checkNames(options, OPTIONS);
   const { namespace, retryFor = libraryLimits.retryForMs, logger = console } = options;
   return { namespace, patienceMs: durationMsOf(retryFor, "retryFor"), warn: (message) => void logger.warn(`pawl: ${message}`) };
+}
+
+type Cluster = Pick<ClusterLinkOptions, "servers" | "token" | "transport">;
+
+/** Calls `find` now, or with `lazy`, whenever the cluster is needed until that succeeds. */
+export function linkOptions(options: ConnectOptions, system: System, find: () => Cluster): ClusterLinkOptions {
+  const common = { ...commonSettings(options), system };
+  if (options.lazy !== true) return { ...common, ...findNow(find) };
+  let found: Cluster | undefined;
+  const cluster = (): Cluster => (found ??= find());
+  return {
+    ...common,
+    get servers() {
+      return cluster().servers;
+    },
+    get token() {
+      return cluster().token;
+    },
+    transport: { send: (request) => cluster().transport.send(request), close: async () => found?.transport.close() },
+  };
+}
+
+function findNow(find: () => Cluster): Cluster {
+  try {
+    return find();
+  } catch (error) {
+    if (!(error instanceof PawlError) || error.code !== "config") throw error;
+    const { message, field, cause } = error;
+    throw new PawlError("config", `${message}. To check this at the first call instead, pass \`lazy: true\``, { field, cause });
+  }
 }
 
 export function serverUrls(given: string | readonly string[] = []): string[] {

@@ -23,6 +23,8 @@ export type RetrySettings = {
   readonly multiplier?: number | undefined;
   /** The fraction, from 0 to 1, by which a delay varies at random. Defaults to 0.1. */
   readonly jitter?: number | undefined;
+  /** In a definition: also retries a payload that the worker's `input` refuses, as an old worker does during a deployment. */
+  readonly invalid?: boolean | undefined;
 };
 
 /** Settings that you can put in a definition, and override for a single job. */
@@ -305,6 +307,8 @@ export type ConnectOptions = {
   readonly namespace?: string | undefined;
   /** How long a call keeps retrying while the cluster is unreachable or has no leader. Defaults to "15s". */
   readonly retryFor?: Duration | undefined;
+  /** Reads the servers, token and CA at the first call, so that a build can import your code without them. */
+  readonly lazy?: boolean | undefined;
   /** Wraps every attempt that `work` runs. */
   readonly around?: AroundHook | undefined;
   /** Gets warnings about failed attempts and lost connections. `console` and pino both fit. By default they go to stderr. */
@@ -341,7 +345,7 @@ export type JobOutbox = {
 export type SendOutboxOptions = {
   /** Returns once the table is empty, and rejects instead of retrying if Pawl or the database is unavailable. */
   readonly once?: boolean | undefined;
-  /** Stops the sender after its current round, as `close()` does. */
+  /** Stops the sender after its current round, as `close()` does. Without it, the sender stops once SIGTERM has drained `work`. */
   readonly signal?: AbortSignal | undefined;
 };
 

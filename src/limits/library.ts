@@ -34,6 +34,8 @@ export const libraryLimits = {
    * left.
    */
   farewellMs: 5_000,
+  /** How long after a drain a signal is raised again, if nothing but the workers has heard it. */
+  resignalMs: 5_000,
   unsentOutputMaxChars: 65_536,
   /**
    * Limits on the attempt reports in one request from a worker. They leave room for the rest of the request: the worker's description and

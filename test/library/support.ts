@@ -5,6 +5,7 @@ import { TransportError, type Transport, type TransportRequest } from "../../src
 import { createConnection } from "../../src/library/connection.ts";
 import type { Pawl, StandardSchema } from "../../src/library/index.ts";
 import { ClusterLink } from "../../src/library/link.ts";
+import { ProcessWorkers } from "../../src/library/node/process-workers.ts";
 import { runWorker } from "../../src/library/node/work.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { TestSystem } from "../worker/fixtures.ts";
@@ -30,7 +31,8 @@ export class Scripted {
     const transport: Transport = { send: (request) => this.hold(request), close: async () => undefined };
     const warn = (text: string): void => void this.warnings.push(text);
     const link = new ClusterLink({ servers: ["a", "b", "c"], token: "t", namespace: "shop", patienceMs: 15_000, system, transport, warn });
-    this.pawl = createConnection(link, { work: (jobs, options, stop) => runWorker(link, jobs, { ...options, signal: stop }, stop) });
+    const host = { workers: new ProcessWorkers(process), isAwaited: () => true };
+    this.pawl = createConnection(link, { work: (jobs, options, stop) => runWorker(link, jobs, { ...options, signal: stop }, stop, host) });
   }
 
   private hold(request: TransportRequest): ReturnType<Transport["send"]> {

@@ -6,6 +6,7 @@ import type { RunOutcome, StepHost, StepRefusal } from "../../handler/host.ts";
 import { runHandler, type HostedAttempt } from "../../handler/run.ts";
 import type { StepBatches } from "../../handler/step-batches.ts";
 import { workStops } from "../../handler/stops.ts";
+import { DELAY_CUT } from "../../handler/thrown.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
 import type { System } from "../../system.ts";
@@ -160,7 +161,8 @@ export class TakenRun {
       owner.hasWarnedOfUpgrade = true;
     }
     const what = ending.outcome === "declined" ? "was handed back" : "failed";
-    owner.warn(`attempt ${taken.attempt} of the ${taken.type} job ${taken.job_id} ${what}: ${ending.error}`);
+    const advice = Number.parseFloat(ending.retry_after ?? "") > limits.retryAfterMaxMs ? ` (${DELAY_CUT})` : "";
+    owner.warn(`attempt ${taken.attempt} of the ${taken.type} job ${taken.job_id} ${what}: ${ending.error}${advice}`);
   }
 
   stop(why: string, ending: Ending = { outcome: "interrupted" }): void {

@@ -9,35 +9,50 @@ import { toHandlers } from "../handlers.ts";
 import { randomId } from "../ids.ts";
 import type { ClusterLink } from "../link.ts";
 import type { AroundHook, JobDefinition, WorkOptions } from "../types.ts";
+import { ProcessWorkers } from "./process-workers.ts";
 import { TakeSession, type TakeSettings } from "./session.ts";
 
 const OPTIONS: readonly (keyof WorkOptions)[] = ["concurrency", "around", "signal", "grace", "lostAfter", "name", "tags", "namespaces"];
 /** Signals this close together count as one, because `npm start` forwards a Ctrl-C that the process has already received. */
 const ECHO_MS = 500;
 
+type WorkerHost = { readonly around?: AroundHook | undefined; readonly workers: ProcessWorkers; isAwaited(): boolean };
+
+/** Resolves with whether a signal to the process stopped the worker. */
 export async function runWorker(
   link: ClusterLink,
   jobs: readonly JobDefinition[],
   options: WorkOptions,
   stop: AbortSignal,
-  around?: AroundHook,
-): Promise<void> {
-  const session = new TakeSession(link, workSettings(link, jobs, options, around));
-  if (stop.aborted) return;
+  { around, workers, isAwaited }: WorkerHost = { workers: new ProcessWorkers(process), isAwaited: () => true },
+): Promise<boolean> {
+  const settings = workSettings(link, jobs, options, around);
+  if (stop.aborted) return false;
+  const cluster = link.options.servers.toSorted().join();
+  const name = options.name ?? workers.freeName(settings.name, cluster);
+  const scope = JSON.stringify([options.namespaces ?? [link.options.namespace], options.tags ?? []]);
+  const worker = { name, cluster, scope, types: Object.keys(settings.handlers) };
+  const shared = workers.sharedTypes(worker).join(", ");
+  if (shared !== "") link.options.warn(`this process already has a worker for ${shared}; after a hot reload, close() the old connection`);
+  const session = new TakeSession(link, { ...settings, name });
   let firstSignalMs: number | undefined;
   const onSignal = (): void => {
     const nowMs = link.system.monotonicMs();
     firstSignalMs ??= nowMs;
+    target.isSignalled = true;
     // A second signal ends the grace period.
     session.drain(nowMs - firstSignalMs > ECHO_MS ? 0 : undefined);
   };
-  const signals = options.signal === undefined ? ["SIGTERM", "SIGINT"] : [];
-  for (const signal of signals) process.on(signal, onSignal);
+  const target = { isSignalled: false, stop: onSignal, isAwaited };
+  workers.running.add(worker);
+  if (options.signal === undefined) workers.listen(target);
   stop.addEventListener("abort", () => session.drain());
   try {
     await session.run();
+    return target.isSignalled;
   } finally {
-    for (const signal of signals) process.off(signal, onSignal);
+    workers.running.delete(worker);
+    workers.stopListening(target, link.system);
   }
 }
 
