@@ -6,6 +6,7 @@ import { exportMonth, makeThumbnail, postToCrm, saveAlbum, sendEmail, updateInde
 
 export const welcome = defineJob("welcome", {
   input: z.object({ email: z.email() }),
+  retry: { attempts: 10, invalid: true },
   run: ({ email }) => sendEmail(email, "Welcome"),
 });
 
