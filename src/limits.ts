@@ -135,6 +135,10 @@ export const limits = {
   attemptsMax: 1000,
   lossesMax: 10,
   requeuesMax: 10_000,
+  /** A job whose runs keep being replaced is reported after its `max_attempts` failures in a row, but no fewer than this. */
+  streakReportedMin: 3,
+  /** How many such jobs can count their failures at once. */
+  streaksMax: 250_000,
   requeueDelayStepMs: 50,
   requeueDelayMaxMs: 5_000,
   timeoutDefaultMs: 3_600_000,

@@ -17,7 +17,7 @@ type QueryOf<Kind> = Extract<Query, { readonly kind: Kind }>;
 const NO_WAITS: Waits = {
   queues: {},
   spaces: {},
-  reasons: { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0, steps: 0 },
+  reasons: { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0, steps: 0, capacity: 0 },
 };
 
 export async function figuresFor(query: QueryOf<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {

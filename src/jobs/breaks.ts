@@ -10,15 +10,16 @@ import type { State } from "./state.ts";
 import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
 import { isUnsure } from "./unsure.ts";
+import { awaitsRunRoom } from "./run-room.ts";
 
-/** A job's stored definition after a change, "paused" after a pause, or "unchanged" after a trigger, a skip or a resume. */
-export type SpecAfter = Uint8Array | "paused" | "unchanged";
+/** A job's stored definition after a change, "paused" or "resumed", or "unchanged" after a trigger or a skip. */
+export type SpecAfter = Uint8Array | "paused" | "resumed" | "unchanged";
 
 /** What an action other than an update makes of a job. Undefined if the job's overdue runs must be settled first, even in a break. */
 export function afterAction(state: State, action: string): SpecAfter | undefined {
   if (action === "skip" || action === "trigger" || action === "triggerWith") return "unchanged";
   if (!supports(state, "lifeCycleRules")) return undefined;
-  return action === "pause" ? "paused" : action === "resume" ? "unchanged" : undefined;
+  return action === "pause" ? "paused" : action === "resume" ? "resumed" : undefined;
 }
 
 /** Whether the job's queue or the cluster is paused. Always false for dependent jobs and alerts, which never miss runs. */
@@ -33,6 +34,8 @@ export function isNodeAway(state: State, job: number): boolean {
 
 /** Whether the job's overdue runs stay pending when the job is changed. For a copy, `after` is the parent's new definition. */
 export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
+  // A job that is due isn't paused, so resuming it changes nothing.
+  if (after === "resumed") return true;
   // Resuming makes these jobs due again. That must not happen to one that may have run before a restore (H15).
   if (after === "paused") return state.jobs.has(job, jobFlags.oneShot | jobFlags.follows) && !isUnsure(state, job);
   const isAway = isNodeAway(state, job);
@@ -43,7 +46,13 @@ export function waitsThrough(state: State, job: number, after: SpecAfter | undef
   if (before.class.everyNode !== spec.class.everyNode || JSON.stringify(before.schedule) !== JSON.stringify(spec.schedule)) return false;
   const node = copy && state.nodes.find(copy.node);
   if (copy !== undefined && (node === undefined || !selectsNode(spec.class, node))) return false;
-  // Except under the policy "skip", a one-off job runs however late it is. Its run can therefore be created before the pause ends.
+  // Except under the policy "skip", a one-off job runs however late it is.
   const runsAnyway = before.schedule.kind === "at" && before.class.misfire.policy !== "skip";
+  if (runsAnyway && supports(state, "lifeCycleRules")) return true;
   return isAway || (before.class.queue === spec.class.queue && !runsAnyway);
+}
+
+/** A run that has no room can't be created before its job changes. The job stays due, and the run gets the change (H4f). */
+export function waitsThroughShortage(state: State, job: number): boolean {
+  return supports(state, "lifeCycleRules") && awaitsRunRoom(state, job) && !isUnsure(state, job);
 }

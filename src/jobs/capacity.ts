@@ -19,9 +19,14 @@ export function durableMax({ liveMax }: Capacity): number {
   return limits.durableRunsPerLiveRow * liveMax;
 }
 
+/** How many other unfinished runs there may be, including the reserve (run-room.ts). */
+export function withReserve({ liveMax }: Capacity): number {
+  return 2 * liveMax;
+}
+
 /** The size of the live table. Rows take no memory until they are used. */
 export function liveRoom(capacity: Capacity): number {
-  return capacity.liveMax + durableMax(capacity);
+  return withReserve(capacity) + durableMax(capacity);
 }
 
 /** Throws PawlError("config") unless this node has room for `jobsMax` jobs (G2). */

@@ -54,6 +54,7 @@ import type { Versions } from "./versions.ts";
 import { afterEndOf } from "../definition/afterend.ts";
 import { Skips } from "./tables/skips.ts";
 import { EveryNodeTable } from "./tables/everynode.ts";
+import { Streaks } from "./tables/streaks.ts";
 
 /** The wheel as apply sees it. Items: job number n is item n; live row s is item jobRoom + 1 + s. */
 export interface Timers {
@@ -131,6 +132,7 @@ export class State {
   readonly principals: Principals;
   readonly calendars: Calendars;
   readonly skips: Skips;
+  readonly streaks: Streaks;
   readonly steps: StepLogs;
   readonly pods: Pods;
   readonly audit: Audit;
@@ -220,6 +222,7 @@ export class State {
     this.principals = new Principals(this.cold);
     this.calendars = new Calendars(this.cold);
     this.skips = new Skips(this.cold);
+    this.streaks = new Streaks(this.cold);
     this.steps = new StepLogs(this.cold);
     this.pods = new Pods(this.cold);
     this.audit = new Audit(this.cold);
@@ -391,6 +394,7 @@ export class State {
       [coldKeys.calendars, (_, value) => calendars.restore(value)],
       [coldKeys.refreshes, (_, value) => calendars.restoreRefresh(value)],
       [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
+      [coldKeys.streaks, (key, value) => this.streaks.restore(number(key), value)],
       [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],
       [coldKeys.formerNodes, (key, value) => formerNodes.restore(key, value)],
       [coldKeys.parents, (key, value) => this.everyNode.restoreParent(number(key), value)],
@@ -513,6 +517,7 @@ export class State {
     if (head !== 0) live.previousOfJob[head] = slot;
     jobs.liveHead[job] = slot;
     jobs.liveCount[job] = (jobs.liveCount[job] as number) + 1;
+    this.classOf(job).space.runs++;
   }
 
   unlinkLive(slot: number): void {
@@ -524,6 +529,7 @@ export class State {
     else live.nextOfJob[previous] = next;
     if (next !== 0) live.previousOfJob[next] = previous;
     jobs.liveCount[job] = (jobs.liveCount[job] as number) - 1;
+    this.classOf(job).space.runs--;
     live.countReplaced(slot, -1);
   }
 }

@@ -51,7 +51,8 @@ function mustAsk(state: State, slot: number): boolean {
   const { live, steps, capacity } = state;
   if (!supports(state, "steps") || live.kindOf(slot) === runKind.durable) return false;
   return (
-    state.classOf(live.job[slot] as number).space.stepQuota !== undefined || steps.total.runs + capacity.liveMax > durableMax(capacity)
+    state.classOf(live.job[slot] as number).space.stepQuota !== undefined ||
+    steps.total.runs + Math.max(capacity.liveMax, liveRowsUsed(state)) > durableMax(capacity)
   );
 }
 

@@ -3,8 +3,13 @@
 import { limits } from "../limits.ts";
 import type { State } from "./state.ts";
 
-export function isSuspect({ live }: State, slot: number): boolean {
-  return live.lostNodes(slot) >= limits.suspectAfterLosses;
+/** Includes the nodes lost by the runs that this one has replaced (H28l). */
+export function lostNodesOf({ live, streaks }: State, slot: number): number {
+  return Math.max(live.lostNodes(slot), streaks.of(live.job[slot] as number)?.lostNodes ?? 0);
+}
+
+export function isSuspect(state: State, slot: number): boolean {
+  return lostNodesOf(state, slot) >= limits.suspectAfterLosses;
 }
 
 /**

@@ -210,7 +210,7 @@ type Within = { readonly namespaces?: readonly string[] | undefined };
  * What something that is due waits for: a slot, what else runs of its job or with its key, its queue, that queue's rate, the end of a
  * pause, a node that may run it, or room for its steps.
  */
-export const waitReasons = ["slot", "self", "key", "queue", "rate", "paused", "placement", "steps"] as const;
+export const waitReasons = ["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity"] as const;
 export type WaitReason = (typeof waitReasons)[number];
 /** "upstream": it is not due before others have ended. "pod" and "adoption" are of an attempt that counts as running (H31). */
 export type WaitingFor = { readonly reason: WaitReason | "upstream" | "pod" | "adoption"; readonly text: string };
@@ -224,7 +224,7 @@ export type QueueWaits = { readonly count: number; readonly oldestDueAtMs: numbe
 /** How many are due and wait, as only the leader knows: by queue with the oldest due time, and by what they wait for. */
 export type Waits = {
   readonly queues: Readonly<Record<string, QueueWaits>>;
-  readonly reasons: Readonly<Record<WaitReason, number>>;
+  readonly reasons: WaitsByReason;
   /** The same queues by namespace; absent where a leader of an older version tells it, as all below. */
   readonly spaces?: Readonly<Record<string, Readonly<Record<string, QueueWaits>>>> | undefined;
   /** What those that wait for a slot or a node ask of it, and how long runs took that asked for the same. */
@@ -257,6 +257,8 @@ export type JobView = Remembered & Partial<OfferedActions> & {
   readonly nextDueAtMs?: number | undefined;
   readonly skipping?: Skipping | undefined;
   readonly runsMade?: number | undefined;
+  /** Failed attempts in a row, across runs that were replaced. */
+  readonly streak?: { readonly failures: number; readonly error: string };
   readonly lastScheduledAtMs?: number | undefined;
   readonly revision: number;
   readonly runningCount: number;

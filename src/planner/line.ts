@@ -90,6 +90,8 @@ export class Flow {
   readonly lines = new Heap<Line>((one, other) => one.headDueAtMs < other.headDueAtMs);
   readonly isReady: boolean;
   readonly hasSteps: boolean;
+  /** Whether it holds due jobs that all wait while their namespace has no room for runs. */
+  needsRunRoom = false;
   /** Starts that are proposed but not yet applied. */
   inFlight = 0;
   /** For a flow whose runs use steps: the value of a shared counter when the flow last started a run. The lowest value goes next. */

@@ -20,6 +20,8 @@ import { limits } from "../limits.ts";
 import { Line, WaitList, type LineNeeds } from "./line.ts";
 import { Places } from "./waitplaces.ts";
 import { Shares } from "./shares.ts";
+import { supports } from "../base/state-versions.ts";
+import { hasRunRoomIn, mustNotSkip } from "../jobs/run-room.ts";
 
 export class Lines {
   readonly shares: Shares;
@@ -27,7 +29,7 @@ export class Lines {
   private places: Places;
   private readonly lines: WaitList[];
   private readonly freeIds: number[] = [];
-  /** Two lines per class: one for due jobs, and one for ready executions. */
+  /** Three lines per class: for due jobs, for due jobs that would wait for room (H4f), and for ready executions. */
   private readonly byClass: Line[] = [];
   /** An execution gets a separate line if it needs different resources than its class does (L4). Keyed by class and resources. */
   private readonly pinned = new Map<string, Line>();
@@ -68,8 +70,9 @@ export class Lines {
     }
   }
 
-  /** Whether the line's runs must keep waiting to begin their first step, because a quota or the cluster's limit for steps is reached. */
+  /** Whether the line's runs must wait for room, either to be created or to begin their first step. */
   lacksRoom({ needs, shared, flow }: Line): boolean {
+    if (flow.needsRunRoom) return !hasRunRoomIn(this.state, shared.space, flow.inFlight + 1);
     return needs.needsRoom === true && stepsObstacle(this.state, shared.space, flow.inFlight) !== undefined;
   }
 
@@ -106,17 +109,23 @@ export class Lines {
     const own = isPinned ? needsOf(state, slot) : shared.spec;
     if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
     if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
-    const place = 2 * (state.jobs.class[job] as number) + (slot === 0 ? 0 : 1);
+    const needsRunRoom = slot === 0 && supports(state, "lifeCycleRules") && mustNotSkip(state, job) && !state.alerts.rows.has(job);
+    const place = 3 * (state.jobs.class[job] as number) + (slot === 0 ? Number(needsRunRoom) : 2);
     const known = this.byClass[place];
     if (known !== undefined && known.shared === shared) return known;
     if (known !== undefined) this.end(known);
-    const created = this.make(shared, shared.spec, slot !== 0);
+    const created = this.make(shared, shared.spec, slot !== 0, needsRunRoom);
     this.byClass[place] = created;
     return created;
   }
 
-  private make(shared: ShardClass, needs: LineNeeds, isReady: boolean): Line {
-    const created = new Line(this.freeIds.pop() ?? this.lines.length, shared, needs, this.shares.flow(shared, needs, isReady));
+  private make(shared: ShardClass, needs: LineNeeds, isReady: boolean, needsRunRoom = false): Line {
+    const created = new Line(
+      this.freeIds.pop() ?? this.lines.length,
+      shared,
+      needs,
+      this.shares.flow(shared, needs, isReady, needsRunRoom),
+    );
     this.lines[created.id] = created;
     return created;
   }

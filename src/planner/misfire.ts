@@ -7,12 +7,12 @@
 import { supports } from "../base/state-versions.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
-import { liveRowsUsed } from "../jobs/steps.ts";
 import type { QueueRow } from "../jobs/tables/groups.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
+import { awaitsRunRoom } from "../jobs/run-room.ts";
 
 /** Writes the plan item for a due time that will run. The caller chooses its slot and kind (items.ts). */
 export type Fire = (dueMs: number, nextDueMs: number) => void;
@@ -89,14 +89,11 @@ export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter,
 }
 
 /**
- * Whether the state machine would ignore a run proposed for this job. That happens if the job's calendar has changed, or if it is a
- * dependent job and the table of live executions is full. Planning the run anyway would tie up a key or slot that other jobs need.
+ * Whether the state machine would ignore a run proposed for this job. That happens if the job's calendar has changed, or if it must
+ * wait for room in the table of live executions. Planning the run anyway would tie up a key or slot that other jobs need.
  */
 export function staysDue(state: State, job: number): boolean {
-  const { jobs, capacity } = state;
-  return (
-    awaitsRefresh(state, job, jobs.dueAtMs[job] as number) || (liveRowsUsed(state) >= capacity.liveMax && jobs.has(job, jobFlags.follows))
-  );
+  return awaitsRefresh(state, job, state.jobs.dueAtMs[job] as number) || awaitsRunRoom(state, job);
 }
 
 function firstDueTimes(book: ScheduleBook, job: number, dueMs: number, count: number): { count: number; lastMs: number } {

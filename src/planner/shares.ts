@@ -30,13 +30,14 @@ export class Shares {
     this.dueOf = dueOf;
   }
 
-  flow({ queue, lane: priority }: ShardClass, needs: LineNeeds, isReady: boolean): Flow {
+  flow({ queue, lane: priority }: ShardClass, needs: LineNeeds, isReady: boolean, needsRunRoom = false): Flow {
     const share = this.queues.get(queue) ?? new QueueShare(queue);
     this.queues.set(queue, share);
-    const name = `${priority} ${isReady} ${needsKey(needs)}`;
+    const name = `${priority} ${isReady} ${needsRunRoom} ${needsKey(needs)}`;
     const known = share.flows.get(name);
     if (known) return known;
     const created = new Flow(share, priority, isReady, needs.needsSteps === true);
+    created.needsRunRoom = needsRunRoom;
     share.flows.set(name, created);
     return created;
   }

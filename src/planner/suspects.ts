@@ -3,7 +3,7 @@
 // suspect.
 
 import type { State } from "../jobs/state.ts";
-import { isSuspect, suspectsMax } from "../jobs/suspects.ts";
+import { isSuspect, suspectsMax, lostNodesOf } from "../jobs/suspects.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 
@@ -42,7 +42,7 @@ export class Suspects {
 
   private joined(group: Group | undefined, slot: number): Group {
     const { count, mostLosses } = group ?? NONE;
-    return { count: count + 1, mostLosses: Math.max(mostLosses, this.state.live.lostNodes(slot)) };
+    return { count: count + 1, mostLosses: Math.max(mostLosses, lostNodesOf(this.state, slot)) };
   }
 
   private counted(): Map<number, Group> {

@@ -21,7 +21,17 @@ type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 /** `onNoNode` is called with some of the jobs that no node can run. */
 export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: (job: number) => void): Waits {
   const sums: Sums = { queues: new Map(), spaces: new Map() };
-  const reasons: Record<WaitReason, number> = { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0, steps: 0 };
+  const reasons: Record<WaitReason, number> = {
+    slot: 0,
+    self: 0,
+    key: 0,
+    queue: 0,
+    rate: 0,
+    paused: 0,
+    placement: 0,
+    steps: 0,
+    capacity: 0,
+  };
   const hasNode = new Map<Flow, boolean>();
   const needs = new Map<string, WorkerNeed & { count: number }>();
   const [full] = lines.all;
@@ -31,7 +41,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: (j
     const obstacle = sharedObstacle(state, shared, nowMs);
     if (!hasNode.has(flow)) hasNode.set(flow, eligibleNodes(state, line.needs).length > 0);
     const usual = obstacle === undefined ? (hasNode.get(flow) === true ? "slot" : "placement") : obstacleReason[obstacle];
-    const reason = lines.lacksRoom(line) ? "steps" : usual;
+    const reason = lines.lacksRoom(line) ? (flow.needsRunRoom ? "capacity" : "steps") : usual;
     reasons[reason] += line.count;
     if (reason === "placement" && onNoNode) for (const item of lines.firstOf(line, 1)) onNoNode(jobOf(state, item));
     if (reason === "slot" || reason === "placement") addNeed(needs, line.needs, line.count);

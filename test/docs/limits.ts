@@ -21,8 +21,9 @@ export const bounds: readonly Bound[] = [
   bound("distinct combinations of concurrency key, type, priority, retry and other policies", "classesWithKeysMax", "capacity"),
   bound("of those, kept for jobs without a concurrency key", "classesWithoutKeysReserve", "capacity"),
   bound("unfinished runs, besides twice as many with steps", "liveExecutionsMax", {
-    text: "due runs are skipped, and triggers are refused",
+    text: "[the fullest namespaces get no more](retries.md#when-retries-pile-up)",
   }),
+  bound("jobs that count failures across replaced runs", "streaksMax", { text: "others don't count them" }),
   bound("members", "nodesMax", { text: "more are refused" }),
   bound("node names that have ever run a job", "nodeNamesMax", { text: "further nodes get no runs" }),
   bound("new idempotency keys per hour", "keysPerGenerationMax", "overloaded"),

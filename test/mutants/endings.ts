@@ -23,7 +23,7 @@ export const verdicting: readonly Mutant[] = [
   }),
   mutant("H18e", "every warning is announced as a recovery", warnings, {
     file: "src/jobs/apply/outcomes.ts",
-    find: " && (wasDead || record.origin === REDRIVE)) tell",
+    find: " && (wasFailing || record.origin === REDRIVE)) tell",
     put: ") tell",
   }),
   mutant("H6i", "a command that Pawl stopped succeeds by its exit code", verdicts, {

@@ -39,6 +39,7 @@ import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
 import { backups } from "./backups.ts";
+import { lifeCycle } from "./life-cycle.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -74,6 +75,7 @@ export const mutants: readonly Mutant[] = [
   ...reasons,
   ...revisions,
   ...upserts,
+  ...lifeCycle,
   ...newStarts,
   ...results,
   ...steps,

@@ -56,7 +56,7 @@ export const upserts: readonly Mutant[] = [
   }),
   mutant("H28d", "a replaced run releases dependent jobs", state, {
     file: executions,
-    find: "if (isSuperseded) return leaveIfDone(state, job);",
+    find: "if (isSuperseded || keptEnding !== undefined) return leaveIfDone(state, job);",
     put: "",
   }),
   mutant("H28e", "a time before the last run never starts", simulated, {

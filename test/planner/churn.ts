@@ -28,6 +28,7 @@ import { MemoryHistory } from "../../src/testing/memory.ts";
 import { entryOf, HOUR, Machine, NOON } from "../jobs/machine.ts";
 import { pick, seeded, type Random } from "../schedule/random.ts";
 import { Changes, nodeIds, queueNames, usedIn } from "./churnchanges.ts";
+import { NEWEST_STATE_VERSION } from "../../src/base/state-versions.ts";
 
 type Entry = { readonly data: Uint8Array; readonly planned: Planned | undefined; readonly hasStep: boolean };
 type Leader = {
@@ -69,7 +70,7 @@ export class Churn {
     this.system = { ...realSystem, wallMs: now, monotonicMs: now, soon: (run): void => queueMicrotask(run) };
     this.queries = new Queries(this.witness.state, this.history, this.witness.cold, this.system);
     const bootstrap = { kind: "bootstrap", clusterId: "churn", idSpace: "abcdefgh", ...capacity, shard: 0 } as const;
-    this.apply(entryOf([bootstrap, { kind: "raiseVersion", to: 2 + random(2) }], this.nowMs));
+    this.apply(entryOf([bootstrap, { kind: "raiseVersion", to: 2 + random(NEWEST_STATE_VERSION - 1) }], this.nowMs));
     this.leader = this.elected();
     this.openAll();
   }
@@ -186,7 +187,7 @@ export class Churn {
   private upkeep(): Command[] {
     const { random, state, nowMs } = this;
     const draw = random(400);
-    if (draw === 0) return [{ kind: "raiseVersion", to: 3 }];
+    if (draw === 0) return [{ kind: "raiseVersion", to: NEWEST_STATE_VERSION }];
     if (draw === 1) return [{ kind: "dropHistory", beforeDay: Math.ceil(NOON / (24 * HOUR)) }];
     if (draw < 10) return [agedRows(state, [...this.machine.cold.rows])].filter((each) => each !== undefined);
     if (draw < 20) return [...overdueNotices(state, nowMs)].filter((each) => each !== undefined);
@@ -294,6 +295,7 @@ function countersOf({ groups, nodes, jobs, live, classes }: State): unknown {
     keys: byName(groups.keys.values()),
     queues: byName(groups.queues.values()),
     classes: classes.size,
+    spaces: [...groups.spaces.values()].flatMap(({ name, runs }) => (runs === 0 ? [] : `${name} ${runs}`)).sort(),
     live: [...live.counts].slice(1),
     nodes: nodes.rows.map(({ running, cpuMilli, memoryMib }) => [running, cpuMilli, memoryMib]),
     jobs: usedIn(jobs.pool).map((job) => [jobs.running[job], jobs.liveCount[job]]),

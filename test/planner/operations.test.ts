@@ -24,6 +24,7 @@ import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
+import { introducedIn } from "../../src/base/state-versions.ts";
 
 type OperateChange = Extract<Change, { kind: "operate" }>;
 
@@ -444,4 +445,26 @@ test("a slice ends on time when the matching jobs are far apart", () => {
   for (const nowMs of [0, limits.operationWaitMs]) cluster.runner.tick((cluster.nowMs = nowMs), NOON);
   cluster.apply(cluster.take());
   assert.equal(cluster.of(number).done, 2);
+});
+
+test("H9b: a bulk pause creates no runs", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.entry([{ kind: "raiseVersion", to: introducedIn.lifeCycleRules }]);
+  addJobs(cluster, 1);
+  machine.create("once", spec({ kind: "at", atMs: NOON }), NOON);
+  machine.clockMs += HOUR;
+  const { done } = await cluster.finish(cluster.begin({ action: "pause", select: {} }));
+  assert.deepEqual([done, machine.state.live.pool.count, machine.history.map(({ note }) => note)], [2, 0, ["paused"]]);
+});
+
+test("H4f: a namespace's many runs hold up only its own bulk triggers", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.entry([{ kind: "raiseVersion", to: introducedIn.lifeCycleRules }]);
+  for (const namespace of ["hooks", "billing"]) machine.create(namespace, spec(hourly, { namespace }, { namespace }), NOON + HOUR);
+  machine.entry(Array.from({ length: 501 }, () => ({ kind: "trigger", key: undefined, ref: machine.ref("hooks") })));
+  assert.equal((await cluster.finish(cluster.begin({ action: "trigger", select: { namespace: "billing" } }))).done, 1);
+  cluster.begin({ action: "trigger", select: { namespace: "hooks" } });
+  assert.equal(await cluster.step(), undefined);
 });

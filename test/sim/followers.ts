@@ -9,7 +9,7 @@ import { countEvents, KEPT, type News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import type { JobSpec, UpstreamSpec } from "../../src/definition/spec.ts";
-import { endings, type HistoryRow } from "../../src/jobs/history.ts";
+import { endings, type HistoryRow, origins } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
@@ -18,6 +18,7 @@ import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { demand } from "./oracle.ts";
+import { supports } from "../../src/base/state-versions.ts";
 
 export const ALERT = "watch";
 
@@ -63,6 +64,7 @@ export class Followers {
   private newestOrdinal = 0;
   private failed = 0;
   private delivered = 0;
+  private streakReports = 0;
   /** The failed executions that have been reported in a successfully delivered alert message. */
   private readonly named = new Set<string>();
   /** Alert messages that are still being sent, by execution sequence number. */
@@ -76,6 +78,9 @@ export class Followers {
   /** Called for each event of an applied entry, in order. Terminal execution events come with their `record`. */
   event(event: StoredEvent, record: HistoryRow | undefined): void {
     const jobKey = `${event.job}:${event.generation}`;
+    // upserts.ts checks when a streak is reported. Each report must be delivered like a failure.
+    if (this.isWatched) this.failed += this.state.streaks.reports - this.streakReports;
+    this.streakReports = this.state.streaks.reports;
     // An upsert can recreate a deleted job in the same row. The event is then "job.updated", but the job counts as new.
     if (event.type === "job.submitted" || (event.type === "job.updated" && this.deletedRows.delete(jobKey))) this.made(jobKey, event);
     if (event.type === "job.cancelled") {
@@ -134,7 +139,7 @@ export class Followers {
     }
   }
 
-  private ended(jobId: string, isDeleted: boolean, { sequence, ordinal, ending }: HistoryRow): void {
+  private ended(jobId: string, isDeleted: boolean, { sequence, ordinal, ending, origin }: HistoryRow): void {
     const how = endings[ending] as string;
     this.ends.set(ordinal, { jobId, how });
     this.newestOrdinal = ordinal;
@@ -143,10 +148,17 @@ export class Followers {
     const follower = this.followers.get(jobId);
     // Ignore the run if its job was deleted and another job now has the same id.
     if (isDeleted && !this.deleted.has(jobId)) return;
+    if (how === "cancelled" && jobId !== ALERT && supports(this.state, "lifeCycleRules") && !this.endsWithRun(jobId, origin)) return;
     if (sequence !== 0 || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
     // A skipped or missed run also consumes the upstream runs that made it due.
     else if (follower !== undefined) follower.usedUpTo = ordinal;
     if (isFailure && this.isWatched && jobId !== ALERT && !isDeleted) this.failed++;
+  }
+
+  /** Cancelling any other run leaves the job's dead letter alone. */
+  private endsWithRun(jobId: string, origin: number): boolean {
+    const isOneOff = this.specOf(jobId)?.schedule.kind === "at" || this.state.jobs.has(findJob(this.state, jobId), jobFlags.oneShot);
+    return origins[origin] === "redrive" || (isOneOff && origins[origin] !== "trigger");
   }
 
   private messageEnded(sequence: number, how: string): void {
@@ -154,7 +166,7 @@ export class Followers {
     this.messages.delete(sequence);
     if (news === undefined || how !== "completed") return;
     this.delivered += countEvents(news);
-    for (const id of news.events.flatMap(({ executionId }) => executionId ?? [])) {
+    for (const id of news.events.flatMap(({ executionId, text }) => (executionId === undefined ? [] : `${executionId} (${text})`))) {
       demand(!this.named.has(id), "I13", `the failure of ${id} was delivered by two messages`);
       this.named.add(id);
     }

@@ -31,6 +31,7 @@
 //   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
 //   I35                  backups.ts: only members take backups, and their status is true
 //   I40                  overruns.ts: an attempt stays open while its handler overruns its timeout
+//   I36                  life-cycle.ts: a deletion is final, a pause creates no runs, and a one-off job waits for room
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -80,6 +81,7 @@ import type { EveryNode } from "./everynode.ts";
 import type { Conversions } from "./conversions.ts";
 import type { Upserts } from "./upserts.ts";
 import type { SimBackups } from "./backups.ts";
+import { LifeCycle, namespacesCountRuns } from "./life-cycle.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
 type Shown = { readonly index: number; readonly seen: Seen };
@@ -111,6 +113,7 @@ export class Judge {
   readonly oneRun = new OneRun(this.reference.state);
   readonly revisions = new Revisions(this.reference.state);
   readonly turns: Turns;
+  private readonly lifeCycle = new LifeCycle(this.reference.state);
   private term = 0;
   /** Where the seed has drawn a graph. */
   chains: ChainJudge | undefined;
@@ -299,6 +302,7 @@ export class Judge {
     grantsFollowGroups(this.reference.state, entry.index);
     this.manyJobs.entry();
     this.oneRun.entry(events, reference.records);
+    this.lifeCycle.entry(entry.kind === "command" ? entry.data : undefined, events, reference.records);
     this.everyNode?.entry();
     this.conversions?.entry();
     this.upserts?.entry(entry.data, reference.replies, events);
@@ -347,6 +351,7 @@ export class Judge {
   /** I3: the counts of the nodes are those of the rows. */
   private counts(state: State, where: string): void {
     groupsAgree(state, where);
+    namespacesCountRuns(state, where);
     finishedHaveEnded(state, where);
     const { live, nodes } = state;
     for (const row of nodes.rows) {

@@ -94,6 +94,9 @@ export class Oracle {
   /** Before and after the newest entry. */
   private away: readonly [readonly string[], readonly string[]] = [[], []];
 
+  /** Whether one-off jobs may have lacked room for their runs, before and after the newest entry (H4f). */
+  private wasFull: readonly [boolean, boolean] = [false, false];
+
   constructor(state: State, causes: Causes) {
     this.state = state;
     this.causes = causes;
@@ -107,6 +110,7 @@ export class Oracle {
     else if (waitedMs > limits.servedGapMs) [this.servedSinceMs, this.gaps] = [clockMs, []];
     else if (waitedMs > limits.servedGapMinMs) this.gaps.push({ waitedMs, endMs: clockMs });
     this.nowMs = clockMs;
+    this.wasFull = [this.wasFull[1], supports(this.state, "lifeCycleRules") && this.state.live.pool.count >= this.state.capacity.liveMax];
     const away = this.state.nodes.rows.filter(({ session, halt }) => session === 0 || halt !== undefined).map(({ id }) => id);
     this.away = [this.away[1], away];
   }
@@ -209,12 +213,14 @@ export class Oracle {
 
   /** No due time that has passed may be left when a job is changed (H1f). */
   private settled(key: string, atMs: number): void {
-    const { nextMs, id } = this.of(key);
+    const { nextMs, id, schedule } = this.of(key);
+    if (schedule.kind === "at" && this.wasFull.includes(true)) return;
     demand(nextMs === 0 || nextMs > atMs, "H1f", `job ${id} was changed at ${atMs} while its due time ${nextMs} had no record`);
   }
 
   private mayStayDue(key: string, { type }: StoredEvent): boolean {
     if (type !== "job.updated" && !supports(this.state, "lifeCycleRules")) return false;
+    if (type === "job.resumed") return true;
     return type === "job.paused" ? this.of(key).schedule.kind === "at" : this.isAway(key) || this.wasQueuePaused(key, 0);
   }
 

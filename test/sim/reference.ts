@@ -15,7 +15,7 @@ const COMPARE_EVERY = 4;
 const DAY_MS = 86_400_000;
 const nothing = new Uint8Array(0);
 const jobRows = Uint32Array.from({ length: ROOM_MIN }, (_, i) => i + 1);
-const liveRows = Uint32Array.from({ length: capacity.liveMax }, (_, i) => i + 1);
+const liveRows = Uint32Array.from({ length: 2 * capacity.liveMax }, (_, i) => i + 1);
 
 /** Every row of both tables, and all counters, in one number. */
 export function digest(state: State): number {

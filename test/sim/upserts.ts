@@ -1,9 +1,10 @@
 // Upserts ("sets"), pauses and cancels a few one-off jobs by sending requests to random nodes. The expected behavior is derived from the
 // requests in the log. Invariant I31 requires:
-// - A run starts after a job's last upsert, unless the job is deleted or the history records that the run didn't happen.
+// - A run starts after a job's last upsert, unless the job is deleted.
 // - Every attempt has the payload of the latest upsert, and starts no earlier than that upsert allows.
 // - Upserts never postpone a run beyond `at_latest`, and two attempts of a job never overlap.
 // - A run that was replaced either completes or is cancelled.
+// - Failed attempts count across replaced runs, and three in a row are reported.
 // - A job that is submitted with `keep` is created once, however often it is submitted.
 
 import type { JobSpec } from "../../src/definition/spec.ts";
@@ -21,6 +22,7 @@ import { batchOf } from "../jobs/upsertplay.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import type { World } from "./world.ts";
+import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";
 
 const NAMESPACE = "upserted";
 const AT_LATEST_MS = 900;
@@ -36,13 +38,16 @@ type Account = {
   latestMs: number;
   /** The run whose attempt is in progress, or 0. */
   running: number;
+  /** Failed attempts since a run last completed or failed for good. */
+  failures: number;
 };
 
 export class Upserts {
-  readonly counts = { starts: 0, setsWhileRunning: 0, replacedFailures: 0, deadlines: 0, deletedWhileRunning: 0, kept: 0 };
+  readonly counts = { starts: 0, setsWhileRunning: 0, replacedFailures: 0, deadlines: 0, deletedWhileRunning: 0, kept: 0, streaks: 0 };
   private readonly state: State;
   private readonly accounts = new Map<string, Account>();
   private readonly replaced = new Set<number>();
+  private readonly orphans = new Set<number>();
   private readonly created = new Set<string>();
   private made = 0;
   private tidyRounds = 0;
@@ -87,11 +92,13 @@ export class Upserts {
   entry(data: Uint8Array, replies: Replies, events: readonly StoredEvent[]): void {
     const { jobs, departed } = this.state;
     const sets = replies.length === 0 ? [] : this.setsIn(data, replies);
+    const failed = replies.length === 0 ? new Set<number>() : failedTokensIn(data);
     for (const event of events) {
       const { job, generation, type } = event;
       const isHere = job !== 0 && (jobs.pool.has(job) || jobs.pool.isParked(job)) && jobs.generation[job] === generation;
       const jobId = (isHere ? definitionOf(this.state, job).jobId : departed.get(job, generation)) ?? "";
       const isSet = type === "job.submitted" || type === "job.updated";
+      this.countFailures(jobId, event, failed);
       if (ids.includes(jobId) && isSet) this.set(jobId, sets.shift() as LoggedSet, event);
       else if (ids.includes(jobId)) this.event(jobId, this.accounts.get(jobId) as Account, event);
       else if (jobId.startsWith(NAMESPACE) && isSet) {
@@ -99,8 +106,26 @@ export class Upserts {
         this.created.add(jobId);
       }
     }
+    for (const [jobId, account] of this.accounts) this.checkStreak(jobId, account);
     demand(sets.length === 0, "I31", "a set was acknowledged, but changed nothing");
     for (const jobId of this.owed) demand(findJob(this.state, jobId) !== 0, "I31", `${jobId} has finished without a run for its last set`);
+  }
+
+  private countFailures(jobId: string, { type, sequence, token }: StoredEvent, failed: ReadonlySet<number>): void {
+    const account = this.accounts.get(jobId);
+    if (account === undefined || this.orphans.has(sequence)) return;
+    if (type === "job.cancelled" && account.running !== 0) this.orphans.add(account.running);
+    if (["job.cancelled", "execution.completed", "execution.failed"].includes(type)) account.failures = 0;
+    else if (sequence === account.running && failed.has(token)) account.failures++;
+  }
+
+  private checkStreak(jobId: string, { failures, owedSinceMs }: Account): void {
+    const streak = this.state.streaks.of(findJob(this.state, jobId));
+    // Until it is replaced, a run counts its own attempts.
+    if (streak === undefined && owedSinceMs === 0) return;
+    demand((streak?.failures ?? 0) === failures, "I31", `${jobId} has failed ${failures} times in a row, not ${streak?.failures}`);
+    demand((streak?.reportedIn !== undefined) === failures >= 3, "I31", `${jobId} is misreported after ${failures} failures`);
+    this.counts.streaks += Number(failures > 0);
   }
 
   private setsIn(data: Uint8Array, replies: Replies): LoggedSet[] {
@@ -118,7 +143,7 @@ export class Upserts {
   }
 
   private set(jobId: string, last: LoggedSet, { atMs, scheduledAtMs: dueMs }: StoredEvent): void {
-    const account = this.accounts.get(jobId) ?? { last, owedSinceMs: 0, latestMs: 0, running: 0 };
+    const account = this.accounts.get(jobId) ?? { last, owedSinceMs: 0, latestMs: 0, running: 0, failures: 0 };
     this.accounts.set(jobId, account);
     account.last = last;
     account.owedSinceMs ||= atMs;
@@ -135,8 +160,7 @@ export class Upserts {
   private event(jobId: string, account: Account, event: StoredEvent): void {
     const { type, sequence } = event;
     if (type === "execution.started") return this.started(jobId, account, event);
-    const isLiveTableFull = this.state.live.pool.count >= this.state.capacity.liveMax;
-    if (type === "job.cancelled" || (type === "execution.skipped" && isLiveTableFull)) account.owedSinceMs = 0;
+    if (type === "job.cancelled") account.owedSinceMs = 0;
     if (type === "job.cancelled" && account.running !== 0) this.counts.deletedWhileRunning++;
     if (sequence === 0 || sequence !== account.running || type === "execution.warned") return;
     account.running = 0;
@@ -157,4 +181,15 @@ export class Upserts {
     this.counts.starts++;
     this.counts.deadlines += Number(atMs < last.atMs);
   }
+}
+
+function failedTokensIn(data: Uint8Array): Set<number> {
+  const tokens = new Set<number>();
+  for (const { kind, body, length } of commandsOf(data)) {
+    if (kind !== commandKind.results) continue;
+    for (const item = new ResultCursor(body.raw(length)); item.next();) {
+      if (item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout) tokens.add(item.token);
+    }
+  }
+  return tokens;
 }

@@ -181,8 +181,15 @@ function explainNotDue(facts: Facts, { schedule: spec, isKnown }: PastState, sch
 }
 
 export function causeNow(facts: Facts): Cause {
-  const cause = ownCauseNow(facts);
+  const cause = withStreak(ownCauseNow(facts), facts.job);
   return withBlockers(facts.job, cause, cause.code !== "running");
+}
+
+function withStreak(cause: Cause, { streak, jobId }: JobView): Cause {
+  if (streak === undefined) return cause;
+  const count = streak.failures === 1 ? "One attempt has" : `${streak.failures} attempts in a row have`;
+  const text = `${cause.text} ${count} failed, counting runs that newer ones replaced. The last error was: ${streak.error}.`;
+  return { ...cause, text, ...(cause.code === "not_due" && { next: `\`pawl job history ${jobId}\` shows those runs` }) };
 }
 
 function ownCauseNow(facts: Facts): Cause {

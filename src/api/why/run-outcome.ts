@@ -244,6 +244,7 @@ const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"], pod?: Exe
   slot: () => "`pawl top` shows what is running; `worker.slots` sets how many runs a node takes at once",
   steps: () => "`pawl namespace ls` shows who uses the room; `pawl namespace set` changes a namespace's limits",
   placement: () => SEE_NODES,
+  capacity: () => "`pawl execution ls --status retrying` shows runs that take up room; the job starts when some have ended",
   pod: (_, pod) => (pod ? `\`kubectl describe pod -n ${pod.namespace} ${pod.name}\` shows more` : "`kubectl get events -A` may show more"),
   adoption: () => "`pawl node ls` shows the workers; `pawl worker --kubernetes` starts one",
   upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows the chain`,

@@ -99,8 +99,9 @@ function executions(out: Exposition, { replica, wheel }: Assembled): void {
 function steps(out: Exposition, { state }: Assembled["replica"]): void {
   const { total, appended } = state.steps;
   out
+    .gauge("pawl_replaced_jobs_failing", "Jobs that keep failing while newer runs replace the failed ones.", state.streaks.reportedCount)
     .gauge("pawl_live_runs", "Unfinished runs that count toward `pawl_live_runs_max`.", liveRowsUsed(state))
-    .gauge("pawl_live_runs_max", "Maximum number of unfinished runs without steps.", state.capacity.liveMax)
+    .gauge("pawl_live_runs_max", "Limit of unfinished runs without steps, not counting the reserve.", state.capacity.liveMax)
     .gauge("pawl_step_runs", "Unfinished runs with steps, including sleeping ones.", total.runs)
     .gauge("pawl_step_runs_max", "Maximum number of unfinished runs with steps.", durableMax(state.capacity))
     .gauge("pawl_step_runs_waiting", "Runs that are waiting for room before their first step.", total.waiting)

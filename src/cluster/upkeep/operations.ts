@@ -25,6 +25,7 @@ import type { ColdPages } from "../answers/stores.ts";
 import { TableSearch } from "../answers/search/tablesearch.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
 import { afterAction } from "../../jobs/breaks.ts";
+import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -191,9 +192,7 @@ export class OperationRunner {
     }
     const initiator = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
     const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
-    const { capacity } = this.state;
-    if (makesWork && isDry !== true && liveRowsUsed(this.state) > capacity.liveMax * limits.operationLiveShare)
-      return this.wait(operation, nowMs);
+    if (makesWork && isDry !== true && isCrowded(this.state, operation)) return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
     if (selectsDeadLetters(action)) return this.readLetters(operation, initiator);
     return this.tableLot(operation, initiator, nowMs, clockMs);
@@ -321,6 +320,17 @@ export class OperationRunner {
     const items = encodeLetters(letters);
     return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length };
   }
+}
+
+/** Whether an operation must leave the remaining room to scheduled runs. Other namespaces' runs don't hold up one that has few itself. */
+function isCrowded(state: State, { select, backfill }: OperationRow): boolean {
+  const used = liveRowsUsed(state);
+  if (used <= state.capacity.liveMax * limits.operationLiveShare) return false;
+  const isKnown = backfill !== undefined && state.jobs.pool.has(backfill.job);
+  const space = isKnown ? state.classOf(backfill.job).space : state.groups.spaces.get(select.namespace ?? "");
+  if (!supports(state, "lifeCycleRules") || (space ?? select.namespace) === undefined) return true;
+  const own = space === undefined ? 0 : rowsUsedBy(state, space);
+  return !hasRunRoomIn(state, space, own + 1);
 }
 
 /** Returns how long to pause after a step. The pause is capped, because on a busy machine every step appears slow. */

@@ -17,6 +17,7 @@ const reasons: Readonly<Record<string, string>> = {
   paused: "for a pause to end",
   placement: "for a matching node",
   steps: "for room to store steps",
+  capacity: "for other runs in the namespace to finish",
 };
 
 export function waitingIn(queues: readonly Queue[]): number | undefined {

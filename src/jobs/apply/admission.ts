@@ -11,6 +11,7 @@ import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
 import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
+import { jobFlags } from "../tables/jobtable.ts";
 
 /** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
@@ -77,6 +78,11 @@ export function isFull(state: State, job: number, spec: ClassSpec): boolean {
  */
 export function awaitsReplaced({ live }: State, job: number): boolean {
   return live.replacedRuns.size > 0 && live.replacedRuns.has(job);
+}
+
+/** A deleted job's attempt may finish, but no other follows it (H12b). */
+export function isDeleted(state: State, slot: number): boolean {
+  return supports(state, "lifeCycleRules") && state.jobs.has(state.live.job[slot] as number, jobFlags.deleted);
 }
 
 export function runningOf(state: State, job: number): number {

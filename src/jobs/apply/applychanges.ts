@@ -6,7 +6,7 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
 import { encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
-import { waitsThrough, afterAction } from "../breaks.ts";
+import { waitsThrough, afterAction, waitsThroughShortage } from "../breaks.ts";
 import type { SpecAfter } from "../breaks.ts";
 import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
@@ -54,6 +54,7 @@ import { supports } from "../../base/state-versions.ts";
 import { stopDeletedRuns } from "./deleted-runs.ts";
 import { triggerRepeats } from "../repeats.ts";
 import { deletedEnd, isGroupItem, leaveGroup } from "./group-items.ts";
+import { noRunRoom } from "../run-room.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -163,6 +164,7 @@ export function current(state: State, ref: JobRef, after?: SpecAfter, reschedule
   // The parent's check has let this copy stay due.
   if (after !== undefined && state.everyNode.isPassingOn && state.version > 3) return undefined;
   if (!reschedule && waitsThrough(state, ref.job, after)) return undefined;
+  if (waitsThroughShortage(state, ref.job)) return undefined;
   const due = jobs.dueAtMs[ref.job] as number;
   return due !== 0 && due <= state.clockMs && !awaitsRefresh(state, ref.job, due) ? stale : undefined;
 }
@@ -269,6 +271,8 @@ function reclass(state: State, job: number, to: number): void {
   const { jobs, classes } = state;
   const from = jobs.class[job] as number;
   if (from !== to) moveRunning(jobs, job, runningOf(state, job), classes.value(from), classes.value(to));
+  classes.value(from).space.runs -= jobs.liveCount[job] as number;
+  classes.value(to).space.runs += jobs.liveCount[job] as number;
   classes.release(from);
   jobs.class[job] = to;
 }
@@ -380,7 +384,7 @@ function cancelDependants(state: State, first: Named, cancelRunning: boolean): b
 function owe(state: State, job: number): void {
   const { jobs, clockMs } = state;
   const dueMs = jobs.dueAtMs[job] as number;
-  if (dueMs === 0 || dueMs > clockMs) return;
+  if (dueMs === 0 || dueMs > clockMs || waitsThroughShortage(state, job)) return;
   jobs.lastAtMs[job] = dueMs;
   if (makeExecution(state, job, dueMs, origin.scheduled) === 0) recordUnrun(state, job, ending.skipped, dueMs, dueMs, 1, "capacity");
 }
@@ -396,6 +400,7 @@ function cancelJob(state: State, job: number, cancelRunning: boolean): string {
   jobs.flags[job] = ((jobs.flags[job] as number) & ~jobFlags.dead) | jobFlags.deleted;
   jobs.dueAtMs[job] = 0;
   state.timers.disarm(job);
+  state.streaks.drop(job);
   const deletion = { did: "delete", by: state.changedBy, apply: state.appliedBy } as const;
   const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, state.clockMs, deletion);
   retire(state, job, "cancelled", { ...definition, past });
@@ -476,7 +481,7 @@ export function trigger(state: State, ref: JobRef, index: number, inputs?: About
   const spans = spansByHand(state, ref.job, newestRun(state, ref.job, jobId), false);
   const repeats = supports(state, "wakeAnyWait") ? triggerRepeats(state, ref.job) : undefined;
   const slot = makeExecution(state, ref.job, state.clockMs, origin.trigger);
-  if (slot === 0) return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
+  if (slot === 0) return noRunRoom(state);
   if (state.alerts.rows.has(ref.job)) tellTest(state, slot, jobId);
   else if (spans ?? inputs) addAbout(state, slot, { atMs: state.clockMs, ...(spans && { spans }), ...(inputs && { inputs }) });
   return { kind: "done", status: "triggered", jobId, sequence: state.live.sequence[slot] as number, index, ...(repeats && { repeats }) };

@@ -26,6 +26,7 @@ import { splitCopyId } from "../../definition/copies.ts";
 import { decodeDefinition, specOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { resumeLog, resumeProblem } from "./steplife.ts";
+import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
@@ -50,9 +51,7 @@ export function applyRedrive(state: State, body: ByteReader, index: number): Rep
 export function redrive(state: State, jobId: string, requested: number, index: number, steps?: RedriveSteps): Reply {
   const letter = targetLetter(state, jobId, requested);
   if ("kind" in letter) return letter;
-  if (liveRowsUsed(state) >= state.capacity.liveMax) {
-    return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
-  }
+  if (!hasRoomToRerun(state, jobId)) return noRunRoom(state);
   const problem = redriveProblem(state, jobId, letter, steps);
   if (problem !== undefined) return problem;
   const found = findJob(state, jobId);
@@ -95,6 +94,15 @@ export function redriveProblem(state: State, jobId: string, letter: DeadLetterRo
     (ended && reviveProblem(state, ended)) ??
     resumeProblem(letter, steps, ended ? decodeDefinition(ended.definition) : definitionOf(state, found))
   );
+}
+
+/** Whether there is room for a run of this job, which may have left the table. */
+function hasRoomToRerun(state: State, jobId: string): boolean {
+  if (liveRowsUsed(state) < state.capacity.liveMax) return true;
+  const job = findJob(state, jobId);
+  if (job !== 0) return hasRunRoom(state, job);
+  const ended = findEnded(state, jobId);
+  return hasRunRoomIn(state, ended && state.groups.spaces.get(specOf(decodeDefinition(ended.definition)).class.namespace ?? "default"));
 }
 
 /** Refuses to redrive an every-node parent or an orphaned copy. State version 3 could leave dead letters for both. */

@@ -1,6 +1,6 @@
 // Owns: the two hot commands: what the leader planned and what became of attempts. Loops over packed items, no object per item.
 
-import { countedAttempts, liveRowsUsed } from "../steps.ts";
+import { countedAttempts } from "../steps.ts";
 import { awaitsReplaced, isFull, mayStart, sharedObstacle } from "./admission.ts";
 import { orphan } from "./applypods.ts";
 import { settleSnoozed } from "./applysteps.ts";
@@ -24,6 +24,8 @@ import { isUnsure } from "../unsure.ts";
 import { omissionIn, splitWarned } from "../warnings.ts";
 import { dropPassedOfParent } from "./copyskips.ts";
 import { coversSkip, takeSkip } from "./skipping.ts";
+import { carryFailures, countFailure } from "./failing.ts";
+import { awaitsRunRoom } from "../run-room.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;
@@ -99,9 +101,7 @@ export function applyDue(state: State, item: PlanCursor): void {
   const hasNoPlace = !isOwed && isFull(state, job, shared.spec);
   const isSkipped = hasNoPlace && type === planType.due && shared.spec.overlap === "skip";
   if (hasNoPlace && !isSkipped) return;
-  const isMadeDue = state.jobs.has(job, jobFlags.follows);
-  // What others brought about is not theirs to bring about again.
-  if (isMadeDue && liveRowsUsed(state) >= state.capacity.liveMax) return;
+  if (awaitsRunRoom(state, job)) return;
   const about = advance(state, job, atMs, item.nextDueMs, !isSkipped);
   if (isSkipped) noteUnsent(state, job, about?.news, "skipped (overlap)");
   if (isSkipped) return recordUnrun(state, job, ending.skipped, atMs, atMs, 1, "overlap");
@@ -137,7 +137,9 @@ function applyYield(state: State, item: PlanCursor): void {
   if (state.skips.ofNext(item.job, item.atMs) !== undefined) return;
   let oldest = jobs.liveHead[item.job] as number;
   while (live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
-  if (oldest !== 0 && isFull(state, item.job, state.classOf(item.job).spec)) cancelLive(state, oldest);
+  if (oldest === 0 || !isFull(state, item.job, state.classOf(item.job).spec)) return;
+  carryFailures(state, oldest);
+  cancelLive(state, oldest);
 }
 
 /** Returns what made the job due, where that was no schedule: it has done so now. */
@@ -228,7 +230,9 @@ function settle(state: State, slot: number, item: ResultCursor): void {
     return state.version === 1 ? requeueExecution(state, slot) : requeueExecution(state, slot, item.retryAtMs, item.text);
   }
   const error = item.text || (outcome === resultOutcome.timeout ? "timeout" : "failed");
-  if (!cancelling && item.retryAtMs > 0 && mayRetry(state, slot)) {
+  const isRetried = !cancelling && item.retryAtMs > 0 && mayRetry(state, slot);
+  if (isRetried || state.live.isReplaced(slot)) countFailure(state, slot, error);
+  if (isRetried) {
     state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
     return retryExecution(state, slot, item.retryAtMs, error);
   }

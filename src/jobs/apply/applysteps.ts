@@ -15,6 +15,7 @@ import { stepCount, type LoggedStep } from "../tables/steplogs.ts";
 import { endExecution, ending, suspendExecution } from "./executions.ts";
 import { changeKind, openLog } from "./steplife.ts";
 import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
+import { countFailure } from "./failing.ts";
 
 type Refusal = Omit<RefusedJob, "at">;
 
@@ -133,6 +134,7 @@ function countSnooze(state: State, slot: number): boolean {
 
 function endRun(state: State, slot: number, how: number, note: string): void {
   voidAttempt(state, slot);
+  if (how === ending.failed && state.live.isReplaced(slot)) countFailure(state, slot, note);
   endExecution(state, slot, how, state.clockMs, note);
 }
 

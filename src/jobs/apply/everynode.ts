@@ -13,7 +13,6 @@ import { decodeDefinition, specOf, type Ended } from "../definition.ts";
 import { copyFields, copyProblem, lacksCopy, refOfJob, selectsNode, statusIfDropped } from "../everynode.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { liveRowsUsed } from "../steps.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded } from "../tables/endedrows.ts";
@@ -26,6 +25,7 @@ import { takeOverFromCopies } from "./conversion.ts";
 import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
 import { leaveIfDone } from "./executions.ts";
 import { triggerRepeats } from "../repeats.ts";
+import { hasRunRoom, mustNotSkip, noRunRoom } from "../run-room.ts";
 
 const HEAD_BYTES = 5;
 const noJob: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -82,6 +82,7 @@ export class Copier {
       dropDeadLetter(state, definitionOf(state, job).jobId);
       state.jobs.mark(job, jobFlags.dead, false);
     }
+    state.streaks.drop(job);
     clearSchedule(state, job);
     for (const node of waiting === undefined ? [] : state.nodes.rows) endWaiting(state, job, node);
     for (const copy of everyNode.copiesOf(job)) this.updateCopy(state, copy, isRescheduled);
@@ -142,6 +143,8 @@ export class Copier {
   /** Deletes a copy, whose past due times must already be recorded. For `status`, see EveryNodeTable.removeCopy(). */
   dropCopy(state: State, copy: number, cancelRunning: boolean, status?: string): void {
     state.everyNode.removeCopy(copy, status, runsToCarry(state, copy));
+    // It may have stayed due for lack of room, which the deletion of another copy has just made.
+    if (supports(state, "lifeCycleRules") && mustNotSkip(state, copy)) state.jobs.dueAtMs[copy] = 0;
     const reply = this.own.cancel(state, refOfJob(state, copy), Number(cancelRunning), "", state.appliedIndex);
     assert(reply.kind === "done", `copy ${copy} can be deleted`);
   }
@@ -257,12 +260,9 @@ export function copiesToTrigger({ everyNode, jobs }: State, parent: number): num
 
 /** Triggers all copies or none. The reply identifies the first copy's run. */
 export function triggerCopies(state: State, parent: number, trigger: (copy: JobRef) => Reply): Reply {
-  const { capacity } = state;
   const { jobId } = definitionOf(state, parent);
   const copies = copiesToTrigger(state, parent);
-  if (liveRowsUsed(state) + copies.length > capacity.liveMax) {
-    return refused("capacity", `all ${capacity.liveMax} live executions are in use; retry when some have ended`);
-  }
+  if (!hasRunRoom(state, parent, copies.length)) return noRunRoom(state);
   const repeats = supports(state, "wakeAnyWait") ? triggerRepeats(state, parent) : undefined;
   const [first] = copies.map((copy) => trigger(refOfJob(state, copy)));
   if (first === undefined) return refused("conflict", `${jobId} has no node to run on: none matches it, or all its copies are paused`);

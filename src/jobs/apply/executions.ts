@@ -13,8 +13,8 @@
 // (X3) Records tell whose they are by a job's number, which is used again. The one record of a job that leaves with it has its id; who had
 //      a number until when is a cold row otherwise. Most jobs run once: their row was a fifth of what one of them costs.
 
-import { liveRowsUsed, uncountedAttempts } from "../steps.ts";
-import { hasRoom } from "./admission.ts";
+import { uncountedAttempts } from "../steps.ts";
+import { hasRoom, isDeleted } from "./admission.ts";
 import { timeRun } from "../tables/classes.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -38,7 +38,7 @@ import { isWarned } from "../warnings.ts";
 import { closePod, openPod } from "./applypods.ts";
 import { spanOf } from "./chains.ts";
 import { hear, isOver } from "./dependencies.ts";
-import { noteExecution, noteUnrun } from "./outcomes.ts";
+import { noteExecution, noteUnrun, isExtraRun } from "./outcomes.ts";
 import { limits } from "../../limits.ts";
 import { assert } from "../../base/errors.ts";
 import { holdInterval, startInterval } from "./afterend.ts";
@@ -46,6 +46,10 @@ import { forgetDeleted } from "../tables/deletedrows.ts";
 import { changeKind, closeLog } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
 import { leaveGroup } from "./group-items.ts";
+import { countLostNode } from "./failing.ts";
+import { isSuspect } from "../suspects.ts";
+import { dropDeadLetter } from "../tables/deadletters.ts";
+import { hasRunRoom } from "../run-room.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -56,7 +60,7 @@ const endingEvent: readonly number[] = endings.map((name) => eventCode[`executio
 /** A new execution, started at once where `node` has a slot for it, else queued; 0 when the bound on live executions is reached. */
 export function makeExecution(state: State, job: number, scheduledAtMs: number, from: number, node?: NodeRow): number {
   const { live, jobs } = state;
-  if (liveRowsUsed(state) >= state.capacity.liveMax) return 0;
+  if (!hasRunRoom(state, job)) return 0;
   const slot = live.pool.take();
   live.sequence[slot] = ++state.lastSequence;
   live.token[slot] = 0;
@@ -75,7 +79,7 @@ export function makeExecution(state: State, job: number, scheduledAtMs: number, 
   holdInterval(state, job);
   event(state, eventCode["execution.queued"], slot, 0);
   // Most start in the entry that makes them: those need no place among the ready ones in the wheel.
-  if (node && hasRoom(node, state.classOf(job).spec)) startExecution(state, slot, node);
+  if (node && !isSuspect(state, slot) && hasRoom(node, state.classOf(job).spec)) startExecution(state, slot, node);
   else queue(state, slot, state.clockMs);
   return slot;
 }
@@ -170,11 +174,6 @@ export function suspendExecution(state: State, slot: number, atMs: number, isSle
   event(state, eventCode[isSleep ? "execution.sleeping" : "execution.retrying"], slot, 0);
 }
 
-/** A deleted job's attempt may finish, but no other follows it (H12b). */
-function isDeleted(state: State, slot: number): boolean {
-  return supports(state, "lifeCycleRules") && state.jobs.has(state.live.job[slot] as number, jobFlags.deleted);
-}
-
 /** Only one node can run it, and nothing watches that node for a deleted copy: the run could wait for ever (H26i). */
 function cancelIfDeletedCopy(state: State, slot: number): void {
   const job = state.live.job[slot] as number;
@@ -187,6 +186,7 @@ export function loseExecution(state: State, slot: number, why = NODE_LOST): void
   const spec = state.classOfLive(slot);
   if (live.state[slot] === liveState.cancelling)
     return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${why}`);
+  countLostNode(state, slot);
   if (spec.delivery === "at_most_once") return endExecution(state, slot, ending.unknown, state.clockMs, why);
   // Of version 1: what was not started counts as well, so that an outage of a target and one node could fail it.
   const lost = state.version === 1 ? live.lossesOf(slot) : live.lostNodes(slot);
@@ -257,7 +257,9 @@ export function endExecution(
   record.jobType = state.classOfLive(slot).jobType;
   record.note = note;
   if (record.startAtMs > 0) timeRun(state.classOf(job), record.endAtMs - record.startAtMs);
+  const keptEnding = how === ending.cancelled && isExtraRun(state, slot) ? jobs.lastEnding(job) : undefined;
   appendRecord(state, job, isFinishing ? jobId : leaving?.jobId);
+  if (keptEnding !== undefined) jobs.setLastEnding(job, keptEnding);
   const { ordinal, sequence } = record;
   const span = jobs.has(job, jobFlags.followed) ? spanOf(state, job, sequence) : unnumbered;
   if (state.links.spans.size > 0) state.links.spans.delete(sequence);
@@ -284,7 +286,7 @@ export function endExecution(
   }
   if (leaving) return leave(state, job, leaving);
   if (!jobs.has(job, jobFlags.followed)) return;
-  if (isSuperseded) return leaveIfDone(state, job);
+  if (isSuperseded || keptEnding !== undefined) return leaveIfDone(state, job);
   tellFollowers(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), from: span.from, to: span.to });
 }
 
@@ -447,6 +449,7 @@ function leave(state: State, job: number, definition: Definition): void {
   const isRetired = jobs.has(job, jobFlags.deleted);
   const status = state.everyNode.statusOf(job) ?? ((endsWithLast && endings[jobs.lastEnding(job)]) || "completed");
   if (!isRetired) retire(state, job, status, definition);
+  if (status === "cancelled" && jobs.has(job, jobFlags.dead) && supports(state, "lifeCycleRules")) dropDeadLetter(state, definition.jobId);
   if (!state.everyNode.isEmpty) state.everyNode.left(job, status, runsToCarry(state, job));
   const isRedrivenCopy = jobs.has(job, jobFlags.revived) && !isRetired && state.classOf(job).spec.everyNode === true;
   if (isRedrivenCopy && state.version > 3) state.everyNode.redriven.push(definition.jobId);
@@ -502,6 +505,7 @@ function releasePolicies(state: State, job: number): void {
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
   limitRuns(state, job, undefined);
   state.skips.drop(job);
+  state.streaks.drop(job);
   jobs.dueAtMs[job] = 0;
   jobs.class[job] = 0;
   jobs.setLastEnding(job, -1);

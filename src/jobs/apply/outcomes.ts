@@ -4,7 +4,7 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
-import { decodeAbout } from "../about.ts";
+import { decodeAbout, type StoredNewsEvent } from "../about.ts";
 import { specOf, type Definition } from "../definition.ts";
 import { endings } from "../history.ts";
 import type { AlertEvent } from "../../definition/spec.ts";
@@ -27,6 +27,7 @@ const UNKNOWN = endings.indexOf("unknown");
 const MISSED = endings.indexOf("missed");
 /** Must match `origin` in executions.ts. */
 const SCHEDULED = 0;
+const TRIGGER = 1;
 const REDRIVE = 2;
 
 export function noteExecution(state: State, job: number, leaving: Definition | undefined): void {
@@ -36,18 +37,35 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
   const failed = isFailure(record.ending);
   const wasDead = jobs.has(job, jobFlags.dead);
   const warned = isWarned(record.ending, record.note !== "") && state.alerts.hears("warned");
-  if (!failed && !wasDead && !warned && record.origin !== REDRIVE) return;
+  const wasFailing = wasDead || state.streaks.of(job)?.reportedIn !== undefined;
+  if (failed || record.ending === COMPLETED) state.streaks.drop(job);
+  if (!failed && !wasFailing && !warned && record.origin !== REDRIVE) return;
   if (!supports(state, "deadLetters") || jobs.has(job, jobFlags.deleted)) return;
   const definition = leaving ?? definitionOf(state, job);
   if (failed && state.alerts.rows.has(job)) state.alerts.lost++;
   if (failed) recordDeadLetter(state, job, definition.jobId, wasDead);
-  else if (wasDead) {
+  else if (wasDead && clearsDeadLetter(state, job)) {
     jobs.mark(job, jobFlags.dead, false);
     dropDeadLetter(state, definition.jobId);
   }
   if (failed) tell(state, job, "failed", definition);
-  else if (record.ending === COMPLETED && (wasDead || record.origin === REDRIVE)) tell(state, job, "recovered", definition);
+  else if (record.ending === COMPLETED && (wasFailing || record.origin === REDRIVE)) tell(state, job, "recovered", definition);
   if (warned) tell(state, job, "warned", definition);
+}
+
+/** A cancelled run repairs nothing. But a one-off job ends with its own run, and an alert has its events back (H18i). */
+function clearsDeadLetter(state: State, job: number): boolean {
+  const { jobs, record, alerts } = state;
+  if (record.ending === COMPLETED || !supports(state, "lifeCycleRules") || alerts.rows.has(job)) return true;
+  return jobs.has(job, jobFlags.oneShot) && record.origin !== TRIGGER;
+}
+
+/** Whether this is an extra run of a one-off job that already has an outcome. Cancelling it must not change that outcome (H18i). */
+export function isExtraRun(state: State, slot: number): boolean {
+  const { jobs, live } = state;
+  const job = live.job[slot] as number;
+  const hasOutcome = jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] === 0 && jobs.history(job) !== 0;
+  return hasOutcome && live.originOf(slot) === TRIGGER && supports(state, "lifeCycleRules");
 }
 
 /** Called when a due time is recorded as missed, skipped or unknown. */
@@ -86,17 +104,23 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const { alerts, record, clockMs } = state;
   if (alerts.rows.size === 0 || alerts.rows.has(job) || !alerts.hears(event)) return;
   const { jobId } = definition;
-  const subject = { jobId, spec: specOf(definition) };
   const { sequence, scheduledAtMs, note } = record;
   const snoozes = logOf(state, state.live.find(sequence))?.snoozes ?? 0;
   const attempts = snoozes === 0 ? record.attempts : Math.max(1, record.attempts - snoozes);
   // Leave the run's warning, if any, out of a "recovered" event, because warnings are reported as separate events.
   const text = event === "recovered" ? "" : note;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
-  const { owner } = subject.spec;
   const ending = event === "failed" && supports(state, "countedAlertEvents") ? { isUnknown: record.ending === UNKNOWN } : {};
-  for (const [alert, { spec }] of alerts.rows) {
+  tellAlerts(state, definition, { event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text });
+}
+
+/** Passes an event to the alerts that watch this job. */
+export function tellAlerts(state: State, definition: Definition, news: StoredNewsEvent & { readonly event: AlertEvent }): void {
+  const { event } = news;
+  const subject = { jobId: definition.jobId, spec: specOf(definition) };
+  const { owner } = subject.spec;
+  for (const [alert, { spec }] of state.alerts.rows) {
     if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;
-    notifyAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text, ...(owner && { owner }) }]);
+    notifyAlert(state, alert, [{ ...news, ...(owner && { owner }) }]);
   }
 }

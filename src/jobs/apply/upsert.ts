@@ -32,6 +32,7 @@ import { cancelLive, dropVersion, origin } from "./executions.ts";
 import { identityProblem, typeProblem } from "./newjob.ts";
 import { revive } from "./revive.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
+import { carryFailures } from "./failing.ts";
 
 /** The existing job with the requested id. `job` is 0 if the job has finished. `ended` is set if the job has finished or was deleted. */
 export type UpsertTarget = {
@@ -246,6 +247,7 @@ function replaceRuns(state: State, job: number, kept: number): void {
   for (let slot = jobs.liveHead[job] as number, next = 0; slot !== 0; slot = next) {
     next = live.nextOfJob[slot] as number;
     if (slot === kept) continue;
+    carryFailures(state, slot);
     live.markReplaced(slot);
     if (!state.occupies(slot)) cancelLive(state, slot);
   }

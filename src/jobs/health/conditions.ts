@@ -55,6 +55,7 @@ export const conditions = {
       withdrawn.map(({ id, types }) => ({ nodeId: id, text: `${id} isn't taking ${types.join(", ")} jobs (its log says why)` })),
   },
   no_node: { class: "warning", command: "pawl node ls", find: runsWithoutNode },
+  job_failing: { class: "warning", command: "pawl job ls", find: failingJobs },
   pool_gone: {
     class: "warning",
     command: "pawl node ls",
@@ -167,10 +168,10 @@ function wrongClocks({ members }: HealthFacts): Match[] {
 function reachedLimits({ limits: uses = [] }: HealthFacts): Match[] {
   return uses
     .filter(({ used, max }) => used >= max)
-    .map(({ what, max, command, isVital }) => ({
+    .map(({ what, max, command, isVital, effect = "it takes no more" }) => ({
       class: isVital ? "critical" : "warning",
       subject: what,
-      text: `the cluster has reached its limit of ${formatCount(max)} ${what}, so it takes no more`,
+      text: `the cluster has reached its limit of ${formatCount(max)} ${what}, so ${effect}`,
       command,
     }));
 }
@@ -256,6 +257,14 @@ function runsWithoutNode({ withoutNode = [] }: HealthFacts): Match[] {
     text: `no node can take ${counted(count, "due run")} in ${namespace}${example ? ` (${example.jobId}: ${example.reason})` : ""}`,
     ...(example && { command: `pawl job why ${shellQuote(example.jobId)}` }),
     privacy: { namespace, permission: "jobs:read", redacted: "runs are due that no node can take" },
+  }));
+}
+
+function failingJobs({ failingJobs: failing = [] }: HealthFacts): Match[] {
+  return failing.map(({ namespace, count, jobId }) => ({
+    text: `${jobId} ${count === 1 ? "keeps" : `and ${counted(count - 1, "other job")} keep`} failing in ${namespace}`,
+    command: `pawl job why ${shellQuote(jobId)}`,
+    privacy: { namespace, permission: "jobs:read", redacted: "a job keeps failing while newer runs replace the failed ones" },
   }));
 }
 

@@ -36,6 +36,8 @@ export type LimitUse = {
   readonly max: number;
   readonly command: string;
   readonly isVital?: true;
+  /** What happens at the limit, if it isn't a refusal. */
+  readonly effect?: string;
 };
 
 export type TokenFacts = {
@@ -64,6 +66,8 @@ export type HealthFacts = {
     readonly isPlanned?: boolean;
     readonly example?: { readonly jobId: string; readonly reason: string } | undefined;
   })[];
+  /** Jobs that keep failing while newer runs replace theirs. `jobId` is one of them. */
+  readonly failingJobs?: readonly { readonly namespace: string; readonly count: number; readonly jobId: string }[];
   readonly inPausedQueues?: readonly (Stuck & { readonly queue: string })[];
   /** Kubernetes worker pools that have pods, but no worker. */
   readonly emptyPools?: readonly string[];

@@ -13,6 +13,7 @@ import type { Waits } from "../views.ts";
 import { deliveryOf } from "../views/delivery.ts";
 import { blockersOf, jobWaitsFor } from "../views/waiting.ts";
 import type { HealthFacts, LimitUse, TokenFacts } from "./facts.ts";
+import { hasRunRoomIn } from "../run-room.ts";
 
 export type WaitFacts = Pick<HealthFacts, "withoutNode" | "inPausedQueues">;
 
@@ -29,6 +30,10 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
     emptyPools: [...pools],
     limits: limitUses(state),
     fullQuotas: fullQuotas(state),
+    failingJobs: [...state.streaks.reported].slice(0, healthLimits.findingsMax).map(([namespace, jobs]) => {
+      const [job = 0] = jobs;
+      return { namespace, count: jobs.size, jobId: definitionOf(state, job).jobId };
+    }),
     tokens: programTokens(state),
     hasClusterAlert: state.alerts.hears("cluster"),
   };
@@ -41,7 +46,10 @@ function limitUses(state: State): LimitUse[] {
   const use = (what: string, used: number, max: number, command: string): LimitUse => ({ what, used, max, command });
   const vital = [
     use("jobs", jobs.pool.count, jobsMax, "pawl cluster grow --help"),
-    use("unfinished runs", liveRowsUsed(state), capacity.liveMax, "pawl queue ls"),
+    {
+      ...use("unfinished runs", liveRowsUsed(state), capacity.liveMax, "pawl queue ls"),
+      ...(supports(state, "lifeCycleRules") && { effect: "new runs depend on a reserve that the fullest namespaces can't use" }),
+    },
     use("unfinished runs with steps", state.steps.total.runs, durableMax(capacity), "pawl namespace ls"),
     use("combinations of concurrency key and policies", classes.size, classesMax, "pawl job ls"),
     use("different schedules", schedules.size, schedules.most, "pawl job ls"),
@@ -53,6 +61,7 @@ function limitUses(state: State): LimitUse[] {
     use("every-node jobs", everyNode.parents.size, limits.everyNodeJobsMax, "pawl job ls"),
     use("copies of every-node jobs", everyNode.copies.size, limits.copiesMax, "pawl job ls"),
     use("jobs with skipped runs", state.skips.rows.size, limits.jobsWithSkipsMax, "pawl job ls"),
+    { ...use("replaced jobs with failures", state.streaks.size, limits.streaksMax, "pawl job ls"), effect: "others can fail unreported" },
     use("alerts", state.alerts.rows.size, limits.alertsMax, "pawl alert ls"),
     use("calendars", state.calendars.rows.size, limits.calendarsMax, "pawl calendar ls"),
     use("secrets", state.secrets, limits.secretsMax, "pawl secret ls"),
@@ -68,6 +77,8 @@ function fullQuotas(state: State): NonNullable<HealthFacts["fullQuotas"]> {
     const { name: namespace, jobs, most, stepQuota } = space;
     // A quota of 0 turns something off on purpose.
     if (most > 0 && jobs >= most) full.push({ namespace, what: "jobs" });
+    if (space.runs > 0 && supports(state, "lifeCycleRules") && !hasRunRoomIn(state, space))
+      full.push({ namespace, what: "unfinished runs" });
     const obstacle = stepQuota && stepsObstacle(state, space);
     if (obstacle !== "runs" && obstacle !== "bytes") continue;
     const usage = state.steps.usageOf(namespace);

@@ -80,6 +80,9 @@ export const coldKeys = {
   backfill: (number: number): string => `backfill/${hex(number, 12)}`,
   /** How many executions a schedule has made that may make only so many (runcounts.ts). */
   runCount: (job: number): string => `runs/${hex(job, 8)}`,
+  /** Failures in a row of a job whose runs were replaced (streaks.ts). */
+  streaks: "streak/",
+  streak: (job: number): string => `streak/${hex(job, 8)}`,
   /** Upcoming runs that will be skipped (skips.ts). */
   skips: "skip/",
   skip: (job: number): string => `skip/${hex(job, 8)}`,

@@ -71,6 +71,8 @@ export class Space {
   /** A process-local id, starting at 1. */
   readonly number: number;
   jobs = 0;
+  /** Unfinished runs. */
+  runs = 0;
   most = Number.POSITIVE_INFINITY;
   stepQuota: StepQuota | undefined;
   /** How many execution events of each type have occurred since this process first saw the namespace. */

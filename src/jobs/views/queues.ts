@@ -37,7 +37,17 @@ export function waitsInNamespaces(waits: Waits | undefined, names: readonly stri
   const { spaces } = waits ?? {};
   if (waits === undefined || spaces === undefined) return undefined;
   const queues = new Map<string, QueueWaits>();
-  const reasons: Record<WaitReason, number> = { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0, steps: 0 };
+  const reasons: Record<WaitReason, number> = {
+    slot: 0,
+    self: 0,
+    key: 0,
+    queue: 0,
+    rate: 0,
+    paused: 0,
+    placement: 0,
+    steps: 0,
+    capacity: 0,
+  };
   const found = names.flatMap((name) => (Object.hasOwn(spaces, name) ? Object.entries(spaces[name] ?? {}) : []));
   for (const [name, own] of found) {
     queues.set(name, mergeWaits(queues.get(name), own));

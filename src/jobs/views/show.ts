@@ -44,6 +44,7 @@ export function showJob(state: State, job: number, lastEnded: HistoryRow | undef
   const { jobs } = state;
   const definition = definitionOf(state, job);
   const newest = jobs.liveHead[job] as number;
+  const failures = state.streaks.of(job)?.failures ?? 0;
   const ended = lastEnded && lastEnded.sequence !== 0 ? showRecord(state, lastEnded, definition.jobId) : undefined;
   return {
     jobId: definition.jobId,
@@ -56,6 +57,7 @@ export function showJob(state: State, job: number, lastEnded: HistoryRow | undef
     status: jobStatus(state, job),
     nextDueAtMs: present(jobs.dueAtMs[job] as number),
     ...(jobs.has(job, jobFlags.counted) && { runsMade: runCountOf(state, job)?.made }),
+    ...(failures > 0 && { streak: { failures, error: state.streaks.lastErrorOf(job) } }),
     lastScheduledAtMs: present(jobs.lastAtMs[job] as number),
     revision: jobs.revision[job] as number,
     runningCount: jobs.liveCount[job] as number,

@@ -20,7 +20,7 @@ import {
 import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
-import { isSuspect } from "../suspects.ts";
+import { isSuspect, lostNodesOf } from "../suspects.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { StoredHalt } from "../tables/groups.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -31,6 +31,7 @@ import { podWait } from "./pods.ts";
 import { waitsForUpstream } from "./upstreams.ts";
 import { runKind } from "../tables/livetable.ts";
 import { roomWait } from "./steps.ts";
+import { awaitsRunRoom } from "../run-room.ts";
 
 const NODES_NAMED = 3;
 
@@ -54,6 +55,7 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   }
   const shared = state.classOf(job);
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
+  if (awaitsRunRoom(state, job)) return { reason: "capacity", text: "waits for room: its namespace can't have more unfinished runs" };
   if (!isFull(state, job, shared.spec)) return sharedWait(state, shared, shared.spec);
   return waitsForOwn(jobs.liveCount[job] as number, ownMax(shared.spec), state.live.sleepersOfJob.get(job));
 }
@@ -73,7 +75,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   if (room !== undefined) return room;
   const wait = sharedWait(state, shared, { ...needsOf(state, slot), needsSteps: live.needsSteps(slot) });
   if (wait !== undefined || !isSuspect(state, slot)) return wait;
-  const text = `waits for its turn: it was lost with its node ${live.lostNodes(slot)} times, and such runs are retried apart`;
+  const text = `waits for its turn: it was lost with its node ${lostNodesOf(state, slot)} times, and such runs are retried apart`;
   return { reason: "slot", text };
 }
 
