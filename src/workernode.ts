@@ -18,9 +18,7 @@ import { isCapability } from "./config/capabilities.ts";
 import { isWorldReadable } from "./config/exposure.ts";
 import { MembersFile } from "./config/members-file.ts";
 import { isTemplateTag } from "./definition/pod-templates.ts";
-import type { StepWrite } from "./definition/steps.ts";
 import type { SavedProgress } from "./jobs/about.ts";
-import type { EndedTokens, PodWrite } from "./jobs/pods.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
 import type { AlertFindings } from "./worker/alerts/context.ts";
@@ -33,11 +31,12 @@ import type { Handler, PluginRow } from "./worker/plugin.ts";
 import { isWritten } from "./worker/pod-link.ts";
 import { OutputUploader } from "./worker/remote/output-upload.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
+import { requests, type ReplyFields, type RequestFields, type RequestKind } from "./worker/remote/requests.ts";
 import { handingBack } from "./worker/remote/hand-back.ts";
 import { startGuardian } from "./worker/remote/start-guardian.ts";
 import { Runner } from "./worker/runner.ts";
 import { runtimeFolder } from "./worker/shell/pipes.ts";
-import { allRefused, type RefusedSteps } from "./handler/step-batches.ts";
+import { allRefused } from "./handler/step-batches.ts";
 
 export { usualSocket };
 
@@ -236,8 +235,6 @@ function containerOf({ container = false }: WorkerOptions): (ContainerSettings &
   return { socket, mounts, capabilities };
 }
 
-type Reply = Extract<FromThread, { kind: "saved" | "findings" | "stored" | "ended" | "unsent" }>;
-
 class RemoteWorker implements RunningWorker {
   readonly name: string;
   readonly attached: Promise<void>;
@@ -249,8 +246,7 @@ class RemoteWorker implements RunningWorker {
   private readonly thread: Worker;
   private readonly runner: Runner;
   private readonly outputs = new OutputUploader(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
-  private readonly questions = new Map<number, (reply: Reply) => void>();
-  private readonly memberQuestions = new Set<number>();
+  private readonly questions = new Map<number, { readonly kind: RequestKind; settle(reply?: object): void }>();
   private lastQuestion = 0;
   private cluster = "";
   private idleSinceMs = realSystem.monotonicMs();
@@ -286,14 +282,14 @@ class RemoteWorker implements RunningWorker {
         this.post({ kind: "results", batch });
       },
       saveCheckpoint: (...sent) => this.save(...sent),
-      storeSteps: (writes) => this.storeSteps(writes),
-      writePod: (write) => this.writePod(write),
+      storeSteps: async (writes) => (this.hasEnded ? allRefused(writes) : (await this.ask("steps", { writes }))?.refused),
+      writePod: (write) => this.ask("pod", { write }).then((reply) => reply && isWritten(reply.error)),
       reportProgress: (report) => this.post({ kind: "progress", ...report }),
       investigate: (executionId, withinMs) => this.investigate(executionId, withinMs),
     });
     openExecutors(executors, {
       withdraw: (types) => this.post({ kind: "withdrawn", types }),
-      endedTokens: (tokens) => this.endedTokens(tokens),
+      endedTokens: async (tokens) => (await this.ask("tokens", { tokens }))?.found,
     });
     if (options.exitWhenIdleMs !== undefined) this.watchIdle(options.exitWhenIdleMs);
   }
@@ -346,12 +342,8 @@ class RemoteWorker implements RunningWorker {
         return this.runner.stop(message.batch);
       case "heard":
         return this.runner.heard(message.executionId, message.token);
-      case "saved":
-      case "findings":
-      case "stored":
-      case "ended":
-      case "unsent":
-        return this.questions.get(message.id)?.(message);
+      case "reply":
+        return this.questions.get(message.id)?.settle(message.frame);
       case "outputs_left":
         return this.outputs.left();
       case "warn":
@@ -378,58 +370,39 @@ class RemoteWorker implements RunningWorker {
   }
 
   private async save(executionId: string, token: number, progress: SavedProgress): Promise<void> {
-    const reply = await this.ask({ kind: "save", id: ++this.lastQuestion, executionId, token, ...progress }, limits.proposalTimeoutMs);
-    if (reply?.kind !== "saved") throw new PawlError("timeout", "no member answered in time", { outcome: "unknown" });
+    const reply = await this.ask("save", { executionId, token, ...progress });
+    if (reply === undefined) throw new PawlError("timeout", "no member answered in time", { outcome: "unknown" });
     if (reply.error !== undefined) throw new PawlError(reply.error.code, reply.error.message);
   }
 
-  private async storeSteps(writes: readonly StepWrite[]): Promise<RefusedSteps | undefined> {
-    if (this.hasEnded) return allRefused(writes);
-    const reply = await this.askMember({ kind: "steps", id: ++this.lastQuestion, writes });
-    return reply?.kind === "stored" ? reply.refused : undefined;
-  }
-
-  private async writePod(write: PodWrite): Promise<boolean | undefined> {
-    const reply = await this.askMember({ kind: "pod", id: ++this.lastQuestion, write });
-    return reply?.kind === "saved" ? isWritten(reply.error) : undefined;
-  }
-
-  private async endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined> {
-    const reply = await this.askMember({ kind: "tokens", id: ++this.lastQuestion, tokens });
-    return reply?.kind === "ended" ? reply.found : undefined;
-  }
-
-  private async askMember(question: Extract<ToThread, { id: number }>): Promise<Reply | undefined> {
-    if (this.hasEnded) return undefined;
-    this.memberQuestions.add(question.id);
-    const reply = await this.ask(question, limits.proposalTimeoutMs);
-    this.memberQuestions.delete(question.id);
-    return reply;
-  }
-
-  /** Fails the pending requests to a member when their connection is gone. No reply can arrive, so handlers needn't wait for a timeout. */
+  /** Fails the requests whose connection is gone. One that needs no welcome may have been sent on the new connection already. */
   private dropMemberQuestions(): void {
-    for (const id of this.memberQuestions) this.questions.get(id)?.({ kind: "unsent", id });
+    for (const question of this.questions.values()) if (requests[question.kind].needs !== undefined) question.settle();
   }
 
   /** Asks the connected member for the run details that an alert needs, because a worker stores neither state nor output. */
   private async investigate(executionId: string, withinMs: number): Promise<AlertFindings | undefined> {
     const timeoutMs = withinMs + Math.min(withinMs, limits.alertFetchRelayMs);
-    const reply = await this.ask({ kind: "investigate", id: ++this.lastQuestion, executionId, withinMs }, timeoutMs);
-    return reply?.kind === "findings" ? reply.findings : undefined;
+    return (await this.ask("investigate", { executionId, withinMs }, timeoutMs))?.findings;
   }
 
   /** Undefined if no member replies in time. */
-  private ask(question: Extract<ToThread, { id: number }>, timeoutMs: number): Promise<Reply | undefined> {
+  private ask<Kind extends RequestKind>(
+    kind: Kind,
+    fields: RequestFields<Kind>,
+    timeoutMs: number = limits.proposalTimeoutMs,
+  ): Promise<ReplyFields<Kind> | undefined> {
+    if (this.hasEnded) return Promise.resolve(undefined);
+    const id = ++this.lastQuestion;
     return new Promise((resolve) => {
-      const settle = (reply?: Reply): void => {
+      const settle = (reply?: object): void => {
         timer.cancel();
-        this.questions.delete(question.id);
+        this.questions.delete(id);
         resolve(reply);
       };
       const timer = realSystem.after(timeoutMs, () => settle());
-      this.questions.set(question.id, settle);
-      this.post(question);
+      this.questions.set(id, { kind, settle });
+      this.post({ kind, id, ...fields } as ToThread);
     });
   }
 

@@ -1,34 +1,38 @@
 // Owns: how a request body becomes a value, and the hash by which a repeated request is known to be the same. What the value
 // means is said by its schema.
 // (A15) A whole number is kept digit by digit or refused by name: beyond 2^53 JavaScript would change it without a word.
-// (A8) Depth and number of keys are bounded, and counted in the text of a large body before anything is built from it; the names that reach
-//      prototypes are refused.
+// (A8) Depth and number of keys are bounded, and the names that reach prototypes are refused. A handler's values are opaque: Pawl stores
+//      them as JSON text and merges them into nothing, so only their depth and their numbers are checked.
 
 import { hash } from "node:crypto";
 import { utf8Text } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
+import { BUILT_IN_TYPES } from "../definition/job-types.ts";
 import { limits } from "../limits.ts";
 import { mistakeIn } from "./http/json-syntax-errors.ts";
 import { refuseRepeatedKeys } from "./http/json-duplicate-keys.ts";
 
-const QUOTE = 0x22;
-const COLON = 0x3a;
-const BACKSLASH = 0x5c;
 const BOM = 0xfeff;
-/** A text so short cannot have too many keys, and what is built from it is small however deep it is nested. */
-const SHORT_CHARS = 16 * 1024;
 const DIGITS_SHOWN = 40;
-const LISTED_FIELD_DEPTH = 3;
 const forbiddenNames: ReadonlySet<string> = new Set(["__proto__", "constructor", "prototype"]);
 
-/** Changes a body that would be refused. `problemOf` says what is wrong with a field of an object in one of the body's lists. */
-export type Mend = (body: unknown, problemOf: (value: unknown, name: string) => string | undefined) => void;
+/**
+ * Where a body has opaque values, by field name; the items of a list count as the list. Each is marked by a function that gets the reason
+ * why it can't be kept unchanged, and returns what to put in its place. Only `opaque` gets the body refused instead.
+ */
+export type OpaqueFields = ((problem: PawlError) => unknown) | { readonly [name: string]: OpaqueFields };
+export const opaque = (): undefined => undefined;
+const jobFields: OpaqueFields = { payload: opaque, checkpoint: opaque, items: { definition: { payload: opaque } } };
+
+/** A problem of depth has no path. */
+type Problem = { readonly path?: string; readonly text: string };
+type Tally = { keys: number; hasLargeInteger: boolean };
 
 /** The value of a JSON body; undefined for an empty one. Throws invalid, naming the field where there is one. */
-export function parseBody(body: Uint8Array, isSecret = false, mend?: Mend): unknown {
+export function parseBody(body: Uint8Array, isSecret = false, fields?: OpaqueFields): unknown {
   if (body.length === 0) return undefined;
   try {
-    return parseText(decode(body), "the body", mend);
+    return parseText(decode(body), "the body", fields);
   } catch (error) {
     // What is wrong would be shown with what stands there.
     if (isSecret && error instanceof PawlError) throw new PawlError("invalid", "the body is not valid JSON", { field: "body" });
@@ -37,42 +41,22 @@ export function parseBody(body: Uint8Array, isSecret = false, mend?: Mend): unkn
 }
 
 /** As parseBody, for a text. `what` is its name when it is refused. */
-export function parseText(text: string, what: string, mend?: Mend): unknown {
-  if (text.length > SHORT_CHARS) checkShape(text, what);
-  const value = parse(text, what);
-  // One walk without a path; where it fails, a second one finds out why.
-  if (!isSound(value, 0)) {
-    if (mend !== undefined) return mended(withoutMark(text), what, mend);
-    checkValue(value, "", 0, what);
-    checkDigits(withoutMark(text));
-  }
+export function parseText(text: string, what: string, fields = jobFields): unknown {
+  let value = parse(text, what);
+  if (checkValue(value, what, fields).hasLargeInteger) checkValue((value = parseExactly(text, what)), what, fields);
   // One handler's result must not get a worker's whole call refused.
-  if (mend === undefined) refuseRepeatedKeys(text, value);
+  if (fields === jobFields || fields === opaque) refuseRepeatedKeys(text, value);
   return value;
 }
 
-function mended(text: string, what: string, mend: Mend): unknown {
-  let value: unknown;
+/** Reads a whole number that would change as a bigint, which is slow and seldom needed (A15). */
+function parseExactly(text: string, what: string): unknown {
   try {
-    // A number that would change becomes one that checkValue refuses.
-    value = JSON.parse(text, (_name, each: unknown, { source = "" }: { source?: string } = {}) =>
-      (losesDigits(each, source) ? Number.POSITIVE_INFINITY : each));
+    return JSON.parse(withoutMark(text), (_name, each: unknown, { source = "" }: { source?: string } = {}) =>
+      (Number.isFinite(each) && losesDigits(each, source) ? BigInt(source) : each));
   } catch {
     // The text is valid JSON, so the stack ran out.
-    refuseDepth(what);
-  }
-  mend(value, problemOf);
-  checkValue(value, "", 0, what);
-  return value;
-}
-
-function problemOf(value: unknown, name: string): string | undefined {
-  try {
-    checkValue(value, `.${name}`, LISTED_FIELD_DEPTH, name);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof PawlError)) throw error;
-    return error.message;
+    throw errorOf(tooDeep(limits.valueMaxDepth), what);
   }
 }
 
@@ -100,92 +84,75 @@ function withoutMark(text: string): string {
   return text.charCodeAt(0) === BOM ? text.slice(1) : text;
 }
 
-/** Counts brackets and colons outside of strings, so that a bomb is refused before it costs memory (A8). */
-function checkShape(text: string, what: string): void {
-  let depth = 0;
-  let keys = 0;
-  for (let i = 0; i < text.length; i++) {
-    const char = text.charCodeAt(i);
-    if (char === QUOTE) i = endOfString(text, i);
-    else if (char === COLON) keys++;
-    else if ((char | 0x20) === 0x7b) depth++;
-    else if ((char | 0x20) === 0x7d) depth--;
-    if (depth > limits.jsonMaxDepth) refuseDepth(what);
-  }
-  if (keys > limits.jsonMaxKeys) throw new PawlError("invalid", `${what} has more than ${limits.jsonMaxKeys} keys`);
+/** Throws for what JSON allows but nobody downstream could keep unchanged. */
+export function checkValue(value: unknown, what: string, fields = jobFields): Tally {
+  const tally = { keys: 0, hasLargeInteger: false };
+  const problem = problemIn(value, fields, 0, tally);
+  if (problem !== undefined) throw errorOf(problem, what);
+  if (tally.keys > limits.jsonMaxKeys) throw new PawlError("invalid", `${what} has more than ${limits.jsonMaxKeys} keys`);
+  return tally;
 }
 
-function endOfString(text: string, start: number): number {
-  let at = start + 1;
-  while (at < text.length && text.charCodeAt(at) !== QUOTE) at += text.charCodeAt(at) === BACKSLASH ? 2 : 1;
-  return at;
-}
-
-function refuseDepth(what: string): never {
-  throw new PawlError("invalid", `${what} is nested deeper than ${limits.jsonMaxDepth} levels`);
-}
-
-/** Whether checkValue would find nothing. */
-function isSound(value: unknown, depth: number): boolean {
-  if (typeof value === "string") return value.isWellFormed();
-  if (typeof value === "number") return Number.isSafeInteger(value) || (Number.isFinite(value) && !Number.isInteger(value));
-  if (typeof value !== "object" || value === null) return true;
-  if (depth >= limits.jsonMaxDepth) return false;
+/** The path is built on the way back, so that a sound value costs none. */
+function problemIn(value: unknown, fields: OpaqueFields | undefined, depth: number, tally: Tally): Problem | undefined {
+  const isOpaque = typeof fields === "function";
+  if (typeof value === "string") return isOpaque || value.isWellFormed() ? undefined : here("has an unpaired Unicode surrogate");
+  if (typeof value === "number" || typeof value === "bigint") return numberProblem(value, tally);
+  if (typeof value !== "object" || value === null) return undefined;
+  const maxDepth = isOpaque ? limits.valueMaxDepth : limits.jsonMaxDepth;
+  if (depth >= maxDepth) return tooDeep(maxDepth);
   if (Array.isArray(value)) {
-    for (let i = 0; i < value.length; i++) if (!isSound(value[i], depth + 1)) return false;
-    return true;
+    for (let i = 0; i < value.length; i++) {
+      const problem = problemIn(value[i], fields, depth + 1, tally);
+      if (problem !== undefined) return under(i, problem);
+    }
+    return undefined;
   }
-  const fields = value as Readonly<Record<string, unknown>>;
-  for (const name in fields) {
-    if (forbiddenNames.has(name) || !name.isWellFormed() || !isSound(fields[name], depth + 1)) return false;
+  const object = value as Record<string, unknown>;
+  for (const name in object) {
+    if (!isOpaque && !name.isWellFormed()) return here("has a name with an unpaired Unicode surrogate");
+    const problem = isOpaque ? problemIn(object[name], fields, depth + 1, tally) : fieldProblem(object, name, fields, depth + 1, tally);
+    if (problem !== undefined) return under(name, problem);
   }
-  return true;
+  return undefined;
 }
 
-/** What JSON allows but nobody downstream could keep unchanged is refused here: half surrogates and numbers beyond a double. */
-function checkValue(value: unknown, field: string, depth: number, what: string): void {
-  if (typeof value === "string" && !value.isWellFormed()) refuse(field, "has an unpaired Unicode surrogate");
-  if (typeof value === "number" && !Number.isFinite(value)) refuse(field, "is a number out of range");
-  if (typeof value !== "object" || value === null) return;
-  if (depth >= limits.jsonMaxDepth) refuseDepth(what);
-  if (Array.isArray(value)) {
-    for (let i = 0; i < value.length; i++) checkValue(value[i], `${field}.${i}`, depth + 1, what);
-    return;
-  }
-  for (const [name, inner] of Object.entries(value)) {
-    if (forbiddenNames.has(name)) refuse(`${field}.${name}`, "this name is not allowed");
-    if (!name.isWellFormed()) refuse(field, "has a name with an unpaired Unicode surrogate");
-    checkValue(inner, `${field}.${name}`, depth + 1, what);
-  }
+function fieldProblem(
+  object: Record<string, unknown>, name: string, fields: Readonly<Record<string, OpaqueFields>> | undefined, depth: number, tally: Tally,
+): Problem | undefined {
+  tally.keys++;
+  if (forbiddenNames.has(name)) return here("this name is not allowed");
+  // Pawl reads the payloads of its own job types.
+  const isMarked = fields !== undefined && Object.hasOwn(fields, name) && !BUILT_IN_TYPES.has(object["job_type"] as string);
+  const inner = isMarked ? fields[name] : undefined;
+  const problem = problemIn(object[name], inner, typeof inner === "function" ? 0 : depth, tally);
+  if (problem === undefined || typeof inner !== "function" || inner === opaque) return problem;
+  object[name] = inner(errorOf(under(name, problem), name));
+  return undefined;
 }
 
-/**
- * Reads the text once more with the digits of each number beside its value, which is slow and seldom needed (A15). Values are handed out
- * from the innermost on, so that the path of the first one that would change grows from its end.
- */
-function checkDigits(text: string): void {
-  let found: { readonly holder: unknown; readonly path: string; readonly digits: string } | undefined;
-  const look = function (this: unknown, name: string, value: unknown, { source = "" }: { source?: string } = {}): unknown {
-    if (found === undefined) {
-      if (losesDigits(value, source)) {
-        found = { holder: this, path: `.${name}`, digits: source };
-      }
-    } else if (value === found.holder && name !== "") found = { ...found, holder: this, path: `.${name}${found.path}` };
-    return value;
-  };
-  JSON.parse(text, look);
-  if (found === undefined) return;
-  const { path, digits } = found;
-  refuse(path, `${shortened(digits)} has too many digits for a JSON number; send it as a string: ${shortened(`"${digits}"`)}`);
+function numberProblem(value: number | bigint, tally: Tally): Problem | undefined {
+  if (typeof value === "bigint") {
+    return here(`${shortened(`${value}`)} has too many digits for a JSON number; send it as a string: ${shortened(`"${value}"`)}`);
+  }
+  if (Math.abs(value) > Number.MAX_SAFE_INTEGER) tally.hasLargeInteger = true;
+  return Number.isFinite(value) ? undefined : here("is a number out of range");
+}
+
+const here = (text: string): Problem => ({ path: "", text });
+const tooDeep = (levels: number): Problem => ({ text: `is nested deeper than ${levels} levels` });
+
+function under(name: string | number, problem: Problem): Problem {
+  return problem.path === undefined ? problem : { ...problem, path: `.${name}${problem.path}` };
 }
 
 function shortened(digits: string): string {
   return digits.length <= DIGITS_SHOWN ? digits : `${digits.slice(0, DIGITS_SHOWN)}...`;
 }
 
-function refuse(path: string, what: string): never {
-  const field = path.slice(1);
-  throw new PawlError("invalid", `${field}: ${what}`, { field });
+function errorOf({ path, text }: Problem, what: string): PawlError {
+  const field = path?.slice(1);
+  return new PawlError("invalid", field === undefined ? `${what} ${text}` : `${field}: ${text}`, { field });
 }
 
 /** SHA-256, in hex, over values written with sorted keys: equal for requests that differ in spacing and order alone. */
@@ -198,7 +165,8 @@ function sorted(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(sorted);
   const fields = value as Readonly<Record<string, unknown>>;
-  const copy: Record<string, unknown> = {};
+  // An ordinary object would swallow this key.
+  const copy = (Object.hasOwn(fields, "__proto__") ? Object.create(null) : {}) as Record<string, unknown>;
   for (const name of Object.keys(fields).sort()) copy[name] = sorted(fields[name]);
   return copy;
 }

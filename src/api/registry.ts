@@ -23,7 +23,7 @@ import { isGroupName } from "../protocol/oidc.ts";
 import { isJobId, isMemberId, isNamespace, isQueueName } from "./schemas.ts";
 import { bodyValidator, validator } from "./validation.ts";
 import type { Validator } from "./validation.ts";
-import type { Mend } from "./json.ts";
+import type { OpaqueFields } from "./json.ts";
 import { bodyWithoutTrace } from "./job-input/traces.ts";
 import { isObject } from "../base/values.ts";
 
@@ -112,7 +112,7 @@ type RouteBase = {
   readonly isSecret?: true;
   /** With `isSecret`: only this optional field is secret, so refusals can explain the others. */
   readonly secretField?: string;
-  readonly mend?: Mend;
+  readonly mend?: OpaqueFields;
   /** What a body of another form means, if it has one that is taken too. */
   readonly revised?: (body: unknown) => unknown;
   handle(call: Call<unknown, unknown>): Promise<Result> | Result;

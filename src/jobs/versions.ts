@@ -75,7 +75,7 @@ function needsOf(patch: JobPatch & Partial<Pick<JobSpec, "namespace">>): Need[] 
   needs.push(...newFields(propertyFields, patch, namespace));
   if ((shared?.jobType ?? "shell") === "shell" && isCommand(payload)) {
     if ("stdin" in payload) needs.push({ version: 2, field: "payload.stdin" });
-    const cwd = "cwd" in payload ? String(payload.cwd) : "";
+    const cwd = "cwd" in payload && typeof payload.cwd === "string" ? payload.cwd : "";
     if (/^~(?:\/|$)/.test(cwd)) needs.push({ version: 2, field: "payload.cwd", value: cwd });
   }
   const inContainer = newContainerField(shared?.jobType, payload);

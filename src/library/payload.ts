@@ -8,7 +8,6 @@ import type { SchemaVerdict, StandardSchema } from "../base/json-types.ts";
 import type { JobDefinition } from "./types.ts";
 
 const ISSUES_SHOWN = 5;
-const FORBIDDEN_NAMES = ["__proto__", "constructor", "prototype"];
 const encoder = new TextEncoder();
 
 export function byteLength(text: string): number {
@@ -40,7 +39,7 @@ export async function checkedPayload(
   field: string,
 ): Promise<JsonText | undefined> {
   if (payload === null && input === undefined) throw invalid(field, "null would arrive as undefined; pass undefined, or an object");
-  if (payload !== undefined) checkJson(payload, field, input !== undefined, 1);
+  if (payload !== undefined) checkJson(payload, field, input !== undefined, []);
   const text = JSON.stringify(payload ?? null);
   const bytes = byteLength(text);
   if (bytes > limits.payloadMaxBytes) {
@@ -58,8 +57,7 @@ export async function checkedPayload(
  * Rejects values that a JSON round trip would change, or that Pawl wouldn't store. A value with `toJSON`, such as a Date, is allowed only
  * if the job has a schema, which can convert the value back.
  */
-function checkJson(value: unknown, field: string, hasSchema: boolean, depth: number): void {
-  if (typeof value === "string" && !value.isWellFormed()) throw invalid(field, "has an unpaired Unicode surrogate");
+function checkJson(value: unknown, field: string, hasSchema: boolean, parents: object[]): void {
   if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value)) return;
   if (typeof value !== "object") throw invalid(field, `JSON can't hold ${typeof value === "number" ? value : `the type ${typeof value}`}`);
   const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
@@ -69,12 +67,12 @@ function checkJson(value: unknown, field: string, hasSchema: boolean, depth: num
     throw invalid(field, `this ${kind} wouldn't come back from JSON; pass a string, or add an \`input\` schema that reads it back`);
   }
   if (kind !== "Object" && kind !== "Array") throw invalid(field, `JSON can't hold the type ${kind}`);
-  if (depth >= limits.jsonMaxDepth) throw invalid(field, "is circular, or nested too deeply");
+  if (parents.includes(value) || parents.push(value) > limits.valueMaxDepth) throw invalid(field, "is circular, or nested too deeply");
   for (const name of Array.isArray(value) ? value.keys() : Object.keys(value)) {
     const inner = (value as Readonly<Record<string, unknown>>)[name];
-    if (FORBIDDEN_NAMES.includes(name as string)) throw invalid(`${field}.${name}`, "this name is not allowed");
-    if (inner !== undefined || kind === "Array") checkJson(inner, `${field}.${name}`, hasSchema, depth + 1);
+    if (inner !== undefined || kind === "Array") checkJson(inner, `${field}.${name}`, hasSchema, parents);
   }
+  parents.pop();
 }
 
 /** Validates a payload. Pawl stores a missing payload as null, so such a payload passes if the schema accepts undefined or null. */

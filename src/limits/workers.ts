@@ -78,6 +78,8 @@ export const workerLimits = {
   /** A worker hands back any run that the worker's settings forbid. After this many attempts (about four minutes), the run fails. */
   unfitGivenBackMax: 100,
   unfitGivenBackMs: 100,
+  /** How deeply a handler's payload, result, checkpoint or progress can be nested. */
+  valueMaxDepth: 256,
   /** How long a handler that is still executing after its timeout keeps its slot, job and key. */
   overrunMaxMs: 30_000,
   /** The leader ends such an attempt this long after its timeout, if its worker hasn't. It replaces `timeoutGraceMs`. */

@@ -92,7 +92,7 @@ export const badJobs: readonly (readonly [unknown, number, ErrorCode, string | u
   [{ ...good, payload: "x".repeat(limits.payloadMaxBytes) }, 413, "too_large", "payload"],
   [`{"job_type":"noop","payload":${nested(40)}}`, 400, "invalid", undefined],
   [`{"job_type":"noop","payload":${nested(200_000)}}`, 400, "invalid", undefined],
-  [`{"payload":{${Array.from({ length: 10_001 }, (_each, i) => `"${i}":0`).join(",")}}}`, 400, "invalid", undefined],
+  [`{"job_type":"noop","payload":{${Array.from({ length: 10_001 }, (_each, i) => `"${i}":0`).join(",")}}}`, 400, "invalid", undefined],
   ['{"job_type":"noop","payload":{"__proto__":{"x":1}}}', 400, "invalid", "payload.__proto__"],
   ['{"job_type":"noop","payload":[{"constructor":1}]}', 400, "invalid", "payload.0.constructor"],
   ['{"\\u0070rototype":1}', 400, "invalid", "prototype"],

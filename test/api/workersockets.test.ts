@@ -5,7 +5,8 @@ import type { IncomingMessage } from "node:http";
 import { PassThrough, type Duplex } from "node:stream";
 import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
-import { parseSteps } from "../../src/api/workers/hello.ts";
+import { serveRequest } from "../../src/api/workers/socket-requests.ts";
+import type { StepWrite } from "../../src/definition/steps.ts";
 import { WORKERS_PATH, WorkerSockets } from "../../src/api/workers/websockets.ts";
 import { realSystem } from "../../src/system.ts";
 import type { WorkerDoor } from "../../src/worker/remote/backend.ts";
@@ -38,6 +39,14 @@ test("a worker gets upgrade_pending until the cluster has a key", () => {
   assert.match(response, /"upgrade_pending"/);
   assert.match(response, /run the same newer version of Pawl/);
 });
+
+/** Returns the writes that go to the log. */
+function parseSteps(frame: object): StepWrite[] {
+  const stored: StepWrite[] = [];
+  const door: Pick<WorkerDoor, "storeSteps"> = { storeSteps: async (writes) => void stored.push(...writes) };
+  void serveRequest.steps(frame, door as WorkerDoor, () => 2);
+  return stored;
+}
 
 test("steps with a field of the wrong type, or too many bytes, never reach the log", () => {
   const step = { name: "a", kind: "step", value: "1", durationMs: 0 };

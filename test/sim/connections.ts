@@ -101,7 +101,7 @@ export class Connection {
   }
 
   private answer(frame: Extract<WorkerFrame, { kind: "pod" | "tokens" }>): void {
-    const { id } = frame;
+    const { id = 0 } = frame;
     const replica = this.node.assembled?.replica;
     if (frame.kind === "tokens") {
       replica?.readPoint((index) => this.send({ kind: "ended", id, found: index ? endedTokens(replica.state, frame.tokens) : undefined }));

@@ -85,7 +85,7 @@ export class PodFace {
     this.system.after(this.world.between(0, this.world.chance(0.2) ? 1_500 : 2), () => this.inbox.splice(0).forEach((each) => each()));
   }
 
-  private ask(question: Parameters<Attachment["ask"]>[0]): Promise<MemberFrame | undefined> {
+  private ask(question: Parameters<Attachment["ask"]>[0] & { readonly id: number }): Promise<MemberFrame | undefined> {
     return new Promise((resolve) => {
       this.questions.set(question.id, resolve);
       this.system.after(this.attachment.ask(question) ? limits.proposalTimeoutMs : 0, () => resolve(undefined));

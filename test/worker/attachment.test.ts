@@ -138,12 +138,12 @@ test("each member that takes progress gets the newest progress of the attempts t
   const sent = (): WorkerFrame[] => worker.sent.filter(({ kind }) => kind === "progress");
   worker.connect();
   worker.start(1, 2);
-  for (const frame of [report(1, "1"), report(1, "2"), report(2, "3")]) worker.end.progress(frame);
+  for (const frame of [report(1, "1"), report(1, "2"), report(2, "3")]) worker.end.ask(frame);
   worker.result(2);
-  worker.end.progress(report(2, "4"));
+  worker.end.ask(report(2, "4"));
   assert.deepEqual(sent(), []);
   worker.end.connected();
   worker.receive({ kind: "welcome", clusterId: "c", servers: [], takesProgress: true });
-  worker.end.progress(report(1, "5"));
+  worker.end.ask(report(1, "5"));
   assert.deepEqual(sent(), [report(1, "2"), report(1, "5")]);
 });

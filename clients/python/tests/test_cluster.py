@@ -63,7 +63,7 @@ class ClusterTest(unittest.TestCase):
         self.assertIn("not JSON serializable", run_of("not-json", "completed")["warning"])
         self.assertIn("Pawl refused it", run_of("refused", "completed")["warning"])
         self.assertIn("left out", json.dumps(client.executions.logs(run_of("large", "completed")["execution_id"])))
-        self.assertEqual(run_of("surrogate", "completed")["attempt"], 1)
+        self.assertEqual(run_of("surrogate", "completed")["result"], "\udc80")
         self.assertEqual(run_of("warns", "completed")["warning"], "two lines")
 
     def test_cancelling_run_async_lets_a_handler_finish_on_the_callers_loop(self):

@@ -213,7 +213,7 @@ class WorkerTest(unittest.TestCase):
         async def generates_later(_):
             yield
 
-        name, deep = os.fsdecode(b"caf\xe9"), json.loads("[" * 30 + "]" * 30)
+        name, deep = os.fsdecode(b"caf\xe9"), json.loads("[" * 257 + "]" * 257)
         cases = [
             (lambda _: raises(ValueError(name)), "error", "ValueError: caf\ufffd"),
             (lambda _: raises(pawl.GiveUp(name)), "error", "caf\ufffd"),
@@ -225,8 +225,7 @@ class WorkerTest(unittest.TestCase):
             (generates, "error", "generator"),
             (generates_later, "error", "generator"),
             (lambda each: each.save_checkpoint({"id": 2**60 + 1}), "error", "too many digits"),
-            (lambda each: each.save_checkpoint({name: 1}), "error", "surrogate"),
-            (lambda each: each.save_checkpoint({"constructor": 1}), "error", "the key constructor"),
+            (lambda each: each.save_checkpoint({name: {"constructor": 1}}) or "saved", "result", "saved"),
             (lambda each: each.save_checkpoint(deep), "error", "nested"),
             (lambda each: each.save_checkpoint([10**18, True]) or "saved", "result", "saved"),
         ]

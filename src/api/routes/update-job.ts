@@ -14,6 +14,7 @@ import type { System } from "../../system.ts";
 import type { Requester } from "../access/authentication.ts";
 import { scoped } from "../access/new-jobs.ts";
 import type { Backend } from "../backend.ts";
+import { checkValue } from "../json.ts";
 import { changed, changedJob, isNotFound, notThere } from "../responses/change-result.ts";
 import { mergedChange } from "../job-input/merge-patch.ts";
 import { jobPatchOf } from "../parse.ts";
@@ -130,7 +131,9 @@ function checkPayload(backend: Backend, { job_type, payload }: JobChangeBody, jo
   const jobType = job_type ?? job?.spec.class.jobType;
   if (jobType === undefined || (!isWhole && job === undefined)) return;
   const isAlert = job?.spec.schedule.kind === "alert";
-  backend.validatePayload(jobType, (payload === undefined ? job?.spec.payload : payload) ?? null, isAlert);
+  const updated = { job_type: jobType, payload: (payload === undefined ? job?.spec.payload : payload) ?? null };
+  if (!isWhole) checkValue(updated, "the body");
+  backend.validatePayload(jobType, updated.payload, isAlert);
 }
 
 /** Replays the original response for this Idempotency-Key, or throws `refusal` if there is none (U2). */

@@ -1,17 +1,17 @@
 // Handles the long polls of HTTP workers: forwards each call to the core and waits for the reply. A call can carry output, checkpoints and
 // results. The output and checkpoints are stored before the results are forwarded, and only for the worker's own attempts.
 
-import { PawlError, assert, messageOf } from "../../base/errors.ts";
+import { PawlError, assert } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { System, Timer } from "../../system.ts";
-import { checkpointText, progressJson, succeededWith } from "../../handler/values.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { CallDoor, CallMessage, CallReply, CallVerdict, OwnAttempt, TakeCall } from "../../worker/remote/calls.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import type { Call } from "../registry.ts";
+import { validReport, type ValidReport } from "./reports.ts";
 import type { TakeBody, TakeReply } from "./take-schemas.ts";
 import { screenSteps } from "./take-steps.ts";
 import { callFrom, counterOf, replyFrom, showsProgress } from "./take-wire.ts";
@@ -23,13 +23,6 @@ export type TakeParts = {
   readonly connections: Pick<Connections, "attached">;
 };
 
-type Progress = {
-  readonly token: string;
-  readonly output?: string;
-  readonly checkpoint?: unknown;
-  readonly progress?: unknown;
-  readonly result?: unknown;
-};
 /** `ended` is set to the reason once the request is aborted. */
 type Request = { readonly id: number; ended: CallVerdict | undefined };
 
@@ -148,44 +141,35 @@ export class TakeCalls {
   }
 
   private async storeProgress(request: Request, call: TakeCall, { running = [], results = [] }: TakeBody): Promise<void> {
-    const isOmitted = ({ result }: Progress, at: number): boolean => result !== undefined && call.results[at]?.result === undefined;
-    const sent: Progress[] = [...running.filter(showsProgress), ...results.filter((one, at) => showsProgress(one) || isOmitted(one, at))];
+    const sent = [...running.filter(showsProgress), ...results.filter((one, at) => showsProgress(one) || call.results[at]?.omission)];
     if (sent.length === 0) return;
     const tokens = sent.map(({ token }) => counterOf(token));
     const verdict = await this.ask(request, { kind: "describe", id: request.id, worker: call.worker, tokens });
     assert(verdict.kind === "described", "attempts are described or refused");
     const own = new Map(verdict.attempts.map((attempt) => [attempt.token, attempt]));
     await Promise.all(
-      sent.map(async (progress, at) => {
+      sent.map(async (report, at) => {
         const attempt = own.get(tokens[at] as number);
-        if (attempt !== undefined) await this.store(call.worker.node, attempt, progress);
+        if (attempt !== undefined) await this.store(call.worker.node, attempt, validReport(report));
       }),
     );
   }
 
-  private async store(worker: string, own: OwnAttempt, { output, checkpoint, progress, result }: Progress): Promise<void> {
+  private async store(worker: string, own: OwnAttempt, { output, checkpoint, progress, omission }: ValidReport): Promise<void> {
     const { executionId, token } = own;
-    const write: OutputSink["write"] = (...written) => this.sinkOf(own).write(...written);
     // Forward the heartbeat. Otherwise, if the worker calls a different member next, the attempt would look stalled there.
     if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, executionId, token);
     if (checkpoint !== undefined) {
       try {
-        await this.door.save(executionId, token, { text: checkpointText(checkpoint) });
+        await this.door.save(executionId, token, { text: checkpoint });
       } catch (error) {
         if (!(error instanceof PawlError)) throw error;
-        if (error.code === "too_large") write("log", `warn not saved: ${messageOf(error)}\n`);
-        else if (!OBSOLETE.has(error.code)) throw new PawlError("unavailable", `a checkpoint was not saved: ${error.message}`);
+        if (!OBSOLETE.has(error.code)) throw new PawlError("unavailable", `a checkpoint was not saved: ${error.message}`);
       }
     }
-    try {
-      if (progress !== undefined) this.door.progress({ executionId, token, text: progressJson(progress) });
-    } catch (error) {
-      if (!(error instanceof PawlError)) throw error;
-      write("log", `warn not saved: ${error.message}\n`);
-    }
-    if (output) write("log", output);
-    // Called for its side effect: it logs a note if the result is too large.
-    if (own.keepsResult) succeededWith(result, { output: { write } });
+    if (progress !== undefined) this.door.progress({ executionId, token, text: progress });
+    if (output) this.sinkOf(own).write("log", output);
+    if (own.keepsResult && omission !== undefined) this.sinkOf(own).write("log", `warn ${omission}\n`);
   }
 
   private sinkOf({ token, executionId, attempt, keepOutputMs }: OwnAttempt): OutputSink {

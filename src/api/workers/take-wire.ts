@@ -2,21 +2,20 @@
 
 import { hash } from "node:crypto";
 import { PawlError, assert } from "../../base/errors.ts";
-import { formatInstant, parseDuration } from "../../base/time.ts";
+import { formatInstant, parseDuration, parseInstant } from "../../base/time.ts";
 import { parseToken, tokenText } from "../../base/token.ts";
 import { isNodeTag } from "../../definition/copies.ts";
 import { limits } from "../../limits.ts";
 import { latenessOf, withoutFindings } from "../../worker/alerts/context.ts";
 import { hasFields, payloadWith } from "../../worker/inputs.ts";
 import type { CallingWorker, CallResult, CallStep, CallVerdict, TakeCall } from "../../worker/remote/calls.ts";
-import { succeededWith } from "../../handler/values.ts";
 import { presentUpstreamRun } from "../../worker/upstream.ts";
 import { cut } from "../../worker/results.ts";
 import { detailsOf } from "../../worker/startdetails.ts";
 import { Template, wordsOf } from "../../worker/alerts/templates.ts";
 import type { StartBatch } from "../../worker/types.ts";
 import type { TakeBody, TakeReply } from "./take-schemas.ts";
-import { retryAfterMsOf, snoozeFrom } from "./take-steps.ts";
+import { shownName, validReport } from "./reports.ts";
 import { need, type Requester } from "../access/authentication.ts";
 import { memoized } from "../../base/kept.ts";
 
@@ -29,6 +28,7 @@ const BUILT_IN = ["http", "shell", "container", "email"];
 const VERSION = "http";
 const SHARD = 0;
 const DURATIONS_KEPT = 64;
+const DELAY_MAX_CHARS = 32;
 const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
 
 /** These conversions are memoized, because a worker sends the same values in every call. */
@@ -128,30 +128,39 @@ function durationWithin(text: string, field: string, minMs: number, maxMs: numbe
 }
 
 export function resultFrom(sent: SentResult, at: number): CallResult {
-  const { error, warning, retry_after: retryAfter, duration_ms: durationMs } = sent;
-  const { outcome = error === undefined ? "completed" : "failed" } = sent;
-  if (outcome === "completed" && error !== undefined) {
+  const { sleep, until, retry_after: after, outcome = sent.error === undefined ? "completed" : "failed" } = sent;
+  if (outcome === "completed" && sent.error !== undefined) {
     throw new PawlError("invalid", `results.${at}.error: a completed attempt has no error`, { field: `results.${at}.error` });
   }
-  const result: { -readonly [Key in keyof CallResult]: CallResult[Key] } = { token: counterOf(sent.token), outcome };
-  if (durationMs !== undefined) result.durationMs = Math.round(durationMs);
+  const [token, durationMs] = [counterOf(sent.token), sent.duration_ms && Math.round(sent.duration_ms)];
+  const { result, omission, warning, error, refusal } = validReport(sent);
   if (outcome === "snoozed") {
-    const snooze = snoozeFrom(sent);
-    return typeof snooze === "string" ? { ...result, outcome: "failed", error: cut(snooze), isFinal: true } : { ...result, snooze };
+    // Job code chooses the name and the time, so a bad one fails only this run.
+    try {
+      if (refusal !== undefined) throw refusal;
+      const what = sleep === undefined ? "snooze" : `sleep "${shownName(sleep)}"`;
+      const forMs = after === undefined ? limits.takeGivenBackMs : delayMsOf(after, what);
+      const untilMs = until === undefined ? undefined : parseInstant(until, what);
+      return { token, outcome, durationMs, snooze: { name: sleep, forMs, untilMs, reason: error ?? sent.error } };
+    } catch (problem) {
+      if (!(problem instanceof PawlError)) throw problem;
+      return { token, outcome: "failed", durationMs, error: cut(problem.message.toWellFormed()), isFinal: true };
+    }
   }
-  if ((sent.sleep ?? sent.until) !== undefined) {
+  if ((sleep ?? until) !== undefined) {
     throw new PawlError("invalid", `results.${at}.outcome: sleep and until need the outcome snoozed`, { field: `results.${at}.outcome` });
   }
-  const retryAfterMs = retryAfter === undefined ? undefined : retryAfterMsOf(retryAfter, `results.${at}.retry_after`);
-  const isCapped = (retryAfterMs ?? 0) > limits.retryAfterMaxMs;
-  const kept = sent.result === undefined ? undefined : succeededWith(sent.result, { output: { write: () => undefined } });
-  if (kept?.result !== undefined) result.result = kept.result;
-  if (kept?.warning !== undefined) result.omission = kept.warning;
-  if (warning) result.warning = cut(warning.replaceAll(/\p{Cc}+/gu, " "));
-  if (error) result.error = cut(isCapped ? `${error} ${DELAY_CUT}` : error);
-  if (sent.retry === false) result.isFinal = true;
-  if (retryAfterMs !== undefined) result.retryAfterMs = Math.min(retryAfterMs, limits.retryAfterMaxMs);
-  return result;
+  // Each field costs time on its way to the core, and most results have none of these.
+  if ((result ?? omission ?? warning ?? error ?? after ?? sent.retry) === undefined) return { token, outcome, durationMs };
+  const askedMs = after === undefined ? undefined : delayMsOf(after, `results.${at}.retry_after`);
+  const retryAfterMs = askedMs && Math.min(askedMs, limits.retryAfterMaxMs);
+  const why = error && retryAfterMs !== askedMs ? cut(`${error} ${DELAY_CUT}`) : error;
+  return { token, outcome, durationMs, result, omission, warning, error: why, isFinal: sent.retry === false, retryAfterMs };
+}
+
+function delayMsOf(text: string, field: string): number {
+  if (text.length <= DELAY_MAX_CHARS) return parseDuration(text, field);
+  throw new PawlError("invalid", `${field}: expected a duration of up to ${DELAY_MAX_CHARS} characters`, { field });
 }
 
 export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {

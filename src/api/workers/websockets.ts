@@ -8,15 +8,15 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer, type WebSocket } from "ws";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { PawlError } from "../../base/errors.ts";
 import { parseExecutionId } from "../../base/token.ts";
-import type { StepWrite } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
 import { OFFER_HEADER, olderVersionIn, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
+import { requests, welcomeFlags } from "../../worker/remote/requests.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
 import type { Access } from "../access/access.ts";
@@ -26,11 +26,11 @@ import type { Connections } from "../../net/connections.ts";
 import { FORWARDED_FOR } from "../http/proxies.ts";
 import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
-import { parseHello, parseOffer, parsePod, parseSteps, parseTokens } from "./hello.ts";
+import { parseHello, parseOffer } from "./hello.ts";
+import { serveRequest, validResults } from "./socket-requests.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
 import { supports, type Behaviour } from "../../base/state-versions.ts";
-import type { ProgressReport } from "../../jobs/results.ts";
-import { jsonOrText, progressJson } from "../../handler/values.ts";
+import { jsonOrText } from "../../handler/values.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
 const CONNECTIONS = 2 ** 48 - 1;
@@ -186,22 +186,20 @@ export class WorkerSockets {
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
-    if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: frame.batch });
+    if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: validResults(frame.batch) });
     if (frame.kind === "output") return this.write(conn, frame);
-    if (frame.kind === "progress") return this.progress(conn, frame);
-    if (frame.kind === "save") return void this.save(conn, frame);
-    if (frame.kind === "steps") return void this.storeSteps(conn, frame.id, parseSteps(frame));
-    if (frame.kind === "pod") return void this.writePod(conn, parsePod(frame));
-    if (frame.kind === "tokens") return void this.findEnded(conn, parseTokens(frame));
-    if (frame.kind === "investigate") return void this.investigate(conn, frame);
-    this.gone(conn, true);
-    conn.socket.close();
+    if (frame.kind === "bye") {
+      this.gone(conn, true);
+      return conn.socket.close();
+    }
+    const { kind, id } = frame;
+    const serving = serveRequest[kind](frame, this.door, (execution) => this.attemptOf(conn, execution)?.token);
+    void serving?.then((fields) => this.send(conn, { kind: requests[kind].reply?.kind, id, ...fields } as MemberFrame));
   }
 
   /** Returns undefined if the execution wasn't assigned to this worker (S2). */
-  private attemptOf({ attempts }: WorkerConnection, executionId: string): Attempt | undefined {
-    const [space = ""] = executionId.split("-");
-    return attempts.get(parseExecutionId(space, executionId) ?? 0);
+  private attemptOf({ attempts }: WorkerConnection, execution: string | number): Attempt | undefined {
+    return attempts.get(typeof execution === "number" ? execution : (parseExecutionId(execution.split("-")[0] ?? "", execution) ?? 0));
   }
 
   private write(conn: WorkerConnection, { executionId, attempt, stream, data, keepMs }: Extract<WorkerFrame, { kind: "output" }>): void {
@@ -210,60 +208,6 @@ export class WorkerSockets {
     const sink = assigned.sinks.get(attempt) ?? this.door.output(executionId, attempt, keepMs);
     assigned.sinks.set(attempt, sink);
     sink.write(stream, data);
-  }
-
-  private save(conn: WorkerConnection, { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>): Promise<void> {
-    return this.confirm(conn, id, () => {
-      if (this.attemptOf(conn, executionId)?.token !== token) throw new PawlError("stale_token", "this attempt is not the newest");
-      return this.door.save(executionId, token, { text, serial: typeof serial === "number" ? serial >>> 0 : undefined });
-    });
-  }
-
-  private writePod(conn: WorkerConnection, { id, write }: ReturnType<typeof parsePod>): Promise<void> {
-    return this.confirm(conn, id, () => {
-      if (conn.attempts.get(write.sequence)?.token !== write.token) throw new PawlError("stale_token", "this attempt is not the newest");
-      return this.door.writePod(write);
-    });
-  }
-
-  private async findEnded(conn: WorkerConnection, { id, tokens }: ReturnType<typeof parseTokens>): Promise<void> {
-    this.send(conn, { kind: "ended", id, found: await this.door.endedTokens(tokens) });
-  }
-
-  private async confirm(conn: WorkerConnection, id: number, write: () => Promise<unknown>): Promise<void> {
-    try {
-      await write();
-      this.send(conn, { kind: "saved", id });
-    } catch (error) {
-      const known = error instanceof PawlError ? error.code : "io";
-      this.send(conn, { kind: "saved", id, error: { code: known, message: messageOf(error) } });
-    }
-  }
-
-  /**
-   * Stores a worker's steps. If a write is for an attempt that this worker doesn't hold, its sequence number is replaced with 0, so that
-   * the state machine rejects it (S2).
-   */
-  private async storeSteps(conn: WorkerConnection, id: number, writes: readonly StepWrite[]): Promise<void> {
-    const own = writes.map((write) => (conn.attempts.get(write.sequence)?.token === write.token ? write : { sequence: 0, token: 0 }));
-    this.send(conn, { kind: "stored", id, refused: await this.door.storeSteps(own).catch(() => undefined) });
-  }
-
-  /** The frame's fields come straight from the worker, so they must be validated (S2). */
-  private async investigate(
-    conn: WorkerConnection,
-    { id, executionId, withinMs }: Extract<WorkerFrame, { kind: "investigate" }>,
-  ): Promise<void> {
-    const isAssigned = typeof executionId === "string" && this.attemptOf(conn, executionId) !== undefined;
-    const boundedMs = typeof withinMs === "number" && withinMs > 0 ? Math.min(withinMs, limits.alertFetchMs) : 0;
-    this.send(conn, { kind: "findings", id, findings: isAssigned ? await this.door.investigate(executionId, boundedMs) : undefined });
-  }
-
-  /** Forwards a worker's progress report. The text is re-encoded first, because every member relies on it being small, valid JSON. */
-  private progress(conn: WorkerConnection, { executionId, token, text }: ProgressReport): void {
-    const assigned = typeof executionId === "string" && typeof text === "string" ? this.attemptOf(conn, executionId) : undefined;
-    if (assigned !== undefined && assigned.token === token)
-      this.door.progress({ executionId, token, text: progressJson(jsonOrText(text)) });
   }
 
   private beat(message: FromWorker): void {
@@ -291,15 +235,8 @@ export class WorkerSockets {
     if (message.kind === "refused") return this.refuse(conn, message.refusal);
     if (message.kind === "welcome") {
       conn.followsMembers = !conn.isProxied && conn.supports("memberLists");
-      return this.send(conn, {
-        kind: "welcome",
-        clusterId: message.clusterId,
-        servers: conn.isProxied ? [] : this.servers, // (S5)
-        investigates: true,
-        takesProgress: true,
-        takesSteps: true,
-        takesPods: true,
-      });
+      const servers = conn.isProxied ? [] : this.servers; // (S5)
+      return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers, ...welcomeFlags });
     }
     if (message.kind === "start") return conn.olderVersion === undefined ? this.start(conn, message) : this.startOlder(conn, message);
     if (message.kind === "forget") this.forget(conn, new Set(message.tokens));

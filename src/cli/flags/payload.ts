@@ -2,7 +2,7 @@
 // (W1) Each flag changes only its own field. The rest of the payload comes from --file or the existing job.
 
 import { isObject } from "../../base/values.ts";
-import { parseText } from "../../api/json.ts";
+import { opaque, parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import { NAMESPACE } from "../../definition/fields.ts";
 
@@ -52,7 +52,7 @@ export async function workOf(flags: WorkFlags, argv: readonly string[], read: Re
     throw new PawlError("invalid", "give only one of --payload, --url and a command after --");
   }
   const from = payload?.startsWith("@") ? `--payload ${payload}` : "--payload";
-  const value = payload === undefined ? undefined : parseText(await textOrFile(payload, read), from);
+  const value = payload === undefined ? undefined : parseText(await textOrFile(payload, read), from, opaque);
   return { type, payload: value, call: isCall ? call : undefined, command: isCommand ? command : undefined };
 }
 

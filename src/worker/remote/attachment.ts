@@ -10,10 +10,12 @@
 //      may retry the others sooner (dispatch/unconfirmed.ts).
 
 import { parseExecutionId } from "../../base/token.ts";
+import type { HeldAttempt } from "../../jobs/attach.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { AttachRefusal, MemberFrame, WorkerFrame, WorkerHello } from "./messages.ts";
+import { requests, type RequestFrame, type WelcomeFlags } from "./requests.ts";
 
 export type AttachmentIo = {
   send(frame: WorkerFrame): void;
@@ -35,8 +37,6 @@ type PendingResult = {
   readonly text: string | undefined;
 };
 
-type ProgressFrame = Extract<WorkerFrame, { kind: "progress" }>;
-
 export class Attachment {
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
   private readonly about: Omit<WorkerHello, "turn" | "newest" | "held">;
@@ -45,10 +45,8 @@ export class Attachment {
   private readonly running = new Map<number, number>();
   private readonly ended = new Map<number, PendingResult>();
   /** Each attempt's latest progress, keyed by token. Progress isn't replicated, so it is resent whenever the worker switches members. */
-  private readonly newestProgress = new Map<number, ProgressFrame>();
-  private takesProgress = false;
-  private takesSteps = false;
-  private takesPods = false;
+  private readonly newestProgress = new Map<number, RequestFrame>();
+  private flags: WelcomeFlags = {};
   private cluster: string | undefined;
   private turn = 0;
   private newest = 0;
@@ -114,10 +112,8 @@ export class Attachment {
         this.isWelcome = true;
         this.heardAtMs = this.system.monotonicMs();
         this.belongsTo(frame.clusterId);
-        this.takesProgress = frame.takesProgress === true;
-        this.takesSteps = frame.takesSteps === true;
-        this.takesPods = frame.takesPods === true;
-        for (const each of this.newestProgress.values()) this.progress(each);
+        this.flags = frame;
+        for (const each of this.newestProgress.values()) this.ask(each);
         return this.io.welcomed(frame.clusterId, frame.servers);
       case "refused":
         if (frame.refusal.code === "conflict" || frame.refusal.code === "invalid") this.letGo();
@@ -166,29 +162,24 @@ export class Attachment {
     if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // confirm the starts at once (T6)
   }
 
-  progress(frame: ProgressFrame): void {
-    const [space = ""] = frame.executionId.split("-");
-    if (this.running.get(parseExecutionId(space, frame.executionId) ?? 0) !== frame.token) return;
-    this.newestProgress.set(frame.token, frame);
-    if (this.isWelcome && this.takesProgress) this.io.send(frame);
-  }
-
-  /** Sends steps to be stored. Returns false if the worker isn't attached to a member that supports steps. */
-  steps(frame: Extract<WorkerFrame, { kind: "steps" }>): boolean {
-    if (!this.isWelcome || !this.takesSteps) return false;
-    // If the worker has joined another cluster, an abandoned attempt's sequence number and token could match an unrelated run (T5). So the
-    // writes of such attempts are sent with sequence number 0, which matches no run.
-    const writes = frame.writes.map((write) => (this.running.get(write.sequence) === write.token ? write : { sequence: 0, token: 0 }));
-    this.io.send({ ...frame, writes });
-    return true;
-  }
-
-  /** Sends a request. Returns false if the worker isn't attached to a member that supports pods, or has abandoned the pod's attempt. */
-  ask(frame: Extract<WorkerFrame, { kind: "pod" | "tokens" }>): boolean {
-    const isAbandoned = frame.kind === "pod" && this.running.get(frame.write.sequence) !== frame.write.token;
-    if (!this.isWelcome || !this.takesPods || isAbandoned) return false;
+  /** Sends a request. Returns false if the worker isn't attached to a member that supports it, or has abandoned its attempt. */
+  ask(request: RequestFrame): boolean {
+    const { needs } = requests[request.kind];
+    const frame = this.withoutAbandoned(request);
+    if (frame?.kind === "progress") this.newestProgress.set(frame.token, frame);
+    if (frame === undefined || (needs !== undefined && !(this.isWelcome && this.flags[needs]))) return false;
     this.io.send(frame);
     return true;
+  }
+
+  /** If the worker has joined another cluster, an abandoned attempt's sequence number and token could match an unrelated run (T5). */
+  private withoutAbandoned(frame: RequestFrame): RequestFrame | undefined {
+    const runs = ({ sequence, token }: HeldAttempt): boolean => this.running.get(sequence) === token;
+    if (frame.kind === "steps") return { ...frame, writes: frame.writes.map((write) => (runs(write) ? write : { sequence: 0, token: 0 })) };
+    if (frame.kind === "pod") return runs(frame.write) ? frame : undefined;
+    if (frame.kind !== "progress") return frame;
+    const { executionId, token } = frame;
+    return runs({ sequence: parseExecutionId(executionId.split("-")[0] ?? "", executionId) ?? 0, token }) ? frame : undefined;
   }
 
   /** Sends the results of finished attempts, and keeps them until they are committed. */

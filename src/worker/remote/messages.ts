@@ -1,15 +1,9 @@
 // Message types exchanged between a remote worker, its member and that member's core.
 
-import type { ErrorCode } from "../../base/errors.ts";
-import type { StepWrite } from "../../definition/steps.ts";
-import type { SavedProgress } from "../../jobs/about.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
-import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
-import type { AlertFindings } from "../alerts/context.ts";
 import type { OutputStream } from "../executor.ts";
-import type { RefusedSteps } from "../../handler/step-batches.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
-import type { ProgressReport } from "../../jobs/results.ts";
+import type { ReplyFrame, RequestFrame, WelcomeFlags } from "./requests.ts";
 
 export const UPGRADE_DROPPED =
   "a proxy dropped the WebSocket upgrade. It must pass on the Upgrade and Connection headers (see docs/proxies.md)";
@@ -62,17 +56,7 @@ export type WorkerFrame =
   | Beat
   | { readonly kind: "results"; readonly batch: ResultBatch }
   | OutputFrame
-  /** Saves a checkpoint. The response is "saved" with the same id. */
-  | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & SavedProgress)
-  /** Asks for details of the runs that an alert reports. The reply is "findings". Older members reject a worker that sends this. */
-  | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
-  /** Reports an attempt's progress. Older members reject a worker that sends this frame. */
-  | ({ readonly kind: "progress" } & ProgressReport)
-  /** Stores finished steps. The reply is "stored". Older members reject a worker that sends this frame. */
-  | { readonly kind: "steps"; readonly id: number; readonly writes: readonly StepWrite[] }
-  /** The reply to "pod" is "saved", and the reply to "tokens" is "ended". Both need a member whose welcome frame set `takesPods`. */
-  | { readonly kind: "pod"; readonly id: number; readonly write: PodWrite }
-  | { readonly kind: "tokens"; readonly id: number; readonly tokens: readonly string[] }
+  | RequestFrame
   /** The worker process is exiting. */
   | { readonly kind: "bye" };
 
@@ -88,15 +72,7 @@ export type OutputFrame = {
 
 export type MemberFrame =
   /** `servers` lists the API addresses of all members, or none behind a proxy. The flags say which newer frames this member accepts. */
-  | {
-      readonly kind: "welcome";
-      readonly clusterId: string;
-      readonly servers: readonly string[];
-      readonly investigates?: true;
-      readonly takesProgress?: true;
-      readonly takesSteps?: true;
-      readonly takesPods?: true;
-    }
+  | ({ readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[] } & WelcomeFlags)
   /** The members have changed since the welcome. Workers before state version 4 can't decode this frame. */
   | { readonly kind: "members"; readonly servers: readonly string[] }
   | { readonly kind: "refused"; readonly refusal: AttachRefusal }
@@ -105,10 +81,6 @@ export type MemberFrame =
   | { readonly kind: "start"; readonly batch: StartBatch }
   | { readonly kind: "stop"; readonly batch: StopBatch }
   | Forget
-  | { readonly kind: "saved"; readonly id: number; readonly error?: { readonly code: ErrorCode; readonly message: string } | undefined }
-  | { readonly kind: "findings"; readonly id: number; readonly findings?: AlertFindings | undefined }
-  /** Without `refused`, the outcome is unknown, and the worker sends the steps again. */
-  | { readonly kind: "stored"; readonly id: number; readonly refused?: RefusedSteps | undefined }
-  | { readonly kind: "ended"; readonly id: number; readonly found?: EndedTokens | undefined }
+  | ReplyFrame
   /** A heartbeat has arrived for an attempt on this worker. */
   | { readonly kind: "heard"; readonly executionId: string; readonly token: number };

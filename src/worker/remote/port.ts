@@ -2,6 +2,7 @@
 
 import type { ErrorCode } from "../../base/errors.ts";
 import type { MemberFrame, OutputFrame, WorkerFrame, WorkerHello } from "./messages.ts";
+import type { ReplyFrame, RequestFrame } from "./requests.ts";
 
 export type ThreadOptions = {
   readonly servers: readonly string[];
@@ -16,7 +17,8 @@ export type ThreadOptions = {
 export type ToThread =
   /** If `isAnswered` is set, the thread responds with "outputs_left" once a member has received the output. */
   | { readonly kind: "outputs"; readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean }
-  | Extract<WorkerFrame, { kind: "results" | "save" | "investigate" | "progress" | "steps" | "pod" | "tokens" }>
+  | Extract<WorkerFrame, { kind: "results" }>
+  | RequestFrame
   | { readonly kind: "withdrawn"; readonly types: readonly string[] }
   /** The worker takes no new work. */
   | { readonly kind: "leaving" }
@@ -25,9 +27,9 @@ export type ToThread =
 
 export type FromThread =
   | { readonly kind: "attached"; readonly clusterId: string }
-  | Extract<MemberFrame, { kind: "start" | "stop" | "saved" | "heard" | "findings" | "stored" | "ended" }>
-  /** The request with this id wasn't sent, because the worker isn't attached to a member that can handle it. */
-  | { readonly kind: "unsent"; readonly id: number }
+  | Extract<MemberFrame, { kind: "start" | "stop" | "heard" }>
+  /** There is no `frame` if the request wasn't sent, because the worker isn't attached to a member that can handle it. */
+  | { readonly kind: "reply"; readonly id: number; readonly frame?: ReplyFrame }
   | { readonly kind: "members"; readonly urls: readonly string[] }
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }

@@ -16,8 +16,6 @@ const { servers, remembered, token, tokenFile, ca, pool, about } = workerData as
 const post = (message: FromThread): void => parentPort?.postMessage(message);
 const BIRTHS = 2 ** 48 - 1;
 
-/** Whether the current member supports looking up the details of failed runs. */
-let investigates = false;
 let withdrawn: readonly string[] | undefined;
 
 const connection = new MemberConnection(
@@ -31,17 +29,13 @@ const connection = new MemberConnection(
   },
   {
     connected: () => attachment.connected(),
-    disconnected: () => {
-      investigates = false;
-      attachment.disconnected();
-    },
+    disconnected: () => attachment.disconnected(),
     received: (data) => {
       const frame = tryDecode(data);
       if (frame === undefined) return;
-      if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings" || frame.kind === "stored") return post(frame);
-      if (frame.kind === "ended") return post(frame);
+      if ("id" in frame) return post({ kind: "reply", id: frame.id, frame });
+      if (frame.kind === "heard") return post(frame);
       if (frame.kind === "members") return connection.learn(frame.servers);
-      if (frame.kind === "welcome") investigates = frame.investigates === true;
       attachment.received(frame);
     },
     learned: (urls) => post({ kind: "members", urls }),
@@ -101,19 +95,6 @@ async function leave(timeoutMs: number): Promise<void> {
   post({ kind: "left", unsettled });
 }
 
-function investigate(request: Extract<ToThread, { kind: "investigate" }>): void {
-  if (investigates) connection.send(request);
-  else post({ kind: "findings", id: request.id });
-}
-
-function storeSteps(request: Extract<ToThread, { kind: "steps" }>): void {
-  if (!attachment.steps(request)) post({ kind: "stored", id: request.id });
-}
-
-function ask(request: Extract<ToThread, { kind: "pod" | "tokens" }>): void {
-  if (!attachment.ask(request)) post({ kind: "unsent", id: request.id });
-}
-
 /**
  * Sets the job types that this worker can't run at the moment. A session's job types are fixed, so the worker reconnects to start a new
  * session. Running attempts carry over to the new session.
@@ -126,14 +107,10 @@ function withdraw(types: readonly string[]): void {
 parentPort?.on("message", (message: ToThread) => {
   if (message.kind === "results") attachment.results(message.batch);
   else if (message.kind === "outputs") outputs.add(message);
-  else if (message.kind === "save") connection.send(message);
-  else if (message.kind === "investigate") investigate(message);
-  else if (message.kind === "progress") attachment.progress(message);
-  else if (message.kind === "steps") storeSteps(message);
-  else if (message.kind === "pod" || message.kind === "tokens") ask(message);
   else if (message.kind === "withdrawn") withdraw(message.types);
   else if (message.kind === "leaving") attachment.leave();
-  else void leave(message.patienceMs);
+  else if (message.kind === "leave") void leave(message.patienceMs);
+  else if (!attachment.ask(message) && message.id !== undefined) post({ kind: "reply", id: message.id });
 });
 
 beat();

@@ -10,14 +10,22 @@ import { outputStreams } from "../executor.ts";
 import { readReplay, REPLAYED, replayFlag, writeReplay } from "../output/replays.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
 import type { MemberFrame, WorkerFrame } from "./messages.ts";
+import { requests } from "./requests.ts";
 
-// oxfmt-ignore
-const kinds = {
-  hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7, timed_output: 8, progress: 9, steps: 10, pod: 11, tokens: 12,
-  welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24, findings: 25, stored: 26, ended: 27,
-  members: 28,
-} as const;
-const names = new Map<number, string>(Object.entries(kinds).map(([name, kind]) => [kind, name]));
+const workerKinds = new Map<number, string>([
+  ...byCode({ hello: 1, beat: 2, results: 3, output: 4, bye: 6, timed_output: 8 }),
+  ...Object.entries(requests).map(([kind, { code }]) => [code, kind] as const),
+]);
+const memberKinds = new Map<number, string>([
+  ...byCode({ welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, heard: 24, members: 28 }),
+  ...Object.values(requests).flatMap(({ reply }) => (reply ? [[reply.code, reply.kind] as const] : [])),
+]);
+type FrameKind = (WorkerFrame | MemberFrame)["kind"] | "timed_output";
+const kinds = Object.fromEntries([...workerKinds, ...memberKinds].map(([code, kind]) => [kind, code])) as Record<FrameKind, number>;
+
+function byCode(codes: Readonly<Record<string, number>>): [number, string][] {
+  return Object.entries(codes).map(([kind, code]) => [code, kind]);
+}
 
 const START_FRAME_BYTES = 262_144;
 const MAY_GIVE_BACK = 1;
@@ -50,7 +58,7 @@ export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
 export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
   return decodeOrReject(() => {
     const input = new ByteReader(data);
-    const kind = names.get(input.u8());
+    const kind = workerKinds.get(input.u8());
     switch (kind) {
       case "beat":
         return {
@@ -72,16 +80,10 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
       }
       case "bye":
         return { kind };
-      case "hello":
-      case "save":
-      case "investigate":
-      case "progress":
-      case "steps":
-      case "pod":
-      case "tokens":
-        return { ...(JSON.parse(input.string()) as WorkerFrame), kind } as WorkerFrame;
-      default:
+      case undefined:
         throw unreadable();
+      default:
+        return { ...(JSON.parse(input.string()) as WorkerFrame), kind } as WorkerFrame;
     }
   });
 }
@@ -100,7 +102,7 @@ export function encodeMemberFrame(frame: MemberFrame): Uint8Array[] {
 export function decodeMemberFrame(data: Uint8Array): MemberFrame {
   return decodeOrReject(() => {
     const input = new ByteReader(data);
-    const kind = names.get(input.u8());
+    const kind = memberKinds.get(input.u8());
     switch (kind) {
       case "lease":
         return { kind, atMs: finite(input.f64()) };
@@ -108,18 +110,10 @@ export function decodeMemberFrame(data: Uint8Array): MemberFrame {
         return { kind, tokens: Array.from({ length: input.left / 8 }, () => input.f64()) };
       case "start":
         return { kind, batch: decodeStarts(input) };
-      case "welcome":
-      case "members":
-      case "refused":
-      case "stop":
-      case "saved":
-      case "heard":
-      case "findings":
-      case "stored":
-      case "ended":
-        return { ...(JSON.parse(input.string()) as MemberFrame), kind } as MemberFrame;
-      default:
+      case undefined:
         throw unreadable();
+      default:
+        return { ...(JSON.parse(input.string()) as MemberFrame), kind } as MemberFrame;
     }
   });
 }

@@ -23,11 +23,7 @@ test("a request body may repeat a key only with the same value", () => {
     assert.throws(() => parseBody(Buffer.from(text)), { code: "invalid", message: /is set twice/ }, text);
   }
   assert.deepEqual(parseBody(Buffer.from('{"a": [1,{"a":2}], "b":0, "a":[1,{"a":2}] }')), { a: [1, { a: 2 }], b: 0 });
-  assert.deepEqual(
-    parseBody(Buffer.from('{"a":1,"a":2}'), false, () => undefined),
-    { a: 2 },
-    "a worker's call isn't refused",
-  );
+  assert.deepEqual(parseBody(Buffer.from('{"a":1,"a":2}'), false, {}), { a: 2 }, "a worker's call isn't refused");
 });
 
 test("comment keys may repeat, and so may a value in another spelling", () => {

@@ -24,7 +24,7 @@ test("a value that YAML would change is refused with its line", () => {
     [/starts with @ needs quotes in YAML: "@daily"$/, "cron: @daily", "a: {cron: @daily}"],
     [/starts with \[ needs quotes/, "command: [ -f x ] && run"],
     [/contains ": " needs quotes/, "command: echo note: done"],
-    [/nested deeper than 32/, `a: ${"[".repeat(50)}${"]".repeat(50)}`, `a: ${"[".repeat(5_000)}${"]".repeat(5_000)}`],
+    [/nested deeper than 256/, `a: ${"[".repeat(300)}${"]".repeat(300)}`, `a: ${"[".repeat(5_000)}${"]".repeat(5_000)}`],
   ];
   for (const [reason, ...payloads] of cases) {
     for (const payload of payloads) {

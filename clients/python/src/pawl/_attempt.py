@@ -23,14 +23,13 @@ VALUE_MAX_BYTES = 4096
 ERROR_MAX_CHARS = 512
 OUTPUT_MAX_CHARS = 64 * 1024
 PROGRESS_SECONDS = 1.0
-VALUE_MAX_DEPTH = 29
+VALUE_MAX_DEPTH = 256
 # Far above the hour that Pawl waits at most, and short enough for every version to parse.
 RETRY_AFTER_MAX_SECONDS = 86_400
 # Above the year that Pawl allows, so that it refuses a longer wait and doesn't end it early.
 SNOOZE_MAX_SECONDS = 1000 * 86_400
 
 _SURROGATE = re.compile("[\ud800-\udfff]")
-_FORBIDDEN_KEYS = ("__proto__", "constructor", "prototype")
 
 StopReason = Literal["cancelled", "timeout", "stopping"]
 StepFunction = Union[Callable[[str], object], Callable[[], object]]
@@ -353,14 +352,10 @@ def storable_copy(value: object, what: str, max_bytes: int = VALUE_MAX_BYTES) ->
 
 def _check_storable(value: Any, what: str, depth: int = 0) -> None:
     """Raises for JSON that Pawl would refuse."""
-    if isinstance(value, str) and _SURROGATE.search(value):
-        raise ValueError(f"the {what} has an unpaired Unicode surrogate")
     if isinstance(value, int) and (abs(value) >= 10**21 or Decimal(repr(float(value))) != value):
         raise ValueError(f"the {what}'s {value} has too many digits for a JSON number; save it as a string")
-    if isinstance(value, dict) and (keys := [key for key in _FORBIDDEN_KEYS if key in value]):
-        raise ValueError(f"the {what} can't have the key {keys[0]}")
     if isinstance(value, (dict, list)):
         if depth >= VALUE_MAX_DEPTH:
             raise ValueError(f"the {what} is nested deeper than {VALUE_MAX_DEPTH} levels")
-        for each in [*value, *value.values()] if isinstance(value, dict) else value:
+        for each in value.values() if isinstance(value, dict) else value:
             _check_storable(each, what, depth + 1)

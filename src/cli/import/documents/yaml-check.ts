@@ -10,8 +10,8 @@ type Anchor = { height: number | undefined; isUsed: boolean; readonly node: Node
 
 const JSON_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|merge)$/;
 /** Allows a few extra levels, because a job may be nested inside lists and other objects in the file. */
-const DEPTH_MAX = limits.jsonMaxDepth + 4;
-const TOO_DEEP = `nested deeper than ${limits.jsonMaxDepth} levels`;
+const DEPTH_MAX = limits.valueMaxDepth + 4;
+const TOO_DEEP = `nested deeper than ${limits.valueMaxDepth} levels`;
 const NO_VALUE = "a key here has no value; inside { }, put text with a comma in quotes, and a space after each key's colon";
 const UNUSED_ANCHOR = "a word that starts with & is a YAML anchor, and nothing refers to this one; if it is text, put it in quotes";
 const TAG = "a value that starts with ! is a YAML tag, which Pawl doesn't support; if it is text, put it in quotes";

@@ -1,21 +1,25 @@
-// A bad value in an HTTP worker's call affects only the attempt that it describes, not the rest of the call.
+// A bad value in a worker's call affects only the attempt that it describes, not the rest of the call.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBody } from "../../src/api/json.ts";
-import { sanitizeCall } from "../../src/api/workers/sanitize.ts";
+import { validReport } from "../../src/api/workers/reports.ts";
+import { validResults } from "../../src/api/workers/socket-requests.ts";
+import { reportFields } from "../../src/api/workers/take-route.ts";
 import type { TakeBody } from "../../src/api/workers/take-schemas.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";
 import { admin } from "../../src/api/access/authentication.ts";
+import { resultOutcome } from "../../src/jobs/items.ts";
+import type { ResultBatch } from "../../src/worker/types.ts";
 
 function bodyWith(fields: string, instance = "12345678"): TakeBody {
   const text = `{"instance":"${instance}","types":["t"],"results":[{"token":"64",${fields}},{"token":"128","result":[1e300,7]}]}`;
-  return parseBody(Buffer.from(text), false, sanitizeCall) as TakeBody;
+  return parseBody(Buffer.from(text), false, reportFields) as TakeBody;
 }
 
 test("half a surrogate pair in a text is replaced, and a failure stays a failure", () => {
   const body = bodyWith(String.raw`"error":"caf\udce9","warning":"\ud83d","output":"\udc80!"`);
-  assert.deepEqual(body.results?.[0], { token: "64", error: "caf\ufffd", warning: "\ufffd", output: "\ufffd!" });
+  assert.partialDeepStrictEqual(body.results?.map(validReport)[0], { error: "caf\ufffd", warning: "\ufffd", output: "\ufffd!" });
   assert.deepEqual(
     callFrom("w", body, admin).results.map(({ outcome }) => outcome),
     ["failed", "completed"],
@@ -24,12 +28,12 @@ test("half a surrogate pair in a text is replaced, and a failure stays a failure
 
 test("a result or checkpoint that can't be stored unchanged is left out, and the others are kept", () => {
   const deep = "[".repeat(2_000) + "]".repeat(2_000);
-  for (const value of ["1152921504606846977", "1e999", String.raw`"\udc80"`, String.raw`{"\udc80":1}`, '{"__proto__":1}', deep]) {
-    const [bad, good] = bodyWith(`"warning":"own","result":${value},"checkpoint":${value}`).results ?? [];
-    assert.deepEqual(Object.keys(bad ?? {}), ["token", "warning", "output"]);
+  for (const value of ["1152921504606846977", "1e999", deep]) {
+    const [bad, good] = bodyWith(`"warning":"own","result":${value},"checkpoint":${value}`).results?.map(validReport) ?? [];
+    assert.deepEqual([bad?.result, bad?.checkpoint], [undefined, undefined]);
     assert.match(bad?.warning ?? "", /^result omitted: Pawl refused it \(.+\); own$/);
     assert.match(bad?.output ?? "", /^warn not saved: .+\n$/);
-    assert.deepEqual(good, { token: "128", result: [1e300, 7] });
+    assert.deepEqual(good?.result, "[1e+300,7]");
   }
 });
 
@@ -40,4 +44,10 @@ test("invalid worker fields are still rejected", () => {
 test("a retry delay beyond the limit is named in the error", () => {
   const errorOf = (after: string): unknown => callFrom("w", bodyWith(`"error":"quota","retry_after":"${after}"`), admin).results[0]?.error;
   assert.deepEqual(["1h", "3456000000ms"].map(errorOf), ["quota", "quota (its retry delay was cut to the limit of 60 minutes)"]);
+});
+
+test("a remote worker's results get the same checks", () => {
+  const { completed, warned, failed } = resultOutcome;
+  const sent: Partial<ResultBatch> = { outcomes: Uint8Array.of(completed, warned, failed), texts: ["{no", "a\tb\n[1]", "x".repeat(600)] };
+  assert.deepEqual(validResults(sent as ResultBatch).texts, ['"{no"', "a b\n[1]", "x".repeat(512)]);
 });
