@@ -2,10 +2,10 @@
 
 const DAY = "(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*";
 const VALUES = "[\\d*][\\d*,./]*";
-const EVENT = new RegExp(
-  `^(?:(${DAY}(?:(?:,|\\.\\.|-)${DAY})*),? )?(?:((?:${VALUES}-)?${VALUES}[-~]${VALUES}) )?(?:(${VALUES}(?::${VALUES}){1,2}) )?([a-z]\\S* )?$`,
-  "i",
-);
+const DAYS = `${DAY}(?:(?:,|\\.\\.|-)${DAY})*`;
+const DATE = `(?:${VALUES}-)?${VALUES}[-~]${VALUES}`;
+const TIME = `${VALUES}(?::${VALUES}){1,2}`;
+const EVENT = new RegExp(`^(?:(${DAYS}),? )?(?:(${DATE}) )?(?:(${TIME}) )?([a-z]\\S* )?$`, "i");
 
 export const SYSTEMD_ADVICE = "import its .timer file, or write 5 fields like 0 9 * * MON-FRI";
 

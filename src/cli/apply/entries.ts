@@ -18,7 +18,7 @@ import { readOptionsOf, zoneNotes } from "../import/options.ts";
 import type { ListedSource } from "../import/source.ts";
 import { hasReadingFlags, type ReadingFlags } from "../flags/import-options.ts";
 import { readOrThrow, filesIn } from "./folder.ts";
-import { plainEntries, type Obstacle } from "./fast-yaml.ts";
+import { plainEntries, type YamlObstacle } from "./fast-yaml.ts";
 
 export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
   readonly definition: Fields;
@@ -94,7 +94,7 @@ class EntryReader implements ReadFiles {
     const mayBePlain = this.hasNoFlags && /\.ya?ml$/i.test(path);
     const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : PEEK_BYTES);
     if (text !== undefined && hasOnlyComments(file, text)) return;
-    let obstacle: Obstacle | undefined;
+    let obstacle: YamlObstacle | undefined;
     const plain = mayBePlain && text !== undefined ? plainEntries(text, (found) => (obstacle = found)) : undefined;
     if (plain?.entries.every(({ value }) => "job_type" in value || settingKinds.some((kind) => kind in value))) {
       for (const { line, value } of plain.entries) this.add(file, line, JSON.stringify(value));
@@ -193,11 +193,11 @@ class EntryReader implements ReadFiles {
 }
 
 /** Describes the limit that applies, in case the file is too large for the slower parser. */
-function sizeLimitOf(path: string, mayBePlain: boolean, obstacle: Obstacle | undefined): string {
-  const [any, plain] = [limits.importDocumentMaxBytes, limits.importHeldMaxBytes].map((bytes) => `${bytes / 2 ** 20} MiB`);
+function sizeLimitOf(path: string, mayBePlain: boolean, obstacle: YamlObstacle | undefined): string {
+  const [usual, plain] = [limits.importDocumentMaxBytes, limits.importHeldMaxBytes].map((bytes) => `${bytes / 2 ** 20} MiB`);
   if (mayBePlain && statSync(path).size > limits.importHeldMaxBytes) return `${plain}, the limit for YAML; split it, or use JSON`;
-  if (obstacle === undefined) return `${any}; only JSON can be larger, or a .yaml file of Pawl's own entries, without import flags`;
-  return `${any}, and has ${obstacle.what} on line ${obstacle.line}; split the file, or change that to raise the limit to ${plain}`;
+  if (obstacle === undefined) return `${usual}; only JSON can be larger, or a .yaml file of Pawl's own entries, without import flags`;
+  return `${usual}, and has ${obstacle.what} on line ${obstacle.line}; split the file, or change that to raise the limit to ${plain}`;
 }
 
 function inFile<T>(file: string, read: () => T): T {

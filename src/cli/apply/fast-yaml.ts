@@ -9,7 +9,7 @@ import { FREE_FIELDS, scalarIssue, truncateList } from "../import/documents/yaml
 
 export type YamlEntry = { readonly line: number; readonly value: Fields };
 /** What keeps a file from being read here, and where it is. */
-export type Obstacle = { readonly line: number; readonly what: string };
+export type YamlObstacle = { readonly line: number; readonly what: string };
 type Remark = { readonly start: number; readonly text: string };
 type Outline = { readonly starts: readonly number[]; readonly notes: readonly Remark[] };
 
@@ -27,7 +27,7 @@ const ANCHOR_OR_TAG = "an anchor, alias or tag";
  */
 export function plainEntries(
   text: string,
-  report?: (obstacle: Obstacle) => void,
+  report?: (obstacle: YamlObstacle) => void,
 ): { readonly entries: YamlEntry[]; readonly notes: string[] } | undefined {
   const entries: YamlEntry[] = [];
   const notes: string[] = [];
