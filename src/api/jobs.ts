@@ -28,6 +28,7 @@ import { checkSecrets } from "./routes/secrets.ts";
 import { etagOf, firstAnswer, updateJob } from "./routes/update-job.ts";
 import { jobQuery, type JobsQuery, type NewJobBody } from "./schemas.ts";
 import { givenInputs } from "./job-input/inputs.ts";
+import { holdRoutes } from "./routes/holds.ts";
 import { skipRoutes } from "./routes/skips.ts";
 import { refuseCopy } from "./job-input/every-node.ts";
 import { scheduleInWords } from "../schedule/words.ts";
@@ -37,7 +38,10 @@ import { jobFilterOf } from "./routes/list-filters.ts";
 import { jobGroupRoutes } from "./routes/job-groups.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
-  return [...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system), ...jobGroupRoutes(backend)];
+  return [
+    ...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system), ...holdRoutes(backend),
+    ...jobGroupRoutes(backend),
+  ];
 }
 
 function fixedRoutes(backend: Backend, system: System): readonly Route[] {

@@ -295,6 +295,7 @@ export type Asked = Pick<FastifyRequest, "params" | "headers" | "body" | "query"
 export function callOf(row: Route, request: Asked, caller: Requester, from: string): Call<unknown, unknown> {
   const params = request.params as Readonly<Record<string, string>>;
   const key = row.change ? idempotencyKey(request.headers["idempotency-key"]) : undefined;
+  const asked = withoutHold(request.query);
   const sent = request.body === NO_BODY ? null : request.body;
   return {
     body: request.body,
@@ -310,9 +311,14 @@ export function callOf(row: Route, request: Asked, caller: Requester, from: stri
       route: routeName(row),
       ...(key === undefined ? {} : { key }),
       // Of a list each chunk has its own.
-      ...(key === undefined || row.isList ? {} : { bodyHash: canonicalHash(params, request.query, bodyWithoutTrace(sent) ?? null) }),
+      ...(key === undefined || row.isList ? {} : { bodyHash: canonicalHash(params, asked, bodyWithoutTrace(sent) ?? null) }),
     },
   };
+}
+
+/** `hold` doesn't count for an Idempotency-Key. When an outbox repeats a row, later rows may have arrived since. */
+function withoutHold(query: unknown): unknown {
+  return isObject(query) && "hold" in query ? { ...query, hold: undefined } : query;
 }
 
 const paramFits: Readonly<Record<ParamName, (value: string) => boolean>> = {

@@ -205,10 +205,12 @@ export type PreviewItem = PreviewBody["schedules"][number];
 
 /** More lines than any list has. */
 const LINES_MAX = 1_000_000_000_000;
+const hold = optional(Type.Boolean({ description: "Start no attempt until the next request for this job that doesn't have hold" }));
 const creating = {
   if_exists: optional(Type.Enum(["keep", "replace"], { description: "What to do if the id is taken. A job without a time is due now" })),
   at_latest: optional(Type.String({ maxLength: 32, description: "How long replacements may postpone a one-off job, like 1m" })),
   declare_type: optional(Type.Boolean({ description: "With if_exists, accept a job type that no worker has offered yet" })),
+  hold,
 };
 export const createQuery = input(creating);
 export type CreateQuery = Static<typeof createQuery>;
@@ -308,6 +310,7 @@ export const deleteQuery = input({
   running: optional(Type.Enum(["leave", "cancel"])),
   dependants: optional(Type.Enum(["cancel"], { description: "Also delete the jobs that run after it" })),
   finished: optional(Type.Enum(["leave"], { description: "Leave a finished job alone, and respond with 404" })),
+  hold,
 });
 export const eventsQuery = input({ after: optional(Type.String({ maxLength: 64, description: "The id of the last event received" })) });
 export const activityQuery = input({ ...span, step_minutes: optional(Type.Integer({ minimum: 1, maximum: 1_440 })) });

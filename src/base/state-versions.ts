@@ -61,7 +61,7 @@ export const introducedIn = {
   wakeAnyWait: 5,
   /** A group's items can be cancelled, and its summary can run again. */
   groupActions: 5,
-  /** Several changes to one job apply together, before it can start. */
+  /** A job can be on hold between its outbox rows, and any caller can wait for a row's result. */
   orderedChanges: 5,
 } as const;
 

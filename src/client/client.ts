@@ -37,6 +37,7 @@ import type {
 import type { JobDiff, JobRevisions } from "../protocol/revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
 import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
+import { holdCalls } from "./holds.ts";
 import { resultCalls } from "./results.ts";
 import { backupCalls } from "./backups.ts";
 import { BACKUP_JOB } from "../definition/backup-job.ts";
@@ -156,7 +157,7 @@ function jobCalls(caller: Caller, json: Json, system: System) {
       const { running, dependants, finished } = options ?? {};
       return change<Changed<"cancelled">>("DELETE", path(jobId, queryOf({ running, dependants, finished })), options);
     },
-    ...resultCalls(json, queryOf),
+    ...resultCalls(json, queryOf), ...holdCalls(json),
     /** Which jobs it runs after and which run after it, and so on. */
     graph: (jobId: string, read: ReadOptions = {}) => json<JobGraph>({ method: "GET", path: path(jobId, `/graph${queryOf(read)}`) }),
     /** Lists job types with their runs and workers. */

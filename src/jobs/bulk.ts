@@ -4,7 +4,7 @@
 //
 //   u8 form, u32 jobs, u16 schedules, u16 classes, their texts; per job: f64 first due time, f64 anchor or instant, u16 schedule
 //   (0: one-shot, else its text's place + 1), u16 class, u8 paused; then per job its id and its spec, each with its length
-// Form 2, from state version 4 on, ends with its mode: u8 bits (1: replace, else keep; 2: declares types), f64 at_latest or -1.
+// Form 2, from state version 4 on, ends with its mode: u8 bits (1: replace, else keep; 2: declares types; 4: hold), f64 at_latest or -1.
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { hashBytes } from "../base/checksum.ts";
@@ -119,14 +119,15 @@ export type CreateMode = {
   /** How long replacements may postpone a one-off job. */
   readonly atLatestMs?: number | undefined;
   readonly declaresType?: boolean | undefined;
+  readonly hold?: boolean | undefined;
 };
 
 /** Returns a copy of the batch that carries the mode. */
-export function withMode(batch: Uint8Array, { ifExists, atLatestMs = -1, declaresType }: CreateMode): Uint8Array<ArrayBuffer> {
+export function withMode(batch: Uint8Array, { ifExists, atLatestMs = -1, declaresType, hold }: CreateMode): Uint8Array<ArrayBuffer> {
   const copy = new Uint8Array(batch.length + MODE_BYTES);
   copy.set(batch);
   copy[0] = MODE_FORMAT;
-  copy[batch.length] = (ifExists === "replace" ? 1 : 0) | (declaresType ? 2 : 0);
+  copy[batch.length] = (ifExists === "replace" ? 1 : 0) | (declaresType ? 2 : 0) | (hold ? 4 : 0);
   new DataView(copy.buffer).setFloat64(batch.length + 1, atLatestMs, true);
   return copy;
 }
@@ -139,7 +140,8 @@ function takeTexts(input: ByteReader, count: number): string[] {
 
 function takeMode(input: ByteReader): CreateMode {
   const [bits, ms] = [input.u8(), input.f64()];
-  return { ifExists: bits & 1 ? "replace" : "keep", atLatestMs: ms >= 0 ? Math.floor(ms) : undefined, declaresType: (bits & 2) !== 0 };
+  const flags = { declaresType: (bits & 2) !== 0, ...((bits & 4) !== 0 && { hold: true }) };
+  return { ifExists: bits & 1 ? "replace" : "keep", atLatestMs: ms >= 0 ? Math.floor(ms) : undefined, ...flags };
 }
 
 /** A batch as it is read: views into its bytes. Throws PawlError("invalid") for what is no batch. */

@@ -63,6 +63,7 @@ export const commandKind = {
   adopt: 99,
   wakeJob: 120,
   summarize: 121,
+  release: 110,
 } as const;
 
 export type * from "./commandtypes.ts";
@@ -276,7 +277,7 @@ function encodeUpkeep(out: ByteWriter, command: Upkeep): void {
 type Long = Extract<Command, { kind: "begin" | "step" | "finish" }>;
 type Small =
   | Long | Extract<Command, { kind: "triggerWith" | "skip" | "storeSteps" | "wake" | "pod" | "adopt" | "wakeJob" | "summarize" }>
-  | Extract<Command, { kind: "calendar" | "cancel" | "pause" | "resume" | "trigger" | "cancelExecution" | "grow" }>;
+  | Extract<Command, { kind: "calendar" | "cancel" | "release" | "pause" | "resume" | "trigger" | "cancelExecution" | "grow" }>;
 
 function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: "copies" }>): void {
   if (command.kind === "copies" || command.kind === "adopt") return out.string(command.text);
@@ -293,10 +294,12 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
   if (command.kind === "calendar") return [command.name, command.by, command.text].forEach((text) => out.string(text));
   putRef(out, command.ref);
   if (command.kind === "cancel") {
-    out.u8((command.cancelRunning ? 1 : 0) | (command.cancelDependants ? 2 : 0) | (command.leavesFinished ? 4 : 0));
+    const hold = command.hold ? 8 : 0;
+    out.u8((command.cancelRunning ? 1 : 0) | (command.cancelDependants ? 2 : 0) | (command.leavesFinished ? 4 : 0) | hold);
     out.string(command.jobId);
   }
   if (command.kind === "triggerWith" || command.kind === "skip") out.string(command.text);
+  if (command.kind === "release") out.string(command.jobId);
   if (command.kind === "resume") out.f64(command.nextDueMs);
   if (command.kind === "pause" || command.kind === "resume") out.bytes(command.specJson);
 }

@@ -6,8 +6,8 @@ import type { AttachFields, NodeUpFields } from "./attach.ts";
 import type { AuditEvent, Book } from "./auditrecord.ts";
 import type { StepFields } from "./operationitems.ts";
 
-/** Hashes of an Idempotency-Key and its request body. `nameScope` scopes the key to the caller's name: see keyForLog(). */
-export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string };
+/** Hashes of an Idempotency-Key and its body. `nameScope` scopes the key to the caller's name, `sharedScope` to nobody: see keyForLog(). */
+export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string; readonly sharedScope?: string };
 
 /** Who requested a change. `number` is 0 for the admin token. Their rights were checked as of log index `index`. */
 export type Actor = {
@@ -77,7 +77,9 @@ export type Command =
       readonly cancelRunning: boolean;
       readonly cancelDependants?: boolean | undefined;
       readonly leavesFinished?: boolean | undefined;
+      readonly hold?: boolean | undefined;
     }
+  | { readonly kind: "release"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly jobId: string }
   | { readonly kind: "pause"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly specJson: Uint8Array }
   | {
       readonly kind: "resume";

@@ -67,7 +67,11 @@ export type EndedFacts = {
   readonly ordinal: number;
   /** How that record ended, where `status` doesn't say: a schedule is "completed" even if its last run failed. From version 3 on. */
   readonly lastEnding?: number | undefined;
+  /** It was cancelled with `hold=true` (apply/holding.ts). */
+  readonly isOnHold?: boolean;
 };
+
+const ON_HOLD_FORMAT = 2;
 
 export function encodeEnded(ended: Ended): Uint8Array {
   writeFacts(scratch, ended);
@@ -87,8 +91,8 @@ export function encodeEndedNow(facts: EndedFacts, definition: Definition): Uint8
   return scratch.copy();
 }
 
-function writeFacts(out: ByteWriter, { status, revision, lastScheduledAtMs, endedAtMs, ordinal }: EndedFacts): void {
-  out.u8(1);
+function writeFacts(out: ByteWriter, { status, revision, lastScheduledAtMs, endedAtMs, ordinal, isOnHold }: EndedFacts): void {
+  out.u8(isOnHold === true ? ON_HOLD_FORMAT : 1);
   out.string(status);
   out.u32(revision);
   out.f64(lastScheduledAtMs);
@@ -98,9 +102,9 @@ function writeFacts(out: ByteWriter, { status, revision, lastScheduledAtMs, ende
 
 export function decodeEnded(value: Uint8Array): Ended {
   const input = new ByteReader(value);
-  input.u8();
+  const isOnHold = input.u8() === ON_HOLD_FORMAT;
   const what = { status: input.string(), revision: input.u32(), lastScheduledAtMs: input.f64(), endedAtMs: input.f64() };
-  const ended = { ...what, ordinal: input.u48(), definition: input.bytes() };
+  const ended = { ...what, ordinal: input.u48(), definition: input.bytes(), ...(isOnHold && { isOnHold }) };
   return input.left === 0 ? ended : { ...ended, lastEnding: input.u8() };
 }
 

@@ -29,6 +29,8 @@ export type Reply =
       /** Of a batch of jobs. */
       readonly refused?: readonly RefusedJob[];
       readonly existing?: readonly ExistingJob[];
+      /** Every job was refused, so its Idempotency-Key stays free, as after any other refusal. */
+      readonly isVoid?: true;
       /** The name under which `pawl apply` manages the job. */
       readonly managedBy?: string;
       readonly repeats?: RepeatedWork;

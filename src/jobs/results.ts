@@ -1,6 +1,7 @@
 // Types for waiting on a job's result, and the text form of a receipt.
 
 import { PawlError } from "../base/errors.ts";
+import type { KeyUse } from "./commandtypes.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
 
 /** Identifies one request with `if_exists=replace`. */
@@ -19,7 +20,15 @@ export type Receipt = {
  * A job that a caller is waiting for. `seen` identifies the last progress report that the caller received. If `seen` is absent, new
  * progress doesn't end the wait.
  */
-export type AwaitedJob = { readonly jobId: string; readonly receipt?: Receipt | undefined; readonly seen?: string | undefined };
+export type AwaitedJob = {
+  readonly jobId: string;
+  readonly receipt?: Receipt | undefined;
+  readonly seen?: string | undefined;
+  readonly row?: OutboxRow;
+};
+
+/** An outbox row that may not have been sent yet. Only a `set` has a key. */
+export type OutboxRow = { readonly writtenAtMs: number; readonly key: KeyUse | undefined };
 
 export type OutcomeView = {
   readonly done: boolean;

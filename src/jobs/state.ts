@@ -52,6 +52,7 @@ import { countAt, countRunning } from "./tables/occupancy.ts";
 import { checkVersion, ownVersions, rulesOf } from "./versions.ts";
 import type { Versions } from "./versions.ts";
 import { afterEndOf } from "../definition/afterend.ts";
+import { Holds } from "./tables/holds.ts";
 import { Skips } from "./tables/skips.ts";
 import { EveryNodeTable } from "./tables/everynode.ts";
 import { Streaks } from "./tables/streaks.ts";
@@ -131,6 +132,7 @@ export class State {
   readonly alerts: Alerts;
   readonly principals: Principals;
   readonly calendars: Calendars;
+  readonly holds: Holds;
   readonly skips: Skips;
   readonly streaks: Streaks;
   readonly steps: StepLogs;
@@ -221,6 +223,7 @@ export class State {
     this.alerts = new Alerts(this.cold);
     this.principals = new Principals(this.cold);
     this.calendars = new Calendars(this.cold);
+    this.holds = new Holds(this.cold);
     this.skips = new Skips(this.cold);
     this.streaks = new Streaks(this.cold);
     this.steps = new StepLogs(this.cold);
@@ -393,6 +396,7 @@ export class State {
       [coldKeys.operations, (_, value) => operations.restore(value)],
       [coldKeys.calendars, (_, value) => calendars.restore(value)],
       [coldKeys.refreshes, (_, value) => calendars.restoreRefresh(value)],
+      [coldKeys.holds, (key) => this.holds.jobs.add(number(key))],
       [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
       [coldKeys.streaks, (key, value) => this.streaks.restore(number(key), value)],
       [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],

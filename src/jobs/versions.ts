@@ -48,6 +48,7 @@ export const ownVersions: Versions = {
     .set(commandKind.storeSteps, 4).set(commandKind.wake, 4)
     .set(commandKind.pod, 4).set(commandKind.adopt, 4)
     .set(commandKind.wakeJob, introducedIn.wakeAnyWait).set(commandKind.summarize, introducedIn.groupActions)
+    .set(commandKind.release, introducedIn.orderedChanges)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
     .set(planType.paused, introducedIn.lifeCycleRules),
@@ -117,6 +118,8 @@ export function newContainerField(jobType = "container", payload: unknown = null
   return found && { version: found[1], field: `payload.${found[0]}` };
 }
 
+const holding: Need = { version: introducedIn.orderedChanges, field: "hold" };
+
 /** The newest thing in a change, of whatever nodes ask each other; undefined when each version has all of it. */
 export function neededBy(change: Change | { readonly kind: "membership" | "transfer" }): Need | undefined {
   const needs: Need[] = [];
@@ -131,6 +134,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") {
     needs.push({ version: 2, field: "job_id", value: change.kind });
   }
+  if (change.kind === "release" || (change.kind === "cancel" && change.hold === true)) return holding;
   if (change.kind === "cancel" && change.finished !== undefined) needs.push({ version: 4, field: "finished" });
   const usesSteps = change.kind === "store_steps" || change.kind === "wake" || (change.kind === "redrive" && change.steps !== undefined);
   if (usesSteps) needs.push({ version: 4, field: "steps" });
@@ -170,7 +174,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "record") needs.push({ version: 2, field: "audit" });
   if (change.kind === "create_many") {
     const bulk = new Bulk(change.batch);
-    if (bulk.mode !== undefined) return { version: 4, field: "if_exists" };
+    if (bulk.mode !== undefined) return bulk.mode.hold === true ? holding : { version: 4, field: "if_exists" };
     for (let i = 0; i < bulk.count; i++) needs.push(...needsOf(bulk.spec(i)));
   }
   return needs.reduce<Need | undefined>((newest, need) => (newest && newest.version >= need.version ? newest : need), undefined);

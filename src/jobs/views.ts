@@ -1,6 +1,7 @@
 // Owns: the shapes in which the replicated state is asked and answered: changes, queries and views. Plain data that crosses
 // threads and nodes; src/api turns it into JSON, src/cluster answers it. Instants in milliseconds, absent ones undefined.
 
+import type { HoldsAnswer, HoldsQuery } from "./views/holds.ts";
 import type { Aside, Checkpoint, News, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
 import type { Actor } from "./command.ts";
@@ -67,9 +68,9 @@ type Asked =
   | { readonly kind: "update"; readonly jobId: string; readonly patch: JobPatch; readonly from?: JobVersion | undefined }
   /** `dependants`: those that run after it go too, else it is refused while there are any. */
   | ({ readonly kind: "cancel"; readonly jobId: string; readonly running: "leave" | "cancel" } &
-      { readonly dependants?: "cancel" | undefined; readonly finished?: "leave" | undefined })
+      { readonly dependants?: "cancel" | undefined; readonly finished?: "leave" | undefined; readonly hold?: boolean | undefined })
   | { readonly kind: "pause"; readonly jobId: string } | { readonly kind: "resume"; readonly jobId: string }
-  | TriggerChange | SkipChange | RunChange
+  | { readonly kind: "release"; readonly jobId: string } | TriggerChange | SkipChange | RunChange
   /** An alert forgets what happens until then; 0 ends that. */
   | { readonly kind: "mute"; readonly jobId: string; readonly untilMs: number }
   /**
@@ -166,7 +167,7 @@ type Question =
   /** The same, by error. */
   | ({ readonly kind: "failures"; readonly filter: DeadLetterQuery } & Within)
   | { readonly kind: "alerts" } | { readonly kind: "backups" }
-  | ManagedQuestion | ResultQuestion | EndedQuestion
+  | ManagedQuestion | ResultQuestion | EndedQuestion | HoldsQuery
   | ({ readonly kind: "operations"; readonly number?: number | undefined } & Within)
   | ({ readonly kind: "due_times" } & DueTimesAsked)
   | { readonly kind: "namespaces" }
@@ -477,7 +478,7 @@ export type Answer =
   | ({ readonly kind: "failures"; readonly count: number } & FailureSummary)
   | { readonly kind: "alerts"; readonly alerts: readonly AlertView[] }
   | { readonly kind: "backups"; readonly status: BackupStatus | undefined }
-  | ManagedAnswer | ResultAnswer | EndedAnswer
+  | ManagedAnswer | ResultAnswer | EndedAnswer | HoldsAnswer
   | { readonly kind: "operations"; readonly operations: readonly OperationView[] }
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }
   | { readonly kind: "namespaces"; readonly namespaces: readonly NamespaceView[] }

@@ -56,6 +56,7 @@ const jobActions: Readonly<Partial<Record<Change["kind"], readonly [action: stri
   cancel: ["job.cancel", "jobs:write"],
   pause: ["job.pause", "jobs:write"],
   resume: ["job.resume", "jobs:write"],
+  release: ["job.release", "jobs:write"],
   trigger: ["job.trigger", "jobs:trigger"],
   wake_job: ["job.wake", "jobs:trigger"],
   summarize: ["job.summarize", "jobs:trigger"],

@@ -110,7 +110,7 @@ export function planChange(
   const updated = command.kind === "update" ? command.specJson : afterAction(state, command.kind);
   // A repeated request pauses nothing, so it must not make the job miss a run.
   if (updated === "paused" && key !== undefined && seenKey(state, key) !== undefined) return { settle: undefined, command };
-  const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
+  const settle = job === 0 || change.kind === "release" ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
   return { settle, command };
 }
 
@@ -146,8 +146,10 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
     case "cancel":
       return {
         kind: "cancel", key, ref, jobId: change.jobId, cancelRunning: change.running === "cancel",
-        cancelDependants: change.dependants === "cancel", leavesFinished: change.finished === "leave",
+        cancelDependants: change.dependants === "cancel", leavesFinished: change.finished === "leave", hold: change.hold,
       };
+    case "release":
+      return { kind: "release", key, ref, jobId: change.jobId };
     case "replace":
       return { ...createCommand(state, change.jobId, change.spec, key, nowMs), kind: "replace", ref };
     case "mute":

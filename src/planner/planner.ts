@@ -14,7 +14,7 @@
 // (P7) When there is no slot left a plan is over. What needs none, since it was missed or is to be queued, is asked for all the time, but
 //      not in each plan: with a thousand queues that wait, most of the leader's time would go there.
 
-import { isFull, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
+import { isFull, isOnHold, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
 import type { Obstacle } from "../jobs/apply/admission.ts";
 import { ResultCursor } from "../jobs/items.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
@@ -359,7 +359,7 @@ export class Planner {
     const ahead = slot === 0 ? 0 : runAhead(state, slot);
     if (slot !== 0) return runsMost(state, slot, line.shared) || (ahead !== 0 && this.inFlight[state.itemOfLive(ahead)] === 0);
     const { spec } = line.shared;
-    if (awaitsReplaced(state, item)) return true;
+    if (isOnHold(state, item) || awaitsReplaced(state, item)) return true;
     if (state.version === 1 || !isFull(state, item, spec)) return false;
     return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.servedSinceMs(line.shared, item);
   }
@@ -453,7 +453,7 @@ export class Planner {
     let oldest = jobs.liveHead[job] as number;
     while (stops && live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
     const startedAtMs = live.startedAtMs[oldest] as number;
-    if (live.isReplaced(oldest)) return this.park(line);
+    if (live.isReplaced(oldest) || isOnHold(this.state, job)) return this.park(line);
     const isOvertaken = stops && startedAtMs !== 0 && this.book.missed(job, dueMs, nowMs).lastMs > startedAtMs;
     if (!isOvertaken || live.state[oldest] === liveState.cancelling) return this.park(line);
     this.writer.yield(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs);

@@ -49,6 +49,7 @@ export const auditLabels: Readonly<Record<string, string>> = {
   "job.trigger": "ran",
   "job.wake": "woke",
   "job.summarize": "asked for a new summary from",
+  "job.release": "released the hold on",
   "job.skip": "skipped a run of",
   "job.unskip": "restored a skipped run of",
   "job.backfill": "backfilled",

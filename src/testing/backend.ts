@@ -5,7 +5,7 @@ import { PawlError } from "../base/errors.ts";
 import { version } from "../base/version.ts";
 import { answerFor } from "../cluster/overview.ts";
 import type { Answered, Change, ChangeOrigin, ChangeReply, Query } from "../jobs/views.ts";
-import { actorOf, keyOf } from "../threads/requester.ts";
+import { actorOf, keyOf } from "../api/requester.ts";
 import type { Executor } from "../worker/executor.ts";
 import { checkReferences } from "../worker/secrets/references.ts";
 import type { Vault } from "../worker/secrets/vault.ts";

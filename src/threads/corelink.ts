@@ -29,7 +29,7 @@ import { decodeChunk } from "../storage/state/copychunk.ts";
 import type { Chunk } from "../storage/state/copychunk.ts";
 import type { System } from "../system.ts";
 import type { RefusedSteps } from "../handler/step-batches.ts";
-import { actorOf, keyOf } from "./requester.ts";
+import { actorOf, keyOf } from "../api/requester.ts";
 import { findOutput } from "./outputsearch.ts";
 import type { FoundOutput, OutputSources } from "./outputsearch.ts";
 import type { Investigate } from "../worker/alerts/context.ts";

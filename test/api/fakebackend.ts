@@ -122,6 +122,7 @@ export class FakeBackend implements Backend {
     }
     if (change.kind === "create_many") return this.applyMany(change.batch);
     if (change.kind === "cancel_execution") return { status: "cancelling", executionId: change.executionId, index };
+    if (change.kind === "release") return { status: "changed", index };
     if (change.kind === "wake") return { status: "woken", index };
     if (change.kind === "save" || change.kind === "store_steps" || change.kind === "pod") return { status: "saved", index };
     if (change.kind === "lower_clock") return { status: "lowered", index };
@@ -282,6 +283,7 @@ export class FakeBackend implements Backend {
       const pending = { done: false, status: "scheduled", seen: "" } as const;
       return { kind: "results", outcomes: query.jobs.map(({ jobId }, index) => ({ index, jobId, ...pending })) };
     }
+    if (query.kind === "holds") return { kind: "holds", jobIds: [] };
     if (query.kind === "stop_waiting") return { kind: "stop_waiting" };
     if (query.kind === "ended_tokens") return { kind: "ended_tokens", idSpace: "c", ended: [] };
     if (query.kind === "audit") return { kind: "audit", page: { items: [] } };

@@ -275,3 +275,41 @@ test("H28e: a job that finished under a clock that was ahead is refused, because
   play.machine.clockMs = NOON;
   assert.equal(play.submit(play.once("new")), "conflict");
 });
+
+test("H28i: a job on hold starts nothing, and every way out ends the hold", () => {
+  const restored = { kind: "restored", reason: "forced", clusterId: "other", atMs: NOON, catchUp: true, tokenFloor: 1_000 } as const;
+  const ways: ((play: Sets) => unknown)[] = [
+    (play) => play.submit(play.once("a")),
+    (play) => play.submit(play.once("b"), keep),
+    (play) => play.ask({ kind: "release", jobId: "j" }),
+    (play) => play.ask({ kind: "resume", jobId: "j" }),
+    ({ machine }) => [machine.entry([restored]), machine.up("a")],
+  ];
+  for (const end of ways) {
+    const play = new Sets();
+    play.submit(play.once("a"), { ...replace, hold: true });
+    assert.equal(play.submit(play.once("x", 0, { jobType: "http" })), "exists");
+    assert.deepEqual([play.running(), play.machine.restarted().state.holds.jobs.size], [[], 1]);
+    end(play);
+    assert.deepEqual(play.running(), ["a"], String(end));
+  }
+  assert.equal(upgradePending(4, batchOf({ ...keep, hold: true }))?.field, "hold");
+});
+
+test("H28i: a hold stops retries and copies, and leaves with its job", () => {
+  const play = new Sets();
+  const hold = { ...keep, hold: true };
+  play.submit(play.once("a"));
+  play.running();
+  play.submit(play.once("b"), hold);
+  play.end("completed");
+  play.submit(play.once("c"), keep, "next");
+  assert.deepEqual([play.running(), play.machine.state.holds.jobs.size], [["c"], 0]);
+  play.submit(play.once("d"), hold, "next");
+  play.machine.result(play.machine.only("next"), "failed", play.machine.clockMs + 1);
+  play.submit(play.once("e", 0, { everyNode: true }), hold, "all");
+  play.keep();
+  assert.deepEqual(play.running(), []);
+  for (const jobId of ["next", "all"]) play.ask({ kind: "release", jobId });
+  assert.deepEqual(new Set(play.running()), new Set(["c", "e"]));
+});

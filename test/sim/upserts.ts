@@ -6,7 +6,9 @@
 // - A run that was replaced either completes or is cancelled.
 // - Failed attempts count across replaced runs, and three in a row are reported.
 // - A job that is submitted with `keep` is created once, however often it is submitted.
+// - No attempt starts between an upsert with `hold` and the next upsert without it, or a resume.
 
+import { supports } from "../../src/base/state-versions.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import type { Replies } from "../../src/jobs/apply/apply.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -29,7 +31,7 @@ const AT_LATEST_MS = 900;
 const TIDY_ROUNDS = 25;
 const ids = ["a", "b", "c"].map((name) => `${NAMESPACE}-${name}`);
 
-type LoggedSet = { readonly tag: string; readonly atMs: number };
+type LoggedSet = { readonly tag: string; readonly atMs: number; readonly hold: boolean };
 type Account = {
   last: LoggedSet;
   /** The time of the earliest upsert that hasn't been followed by a run yet, or 0 if there is none. */
@@ -38,12 +40,22 @@ type Account = {
   latestMs: number;
   /** The run whose attempt is in progress, or 0. */
   running: number;
+  isOnHold?: boolean;
   /** Failed attempts since a run last completed or failed for good. */
   failures: number;
 };
 
 export class Upserts {
-  readonly counts = { starts: 0, setsWhileRunning: 0, replacedFailures: 0, deadlines: 0, deletedWhileRunning: 0, kept: 0, streaks: 0 };
+  readonly counts = {
+    starts: 0,
+    setsWhileRunning: 0,
+    replacedFailures: 0,
+    deadlines: 0,
+    deletedWhileRunning: 0,
+    kept: 0,
+    dueOnHold: 0,
+    streaks: 0,
+  };
   private readonly state: State;
   private readonly accounts = new Map<string, Account>();
   private readonly replaced = new Set<number>();
@@ -74,7 +86,10 @@ export class Upserts {
     if (world.chance(0.15)) return { kind: world.chance(0.15) ? "pause" : "resume", jobId };
     if (world.chance(0.1)) return batchOf({ ifExists: "keep" }, [`${NAMESPACE}-kept-${this.made >> 6}`, this.draw(world)]);
     const jobs = [jobId, ...(world.chance(0.2) ? [world.pick(ids)] : [])].map((id) => [id, this.draw(world)] as const);
-    return batchOf({ ifExists: "replace", atLatestMs: AT_LATEST_MS }, ...jobs);
+    return batchOf(
+      { ifExists: "replace", atLatestMs: AT_LATEST_MS, hold: supports(this.state, "orderedChanges") && this.made % 5 === 0 },
+      ...jobs,
+    );
   }
 
   private draw(world: World): JobSpec {
@@ -137,7 +152,11 @@ export class Upserts {
       const { refused = [], existing = [] } = reply?.kind === "done" ? reply : {};
       demand(reply?.kind === "done" && refused.every(({ code }) => code === "capacity"), "I31", `a set got ${JSON.stringify(reply)}`);
       this.counts.kept += existing.filter(({ status }) => status === "kept").length;
-      const all = Array.from({ length: bulk.count }, (_, place) => ({ tag: bulk.spec(place).description, atMs: bulk.baseMs(place) }));
+      const all = Array.from({ length: bulk.count }, (_, place) => ({
+        tag: bulk.spec(place).description,
+        atMs: bulk.baseMs(place),
+        hold: bulk.mode?.hold === true,
+      }));
       return bulk.mode.ifExists === "keep" ? [] : all.filter((_, place) => !refused.some((each) => each.at === place));
     });
   }
@@ -146,6 +165,8 @@ export class Upserts {
     const account = this.accounts.get(jobId) ?? { last, owedSinceMs: 0, latestMs: 0, running: 0, failures: 0 };
     this.accounts.set(jobId, account);
     account.last = last;
+    account.isOnHold = last.hold;
+    this.counts.dueOnHold += Number(last.hold && dueMs <= atMs);
     account.owedSinceMs ||= atMs;
     account.latestMs = account.owedSinceMs + AT_LATEST_MS;
     // Allow 5 ms of slack. Each due time of a job must be later than the previous due time, so every run that this log entry created can
@@ -159,6 +180,7 @@ export class Upserts {
 
   private event(jobId: string, account: Account, event: StoredEvent): void {
     const { type, sequence } = event;
+    if (type === "job.resumed") account.isOnHold = false;
     if (type === "execution.started") return this.started(jobId, account, event);
     if (type === "job.cancelled") account.owedSinceMs = 0;
     if (type === "job.cancelled" && account.running !== 0) this.counts.deletedWhileRunning++;
@@ -172,6 +194,7 @@ export class Upserts {
   private started(jobId: string, account: Account, { job, sequence, atMs }: StoredEvent): void {
     const { live } = this.state;
     const { last, latestMs, running } = account;
+    demand(account.isOnHold !== true, "I31", `${jobId} starts while it is on hold`);
     demand(running === 0, "I31", `two attempts of ${jobId} overlap`);
     demand(atMs >= Math.min(last.atMs, latestMs), "I31", `${jobId} starts early`);
     const definition = findDefinition(this.state, job, live.version[live.find(sequence)] as number);

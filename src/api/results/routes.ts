@@ -2,8 +2,10 @@
 // number of open requests. It also ends a request if the caller disconnects, or if this node can no longer receive results.
 
 import { PawlError } from "../../base/errors.ts";
+import { parseOutboxReceipt } from "../../base/outbox-receipts.ts";
 import { parseDuration } from "../../base/time.ts";
 import { parseReceipt, type AwaitedJob, type IndexedOutcome, type ResultsQuery } from "../../jobs/results.ts";
+import type { ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { System, Timer } from "../../system.ts";
@@ -14,6 +16,7 @@ import { FairShare } from "../http/fair-share.ts";
 import { statusOf } from "../present.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
+import { keyOf } from "../requester.ts";
 import { outcomeResponse, resultQuery, resultsRequest, resultsResponse } from "./schemas.ts";
 
 /** `access` and `connections` are optional, because a simulated cluster has no credentials or connections. */
@@ -33,9 +36,11 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
     query: resultQuery,
     answers: { 200: outcomeResponse },
     handle: async (call) => {
-      const jobs = [awaitedJob(call.param("job_id"), call.query, "receipt")];
+      const jobs = [awaitedJob(call.param("job_id"), call.query, "receipt", call.origin)];
       const [outcome] = await polls.ask(call, { jobs, waitMs: waitMsOf(call.query.wait), onlyNews: false });
       if (outcome !== undefined && outcome.status !== "not_found") return { body: presentOutcome(outcome) };
+      // The job of an outbox row doesn't exist until the row is sent, and the caller should keep waiting for it.
+      if (outcome?.done === false && waitMsOf(call.query.wait) > 0) return { body: presentOutcome({ ...outcome, status: "scheduled" }) };
       throw new PawlError("not_found", `there is no job ${call.param("job_id")}`, { field: "job_id" });
     },
   });
@@ -46,7 +51,7 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
     body: resultsRequest,
     answers: { 200: resultsResponse },
     handle: async (call) => {
-      const jobs = call.body.jobs.map((job, index) => awaitedJob(job.job_id, job, `jobs.${index}.receipt`));
+      const jobs = call.body.jobs.map((job, index) => awaitedJob(job.job_id, job, `jobs.${index}.receipt`, call.origin));
       const outcomes = await polls.ask(call, { jobs, waitMs: waitMsOf(call.body.wait), onlyNews: true });
       return { body: { results: outcomes.map((outcome) => ({ index: outcome.index, ...presentOutcome(outcome) })) } };
     },
@@ -54,7 +59,15 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
   return { routes: [one, many], close: () => polls.endAll("this node is stopping; try another node") };
 }
 
-function awaitedJob(jobId: string, { receipt, seen }: { readonly receipt?: string; readonly seen?: string }, field: string): AwaitedJob {
+function awaitedJob(
+  jobId: string,
+  { receipt, seen }: { readonly receipt?: string; readonly seen?: string },
+  field: string,
+  origin: ChangeOrigin,
+): AwaitedJob {
+  const row = parseOutboxReceipt(receipt);
+  const key = row?.isKey === true ? keyOf({ ...origin, route: `POST ${PREFIX}/jobs`, key: receipt }) : undefined;
+  if (row !== undefined) return { jobId, seen, row: { writtenAtMs: row.writtenAtMs, key } };
   return { jobId, seen, receipt: receipt === undefined ? undefined : parseReceipt(receipt, field) };
 }
 

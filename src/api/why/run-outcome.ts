@@ -1,5 +1,6 @@
 // Explains the outcome or current status of a run.
 
+import { ON_HOLD } from "../../jobs/views/waiting.ts";
 import { awaitsUpgrade, wasNeverStarted } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
@@ -236,7 +237,10 @@ function afterWaiting(text: string): string {
 }
 
 const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"], pod?: ExecutionView["pod"]) => string>> = {
-  self: ({ jobId }) => `\`pawl job history ${jobId}\` shows what is running; \`pawl execution cancel\` stops a run`,
+  self: ({ jobId, waitingFor }) =>
+    waitingFor?.text === ON_HOLD.text
+      ? `start the outbox's sender; \`pawl job resume ${jobId}\` ends the hold without it`
+      : `\`pawl job history ${jobId}\` shows what is running; \`pawl execution cancel\` stops a run`,
   key: () => "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run that holds the key",
   queue: (job) => `\`pawl queue set ${queueOf(job)} --max-concurrent\` changes the concurrency limit`,
   rate: (job) => `\`pawl queue set ${queueOf(job)} --rate\` changes the rate limit`,

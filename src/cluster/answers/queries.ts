@@ -5,6 +5,7 @@
 // (U2) Live executions and jobs by status are found through their own tables and rows, by type and time through columns; definitions
 //      are read only of what is answered.
 
+import { listHolds } from "../../jobs/views/holds.ts";
 import { executionId, parseExecutionId, tokenText } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
@@ -136,6 +137,8 @@ export class Queries {
       case "stop_waiting":
         this.results.stop(query.waitId);
         return { kind: "stop_waiting" };
+      case "holds":
+        return listHolds(this.state, query);
       case "ended_tokens":
         return endedTokens(this.state, query.tokens);
       case "nodes":

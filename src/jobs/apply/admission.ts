@@ -85,6 +85,11 @@ export function isDeleted(state: State, slot: number): boolean {
   return supports(state, "lifeCycleRules") && state.jobs.has(state.live.job[slot] as number, jobFlags.deleted);
 }
 
+/** Whether a request with `hold=true` has announced another change to the job, or to the every-node job that it is a copy of (H28i). */
+export function isOnHold({ holds, everyNode }: State, job: number): boolean {
+  return holds.jobs.size > 0 && holds.jobs.has(everyNode.copies.get(job)?.parent ?? job);
+}
+
 export function runningOf(state: State, job: number): number {
   let running = 0;
   for (let slot = state.jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) {
@@ -105,7 +110,7 @@ export function runsOfParent({ version, everyNode, jobs }: State, job: number, s
 /** Whether the job's own concurrency limit keeps this execution from starting. */
 export function runsMost(state: State, slot: number, { isStrict, spec }: ShardClass): boolean {
   const job = state.live.job[slot] as number;
-  if (awaitsReplaced(state, job)) return true;
+  if (isOnHold(state, job) || awaitsReplaced(state, job)) return true;
   if (spec.everyNode && runsOfParent(state, job, spec) >= ownMax(spec)) return true;
   if (isStrict) return (state.jobs.running[job] as number) + sleepersAhead(state, slot, spec) >= ownMax(spec);
   return (

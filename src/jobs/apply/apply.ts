@@ -3,6 +3,7 @@
 // (A1) Each item is checked against the row it was computed from; a stale one has no effect (H1).
 // (A2) The clock never goes back by an entry's header, only by a command (H13).
 
+import { applyRelease } from "./holding.ts";
 import type { ByteReader } from "../../base/bytes.ts";
 import { assert, unreachable } from "../../base/errors.ts";
 import { commandKind, commandsOf, readHeader, takeKey } from "../command.ts";
@@ -58,6 +59,7 @@ const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.cancel, applyCancel],
   [commandKind.pause, applyPause],
   [commandKind.resume, applyResume],
+  [commandKind.release, applyRelease],
   [commandKind.trigger, applyTrigger],
   [commandKind.triggerWith, applyTriggerWith],
   [commandKind.skip, applySkip],
@@ -158,7 +160,7 @@ function applyKeyed(state: State, index: number, handler: Keyed, body: ByteReade
     if (keysAreFull(state)) return refused("overloaded", "too many Idempotency-Keys this hour; retry later or without a key");
   }
   const reply = handler(state, body, index);
-  if (key && reply.kind === "done") rememberKey(state, key, reply);
+  if (key && reply.kind === "done" && !reply.isVoid) rememberKey(state, key, reply);
   return reply;
 }
 

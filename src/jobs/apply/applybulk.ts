@@ -4,7 +4,7 @@
 
 import { ByteReader } from "../../base/bytes.ts";
 import { calendarProblem } from "./applycalendars.ts";
-import { copier, notAnInstant } from "./applychanges.ts";
+import { copier, findJob, notAnInstant } from "./applychanges.ts";
 import { hashText } from "../../base/checksum.ts";
 import { Bulk } from "../bulk.ts";
 import { splitText, untimedIn, parseClass } from "../../definition/stored.ts";
@@ -18,13 +18,27 @@ import { tie, tieProblem } from "./linking.ts";
 import type { ExistingJob, RefusedJob, Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
+import { setHold } from "./holding.ts";
 import { applyUpserts } from "./upsert.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 
 export function applyCreateMany(state: State, body: ByteReader, index: number): Reply {
   const bulk = new Bulk(body.bytes());
-  if (bulk.mode?.ifExists === "replace") return applyUpserts(state, bulk, index);
+  const reply = bulk.mode?.ifExists === "replace" ? applyUpserts(state, bulk, index) : createAll(state, bulk, index);
+  if (reply.kind === "done") updateHolds(state, bulk, reply);
+  return reply;
+}
+
+/** A refused job keeps whatever hold it has, because the id may belong to another namespace. */
+function updateHolds(state: State, bulk: Bulk, { refused = [], existing = [] }: Extract<Reply, { kind: "done" }>): void {
+  if (bulk.mode?.hold === true) {
+    const refusedAt = new Set(refused.map(({ at }) => at));
+    for (let at = 0; at < bulk.count; at++) if (!refusedAt.has(at)) setHold(state, findJob(state, bulk.jobId(at)), true);
+  } else if (state.holds.jobs.size > 0) for (const { at } of existing) setHold(state, findJob(state, bulk.jobId(at)), false);
+}
+
+function createAll(state: State, bulk: Bulk, index: number): Reply {
   const maker = new Maker(state, bulk, { uid: index, createdAtMs: state.clockMs });
   const done = { kind: "done", status: "submitted", jobId: undefined, sequence: undefined, index, refused: maker.run() } as const;
   return bulk.mode === undefined ? done : { ...done, existing: maker.kept };

@@ -42,6 +42,7 @@ import { refused, refusedField, stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
+import { setCancelledHold, setHold } from "./holding.ts";
 import { holdInterval } from "./afterend.ts";
 import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
 import { conversionProblem, lastDueOfCopies, runsOfCopies } from "./conversion.ts";
@@ -310,6 +311,16 @@ export function applyCancel(state: State, body: ByteReader, index: number): Repl
   const ref = takeRef(body);
   const bits = body.u8();
   const asked = body.string();
+  const reply = cancelAny(state, ref, bits, asked, index);
+  const isOnHold = (bits & 8) !== 0;
+  if (reply.kind === "done" || (reply.kind === "refused" && reply.code === "not_found")) {
+    setCancelledHold(state, asked, isOnHold);
+    if (!isOnHold && reply.kind === "refused") setHold(state, ref.job, false);
+  }
+  return reply;
+}
+
+function cancelAny(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply {
   const ended = ref.job === 0 && (bits & 1) !== 0 && supports(state, "lifeCycleRules") ? findEnded(state, asked) : undefined;
   if (ended?.status === "cancelled" && stopDeletedRuns(state, ended)) {
     return { kind: "done", status: "cancelled", jobId: asked, sequence: undefined, index };
@@ -401,6 +412,7 @@ function cancelJob(state: State, job: number, cancelRunning: boolean): string {
   jobs.dueAtMs[job] = 0;
   state.timers.disarm(job);
   state.streaks.drop(job);
+  state.holds.drop(job);
   const deletion = { did: "delete", by: state.changedBy, apply: state.appliedBy } as const;
   const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, state.clockMs, deletion);
   retire(state, job, "cancelled", { ...definition, past });
@@ -462,6 +474,7 @@ export function resumeRow(state: State, job: number, nextDueMs: number): void {
     holdInterval(state, job);
   }
   state.armJob(job);
+  setHold(state, job, false);
   if (state.everyNode.isParent(job)) copier.resumeCopies(state, job);
   if (state.links.isReleased(job)) release(state, job);
   jobEvent(state, eventCode["job.resumed"], job);

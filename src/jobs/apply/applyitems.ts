@@ -1,7 +1,7 @@
 // Owns: the two hot commands: what the leader planned and what became of attempts. Loops over packed items, no object per item.
 
 import { countedAttempts } from "../steps.ts";
-import { awaitsReplaced, isFull, mayStart, sharedObstacle } from "./admission.ts";
+import { awaitsReplaced, isFull, isOnHold, mayStart, sharedObstacle } from "./admission.ts";
 import { orphan } from "./applypods.ts";
 import { settleSnoozed } from "./applysteps.ts";
 import { addAbout, chainOf } from "./chains.ts";
@@ -98,6 +98,7 @@ export function applyDue(state: State, item: PlanCursor): void {
   const isOwed = type === planType.owed;
   if (!isOwed && sharedObstacle(state, shared, state.clockMs) !== undefined) return;
   if (!isOwed && awaitsReplaced(state, job)) return;
+  if (!isOwed && isOnHold(state, job)) return;
   const hasNoPlace = !isOwed && isFull(state, job, shared.spec);
   const isSkipped = hasNoPlace && type === planType.due && shared.spec.overlap === "skip";
   if (hasNoPlace && !isSkipped) return;

@@ -37,6 +37,8 @@ export function applyRestored(state: State, body: ByteReader, index: number): vo
   if (command.reason === "restore") pauseBackups(state);
   endAttempts(state, command.reason);
   closeSessions(state);
+  // The requests that ended these holds may have been lost, and nobody would send them again.
+  for (const job of state.holds.jobs) state.holds.drop(job);
   if (command.reason === "restore" && !command.catchUp) makeUnsure(state, command.atMs);
 }
 

@@ -505,6 +505,7 @@ function releasePolicies(state: State, job: number): void {
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
   limitRuns(state, job, undefined);
   state.skips.drop(job);
+  state.holds.drop(job);
   state.streaks.drop(job);
   jobs.dueAtMs[job] = 0;
   jobs.class[job] = 0;

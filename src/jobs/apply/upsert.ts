@@ -2,6 +2,7 @@
 // - A one-off job has at most one run still to start. A replacement moves that run and gives it the new payload.
 // - Replacing one recurring job with another is an ordinary update: runs that were already due keep their definition (H12).
 
+import { supports } from "../../base/state-versions.ts";
 import { specBytes, specText, splitText } from "../../definition/stored.ts";
 import { isTimed, type JobSpec } from "../../definition/spec.ts";
 import type { Bulk } from "../bulk.ts";
@@ -60,7 +61,17 @@ export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
     if (!("kind" in outcome)) existing.push({ at, ...outcome, branch });
     else if (outcome.kind === "refused") refusals.push(refusedJob(at, outcome));
   }
-  return { kind: "done", status: "submitted", jobId: undefined, sequence: undefined, index, refused: refusals, existing };
+  const isVoid = refusals.length === bulk.count && supports(state, "orderedChanges");
+  return {
+    kind: "done",
+    status: "submitted",
+    jobId: undefined,
+    sequence: undefined,
+    index,
+    refused: refusals,
+    existing,
+    ...(isVoid && { isVoid }),
+  };
 }
 
 function requestAt(bulk: Bulk, at: number): Request {

@@ -1,6 +1,7 @@
 // Owns: Idempotency-Keys in the replicated state. A key is looked up before any other check of its command (H11a), kept for 24 hourly
 // generations of leaders' monotonic time, and refused when a generation is full: never evicted (H11b, c).
 
+import { supports } from "../../base/state-versions.ts";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import type { ErrorCode } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -25,19 +26,26 @@ export function turnKeys(state: State): void {
 
 /**
  * The key as the leader writes it into the log. From state version 3 on it has two scopes: it is stored under the caller's name, and also
- * looked up under their number, which is the only scope that older members know.
+ * looked up under their number, which is the only scope that older members know. An outbox row's key is stored for all callers,
+ * because whoever waits for its result may have another token than its sender.
  */
 export function keyForLog({ version }: State, key: KeyUse | undefined): KeyUse | undefined {
+  if (key?.sharedScope !== undefined && supports(version, "orderedChanges")) {
+    return { scope: [key.sharedScope, key.nameScope ?? [], key.scope].flat().join(SCOPE_SEPARATOR), bodyHash: key.bodyHash };
+  }
   if (key?.nameScope === undefined || version <= 2) return key;
   return { scope: `${key.nameScope}${SCOPE_SEPARATOR}${key.scope}`, bodyHash: key.bodyHash };
 }
 
-function scopesOf({ version }: State, { scope }: KeyUse): readonly string[] {
+/** Without `bodyHash`, any request with the key matches. */
+type KeyLookup = { readonly scope: string; readonly bodyHash?: string };
+
+function scopesOf({ version }: State, { scope }: KeyLookup): readonly string[] {
   return version > 2 ? scope.split(SCOPE_SEPARATOR) : [scope];
 }
 
 /** The reply that this key was given before, a refusal if its body was another one, or undefined when it is new. */
-export function seenKey(state: State, key: KeyUse): Reply | undefined {
+export function seenKey(state: State, key: KeyLookup): Reply | undefined {
   for (const scope of scopesOf(state, key)) {
     const reply = seenIn(state, scope, key);
     if (reply !== undefined) return reply;
@@ -45,13 +53,13 @@ export function seenKey(state: State, key: KeyUse): Reply | undefined {
   return undefined;
 }
 
-function seenIn(state: State, scope: string, key: KeyUse): Reply | undefined {
+function seenIn(state: State, scope: string, key: KeyLookup): Reply | undefined {
   const stored = state.cold.get(coldKeys.idempotency(scope));
   if (!stored) return undefined;
   const input = new ByteReader(stored);
   input.u8();
   if (input.u32() + limits.keyGenerations <= state.keyGeneration) return undefined;
-  if (input.string() !== key.bodyHash) {
+  if (input.string() !== key.bodyHash && key.bodyHash !== undefined) {
     return { kind: "refused", code: "key_reused", message: "this Idempotency-Key was already used for a different request; use a new key" };
   }
   const status = doneWords[input.u8()] as (typeof doneWords)[number];

@@ -7,6 +7,7 @@ import {
   hasRoom,
   hasWithdrawn,
   isFull,
+  isOnHold,
   lacksDefaultTemplate,
   needsOf,
   mayRun,
@@ -34,6 +35,7 @@ import { roomWait } from "./steps.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 
 const NODES_NAMED = 3;
+export const ON_HOLD: WaitingFor = { reason: "self", text: "it is on hold until the outbox has sent its remaining rows" };
 
 export const obstacleReason: Readonly<Record<Obstacle, WaitReason>> = {
   job: "self",
@@ -54,6 +56,7 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
     return jobs.has(job, jobFlags.follows) ? waitsForUpstream(state, job) : undefined;
   }
   const shared = state.classOf(job);
+  if (isOnHold(state, job)) return ON_HOLD;
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
   if (awaitsRunRoom(state, job)) return { reason: "capacity", text: "waits for room: its namespace can't have more unfinished runs" };
   if (!isFull(state, job, shared.spec)) return sharedWait(state, shared, shared.spec);
@@ -66,6 +69,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   if (!live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > state.clockMs) return undefined;
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
+  if (isOnHold(state, job)) return ON_HOLD;
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
   if (runsMost(state, slot, shared)) {
     const ahead = sleepersAhead(state, slot, shared.spec);

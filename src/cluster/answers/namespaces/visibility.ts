@@ -25,7 +25,7 @@ const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> 
   events: "events:read", secrets: "secrets:write", audit: "audit:read",
   queues: "cluster:read", cluster: "cluster:read", activity: "executions:read", forecast: "jobs:read", job_types: "cluster:read",
   type_names: "cluster:admin",
-  calendars: "jobs:read",
+  calendars: "jobs:read", holds: "jobs:read",
 };
 
 /** Filters a response down to what the caller may see. Throws "unauthorized" if the principal no longer exists. */
@@ -90,6 +90,7 @@ export function within<Asked extends Query>(state: State, original: Asked): Aske
     case "cluster":
     case "activity":
     case "forecast":
+    case "holds":
       return { ...query, namespaces: onlyVisible(query.namespaces) };
     default:
       return query;

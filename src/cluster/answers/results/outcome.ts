@@ -24,6 +24,7 @@ import { omissionIn } from "../../../jobs/warnings.ts";
 import { limits } from "../../../limits.ts";
 import { rightsOf } from "../namespaces/visibility.ts";
 import type { HistoryReader } from "../stores.ts";
+import { isRecent, receiptOfRow } from "./outbox-rows.ts";
 import type { ProgressBoard } from "./progress.ts";
 
 export type OutcomeSources = { readonly state: State; readonly history: Pick<HistoryReader, "record">; readonly progress: ProgressBoard };
@@ -69,12 +70,15 @@ export class OutcomeFinder {
 
   *search(): OutcomeSearch {
     const { state } = this.sources;
-    const { jobId, receipt } = this.awaited;
+    const { jobId, row } = this.awaited;
     const rights = this.reader === 0 ? undefined : rightsOf(state, this.reader);
     const job = lookUp(state, jobId);
     if (job === undefined || rights?.may("executions:read", job.spec.namespace) === false) {
+      if (row !== undefined && isRecent(state, row)) return { done: false, status: "not_found" };
       return { done: true, status: "not_found", error: `there is no job ${jobId}` };
     }
+    const receipt = row === undefined ? this.awaited.receipt : receiptOfRow(state, jobId, row);
+    if (receipt === "unsent") return { done: false, status: "scheduled" };
     if (receipt !== undefined && wasLost(state, receipt)) return withoutResult("unknown", LOST);
     if (receipt !== undefined && job.definition.uid > receipt.index) return withoutResult("unknown", RECREATED);
     if (isParentView({ jobId, spec: job.spec })) return everyNodeOutcome(state, job);

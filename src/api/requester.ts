@@ -1,6 +1,7 @@
 // Converts a request's caller and Idempotency-Key to the form that is stored in the log.
 
 import { hash } from "node:crypto";
+import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import type { Actor, KeyUse } from "../jobs/command.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 
@@ -12,7 +13,8 @@ export function actorOf({ number = 0, principal, via, from }: ChangeOrigin, node
 export function keyOf(origin: ChangeOrigin): KeyUse | undefined {
   if (origin.key === undefined) return undefined;
   const scope = hash("sha256", JSON.stringify([origin.number || origin.principal, origin.route, origin.key]));
-  const key = { scope, bodyHash: origin.bodyHash ?? "" };
+  const isShared = parseOutboxReceipt(origin.key)?.isKey === true;
+  const key = { scope, bodyHash: origin.bodyHash ?? "", ...(isShared && { sharedScope: hash("sha256", `${origin.route} ${origin.key}`) }) };
   if (!origin.number) return key;
   // Renewing a token changes `origin.number`, so add a second scope that uses the caller's name. `via` tells a user's tokens apart.
   return { ...key, nameScope: hash("sha256", JSON.stringify([origin.principal, origin.via, origin.route, origin.key])) };
