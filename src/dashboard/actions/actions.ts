@@ -67,6 +67,19 @@ export function startedRun(jobId: string, executionId: string, text = `Started a
 }
 
 export const jobActions = {
+  wake: {
+    name: "wake",
+    label: "Wake now",
+    title: "Wake",
+    permission: "jobs:trigger",
+    asks: [],
+    about: "The job skips the rest of its current wait, and continues now.",
+    command: (id) => ["pawl", "job", "wake", id],
+    call: async (id) => {
+      await change(`Waking ${id}`, "POST", `${jobPath(id)}/wake`);
+      return { text: `${id} was woken.` };
+    },
+  },
   trigger: {
     name: "trigger",
     label: "Run now",
@@ -122,7 +135,7 @@ export const executionActions = {
     title: "Wake run",
     permission: "jobs:trigger",
     asks: [],
-    about: "The run skips the rest of its current sleep, and continues now.",
+    about: "The run skips the rest of its current sleep or backoff, and continues now.",
     command: (id) => ["pawl", "execution", "wake", id],
     call: async (id) => {
       await change(`Waking ${id}`, "POST", `/executions/${encodeURIComponent(id)}/wake`);
@@ -402,10 +415,18 @@ export const alertActions = {
   },
 } satisfies Record<string, Action>;
 
-/** Returns the actions available in the job's current state. A finished one-off job has none. */
-export function actionsOf({ status, schedule, copy_of: parent }: Pick<ListedJob, "status" | "schedule" | "copy_of">): readonly Action[] {
-  if (schedule === null && !["scheduled", "waiting", "paused", "queued", "running"].includes(status)) return [];
-  return [jobActions.trigger, status === "paused" ? jobActions.resume : jobActions.pause, ...(parent ? [] : [jobActions.delete])];
+/** Returns the buttons for the actions that the API offers, the main one first. The job must have been fetched with `actions=true`. */
+export function actionsOf({ actions = [], trigger_repeats: repeats }: ListedJob): readonly Action[] {
+  const { wake, trigger, pause, resume, delete: cancel } = jobActions;
+  const about = `This adds a run, which repeats the ${repeats}.`;
+  const buttons: Readonly<Record<string, Action>> = {
+    wake,
+    trigger: repeats ? { ...trigger, title: "Run", asks: [], about } : trigger,
+    pause,
+    resume,
+    cancel,
+  };
+  return actions.flatMap((name) => buttons[name] ?? []);
 }
 
 export function commandText(action: Action, id: string, values?: DialogValues): string {

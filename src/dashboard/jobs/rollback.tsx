@@ -6,7 +6,6 @@ import { option } from "../ui/filter.tsx";
 import { typeable } from "../../base/values.ts";
 import { change, Problem, errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
-import { actionsOf } from "../actions/actions.ts";
 import { disabledReason, notice } from "../actions/run-action.ts";
 import { managedText, type ManagedResult } from "./drift-notice.ts";
 import type { Differences } from "./timeline-entries.ts";
@@ -48,7 +47,7 @@ type ButtonProps = Omit<RollbackProps, "close"> & { readonly open: (to: number) 
 
 export function RollbackButton({ job, to, open }: ButtonProps): ComponentChildren {
   const why = disabledReason({ permission: "jobs:write" }, job.namespace);
-  if (actionsOf(job).length === 0 || job.copy_of !== undefined) return null;
+  if (!job.actions?.includes("update")) return null;
   return (
     <button
       type="button"

@@ -41,7 +41,7 @@ export function Execution() {
   const [isLarge, setLarge] = useState(false);
   const result = useQuery<Run>(`/executions/${encodeURIComponent(id)}`, isOver ? 0 : isLarge ? 5_000 : 1_000, true);
   const { body: run } = result;
-  const { body: job, again: reloadJob } = useQuery<Job>(run && `/jobs/${encodeURIComponent(run.job_id)}`, 30_000);
+  const { body: job, again: reloadJob } = useQuery<Job>(run && `/jobs/${encodeURIComponent(run.job_id)}?actions=true`, 30_000);
   const isLive = run !== undefined && isOpen(run);
   if (run !== undefined && !isLive && !isOver) setOver(true);
   // A one-off job ends with its run.
@@ -84,7 +84,7 @@ export function Execution() {
       <Columns run={run} job={job} />
       <Commands
         id={id}
-        actions={isLive ? [executionActions.cancel, ...(isAsleep(run) ? [executionActions.wake] : [])] : []}
+        actions={isLive ? [executionActions.cancel, ...(canWake(run) ? [executionActions.wake] : [])] : []}
         others={[
           typeable(["pawl", "execution", "get", id]),
           typeable(["pawl", "execution", "logs", ...(isLive ? ["--follow"] : []), id]),
@@ -139,8 +139,12 @@ function openStartedRun(from: Run): void {
   if (started !== undefined && currentRoute.value.parts[1] === from.execution_id) navigate(to(["executions", started.executionId]));
 }
 
+function canWake({ next_attempt_at: next, waiting_for: wait }: Run): boolean {
+  return next !== undefined && wait === undefined;
+}
+
 function canTrigger(job: Job | undefined): boolean {
-  return job === undefined || ["scheduled", "waiting", "paused", "queued", "running"].includes(job.status);
+  return job?.actions?.includes("trigger") ?? true;
 }
 
 function Buttons({ run, job, again }: RunProps & { readonly again: () => void }) {
@@ -153,7 +157,7 @@ function Buttons({ run, job, again }: RunProps & { readonly again: () => void })
     const own = { ...shared, ids: [run.execution_id ?? ""], after: again, over: isLive ? undefined : "This run has finished" };
     return (
       <>
-        {isAsleep(run) ? <ActionButton {...own} action={executionActions.wake} look="first" /> : null}
+        {canWake(run) ? <ActionButton {...own} action={executionActions.wake} look="first" /> : null}
         <ActionButton {...own} action={cancelRun(run, nowMs.value)} />
       </>
     );

@@ -28,7 +28,7 @@ const REVISIONS_POLL_MS = 30_000;
 export function Job() {
   const id = currentRoute.value.parts[1] ?? "";
   const path = `/jobs/${encodeURIComponent(id)}`;
-  const result = useQuery<Definition>(path);
+  const result = useQuery<Definition>(`${path}?actions=true`);
   const history = useQuery<Execution[]>(`${path}/executions?limit=${RUNS}`);
   const chain = useGraph(path);
   const { body: graph } = chain;
@@ -126,8 +126,8 @@ function useJobZone(job: Definition | undefined): void {
 function Buttons({ job, again }: { readonly job: Definition; readonly again: () => void }) {
   const id = job.job_id;
   const actions = actionsOf(job);
-  const primary = actions[job.status === "paused" ? 1 : 0];
-  const [run, pause, remove] = actions.map((action) => (
+  const primary = actions.find(({ name }) => name === "resume") ?? actions[0];
+  const buttons = actions.map((action) => (
     <ActionButton
       key={action.name}
       action={action}
@@ -137,6 +137,7 @@ function Buttons({ job, again }: { readonly job: Definition; readonly again: () 
       look={action === primary ? "first" : ""}
     />
   ));
+  const remove = job.actions?.includes("cancel") && buttons.pop();
   const copy = id !== BACKUP_JOB && (
     <a class={primary ? "" : "button first"} href={to(["new"], { like: id })}>
       Copy to a new job
@@ -145,9 +146,8 @@ function Buttons({ job, again }: { readonly job: Definition; readonly again: () 
   if (primary === undefined) return <>{copy}</>;
   return (
     <>
-      {run}
-      {pause}
-      {job.copy_of !== undefined || id === BACKUP_JOB ? null : (
+      {buttons}
+      {!job.actions?.includes("update") || id === BACKUP_JOB ? null : (
         <a class="button" href={to(["jobs", id, "edit"])} data-key="e" title="Edit (e)">
           Edit
         </a>
