@@ -2,7 +2,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { JobBatches, type CreateReply } from "./batches.ts";
-import { hasCode } from "./errors.ts";
+import { explainOldServer, hasCode } from "./errors.ts";
 import type { WireFields } from "./fields.ts";
 import { API, hasFinished, isTooNew, jobPath, type ClusterLink } from "./link.ts";
 
@@ -75,6 +75,16 @@ export class JobChanges {
       () => this.remove(id, "?finished=leave", idempotencyKey),
       async () => (await this.link.job(id).then((job) => !hasFinished(job), falseIfMissing)) && this.remove(id, "", idempotencyKey),
     );
+  }
+
+  /** Returns false if the job has no wait that can be ended. */
+  async wake(id: string): Promise<boolean> {
+    try {
+      await this.link.json({ method: "POST", path: `${jobPath(id)}/wake`, change: true }).catch(explainOldServer("wake"));
+      return true;
+    } catch (error) {
+      return hasCode(error, "conflict") ? false : falseIfMissing(error);
+    }
   }
 
   remove(id: string, query: string, idempotencyKey?: string): Promise<boolean> {

@@ -14,6 +14,7 @@ import { readOutcome, snapshotOf, waitForResult, type OutcomeSource } from "./ou
 import { ResultPolls } from "./polls.ts";
 import { idOf, prepareJob, prepareSet, type PreparedSet } from "./prepare.ts";
 import type { EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
+import { groupHandle } from "./group-handle.ts";
 
 export type LibraryPlatform = {
   /** Resolves with true if a signal to the process stopped the worker. */
@@ -46,6 +47,11 @@ export function createConnection(link: ClusterLink, { work, outcomes = new Resul
       if (options?.key === undefined) return sendList(link, keep, await preparing);
       return ordered.add("other", idOf(link, job, options.key), preparing, (list) => sendList(link, keep, list));
     });
+  const inOrder = <T>(job: unknown, key: JobKey | undefined, send: (id: string) => Promise<T>): Promise<T> =>
+    life.call(() => {
+      const id = targetId(link, job, key);
+      return ordered.add("other", id, id, send);
+    });
   const close = async (): Promise<void> => {
     await life.close();
     for (const waiter of outcomes.waiters) waiter.fail(closedError());
@@ -61,11 +67,9 @@ export function createConnection(link: ClusterLink, { work, outcomes = new Resul
     enqueueMany: enqueueMany as Pawl["enqueueMany"],
     set: (job, payload, options) =>
       life.call(() => ordered.add("set", idOf(link, job, options?.key), prepareSet(link, job, payload, options), replace)),
-    cancel: (job: JobDefinition | JobReference | string, key?: JobKey) =>
-      life.call(() => {
-        const id = idToCancel(link, job, key);
-        return ordered.add("other", id, id, (known) => changes.cancel(known));
-      }),
+    cancel: (job: JobDefinition | JobReference | string, key?: JobKey) => inOrder(job, key, (id) => changes.cancel(id)),
+    wake: (job: JobDefinition | JobReference | string, key?: JobKey) => inOrder(job, key, (id) => changes.wake(id)),
+    group: (job, key, options) => groupHandle({ link, result, inOrder }, job, key, options),
     result,
     status: (job) => life.call(async () => snapshotOf(await readOutcome(link, referenceOf(job)))),
     idOf: (job, key) => life.call(() => idOf(link, job, key)),
@@ -81,7 +85,7 @@ export function createConnection(link: ClusterLink, { work, outcomes = new Resul
   };
 }
 
-async function idToCancel(link: ClusterLink, job: unknown, key: JobKey | undefined): Promise<string> {
+async function targetId(link: ClusterLink, job: unknown, key: JobKey | undefined): Promise<string> {
   const isByKey = key !== undefined || (isObject(job) && "options" in job);
   return isByKey ? idOf(link, job as JobDefinition, key) : referenceOf(job as JobReference).id;
 }

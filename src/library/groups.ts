@@ -8,16 +8,16 @@ import { libraryLimits } from "../limits/library.ts";
 import type { WireJob } from "./changes.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
 import { ONE_OFF_OPTIONS, checkDefinition, jobFields } from "./fields.ts";
-import { derivedId, groupLabel, keyText, randomId } from "./ids.ts";
+import { groupLabel, keyText, randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { storedPayload } from "./payload.ts";
 import type { EnqueueManyOptions, JobDefinition, JobHandle } from "./types.ts";
+import { GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
 
 export type JobListOptions = EnqueueManyOptions & { readonly then?: JobDefinition; readonly thenPayload?: unknown };
 type JobList = { readonly items: readonly WireJob[]; readonly summary?: WireJob; readonly label?: string };
 type Keep = (job: WireJob, hasKey: boolean) => Promise<JobHandle>;
 
-const LABEL = "pawl-group";
 const OPTIONS = [...ONE_OFF_OPTIONS, "then", "thenPayload"];
 
 export async function prepareList(
@@ -44,15 +44,10 @@ export async function prepareList(
   }
   const namespace = await link.namespace();
   const label = await groupLabel(then?.type ?? null, payloads);
-  const ids = await Promise.all(payloads.map((_, at) => derivedId(namespace, job.type, key, String(at))));
+  const ids = await Promise.all(payloads.map((_, at) => itemId(namespace, job.type, key, at)));
   const items = ids.map((id, at) => ({ ...fields, job_id: id, namespace, payload: payloads[at] }));
   if (then === undefined) return { items, label };
-  const summary = {
-    ...summaryFields,
-    job_id: await derivedId(namespace, then.type, key, "of", job.type),
-    namespace,
-    payload: summaryPayload,
-  };
+  const summary = { ...summaryFields, job_id: await summaryId(namespace, job.type, key, then.type), namespace, payload: summaryPayload };
   if (ids.length === 0) return { items, label, summary };
   return { items, label, summary: { ...summary, misfire: undefined, depends_on: ids.map((id) => ({ job_id: id, on: "completion" })) } };
 }
@@ -76,7 +71,7 @@ function differentList(id: string): PawlError {
 async function checkSummary(link: ClusterLink, id: string, label: string | undefined): Promise<void> {
   try {
     const { status, labels } = await link.job(id);
-    if (status !== "cancelled" && labels?.[LABEL] !== label) throw differentList(id);
+    if (status !== "cancelled" && labels?.[GROUP_LABEL] !== label) throw differentList(id);
   } catch (error) {
     if (!hasCode(error, "not_found", "forbidden")) throw error;
   }
@@ -85,8 +80,8 @@ async function checkSummary(link: ClusterLink, id: string, label: string | undef
 export async function sendList(link: ClusterLink, keep: Keep, { items, summary, label }: JobList): Promise<object> {
   const stored: JobHandle[] = [];
   const keepLabelled = async (job: WireJob): Promise<JobHandle> => {
-    const handle = await keep({ ...job, labels: { ...(job["labels"] as object), [LABEL]: label } }, true);
-    if (handle.status !== "kept" || (await link.job(handle.id)).labels?.[LABEL] === label) return handle;
+    const handle = await keep({ ...job, labels: { ...(job["labels"] as object), [GROUP_LABEL]: label } }, true);
+    if (handle.status !== "kept" || (await link.job(handle.id)).labels?.[GROUP_LABEL] === label) return handle;
     throw differentList(handle.id);
   };
   if (summary !== undefined) await checkSummary(link, summary.job_id, label);

@@ -252,6 +252,36 @@ export type JobGroup<Result = unknown, SummaryResult = unknown> = EnqueuedJobs<R
   readonly summary: JobHandle<SummaryResult>;
 };
 
+/** An item of a group, or its summary. */
+export type GroupMember = {
+  /** The job's id. */
+  readonly id: string;
+  /** Such as "scheduled", "running", "completed", "failed" or "cancelled". */
+  readonly status: string;
+  /** Why its last attempt failed. */
+  readonly error?: string | undefined;
+};
+
+/** A group's current state. */
+export type GroupSnapshot = {
+  /** The number of items with each status. */
+  readonly counts: Readonly<Record<string, number>>;
+  /** The items, in your order. */
+  readonly items: readonly GroupMember[];
+  /** The job that runs after all items, if there is one. */
+  readonly summary: GroupMember | undefined;
+};
+
+/** What `pawl.group` returns. */
+export type GroupHandle<SummaryResult = unknown> = {
+  /** Returns the status of the items and the summary. Rejects with the code "not_found" if there is no such group. */
+  status(): Promise<GroupSnapshot>;
+  /** Cancels the unfinished items and summary, and returns how many. Running attempts go on to their end, unless `running` is true. */
+  cancel(options?: { readonly running?: boolean | undefined }): Promise<number>;
+  /** Runs the summary again with the items' newest outcomes, once they have all finished. */
+  summarize(): Promise<JobHandle<SummaryResult>>;
+};
+
 /** A job's current status, progress and result. */
 export type JobSnapshot<Result = unknown> = {
   /** Whether the run is over, successfully or not. */
@@ -382,9 +412,19 @@ export type Pawl = {
   cancel(job: JobDefinition, key: JobKey): Promise<boolean>;
   /**
    * Cancels the job with this id. Returns false if there is none, or it has finished. A running attempt goes on to its end.
-   * To cancel the items of a group, cancel its summary first.
+   * If it is an item of a group, the summary still runs.
    */
   cancel(job: string | JobReference): Promise<boolean>;
+  /** Ends the backoff, sleep or delay of the job with this key, without adding a run. Returns false if there is none to end. */
+  wake(job: JobDefinition, key: JobKey): Promise<boolean>;
+  /** Ends the backoff, sleep or delay of the job with this id, without adding a run. Returns false if there is none to end. */
+  wake(job: string | JobReference): Promise<boolean>;
+  /** The group that `enqueueMany(job, …, { key })` created. `then` types the summary's result, and finds it even if it has no worker. */
+  group<Summary extends JobDefinition>(
+    job: JobDefinition,
+    key: JobKey,
+    options?: { readonly then?: Summary },
+  ): GroupHandle<ResultOf<Summary>>;
   /** Waits for a job's result, from any process: `pawl.result<typeof exportCsv>(id)`. Rejects with `JobFailed` if the run fails. */
   result<Job extends JobDefinition>(job: string | JobReference, options?: JobResultOptions): Promise<ResultOf<Job>>;
   /** Returns a job's status, progress and result without waiting. Rejects with the code "not_found" if there is no such job. */

@@ -80,6 +80,23 @@ class ClockTest(unittest.TestCase):
         self.assertEqual((job.status, again.status, jobs.cancel(job), again.result()), ("submitted", "kept", False, "first"))
         self.assertEqual(ran, [("first", self.start + timedelta(minutes=10))])
 
+    def test_a_woken_job_runs_once(self):
+        job = jobs.enqueue(note, "early", key="woken", in_="1m")
+        self.assertEqual((jobs.wake(note, "woken"), job.result(), jobs.wake(job)), (True, "early", False))
+        jobs.advance("2m")
+        self.assertEqual(len(ran), 1)
+
+    def test_a_group_is_found_summarized_and_cancelled_by_its_key(self):
+        made = jobs.enqueue_many(invert, [1, 2], key="found", then=total, in_="1s")
+        self.assertTrue(jobs.cancel(made.items[0]))
+        jobs.advance("2s")
+        self.assertEqual(jobs.group(invert, "found").status().counts, {"cancelled": 1, "completed": 1})
+        jobs.enqueue_many(invert, [1, 2], key="found", then=total)
+        self.assertEqual(jobs.group(invert, "found", then=total).summarize().result(), Decimal("1.5"))
+        jobs.enqueue_many(invert, [1, 2], key="dropped", then=total, in_="1s")
+        self.assertEqual([jobs.group(invert, key).cancel() for key in ("dropped", "dropped", "none")], [3, 0, 0])
+        jobs.advance("2s")
+
     def test_a_debounce_runs_by_its_deadline(self):
         handles = []
         for edit in "abcd":
@@ -102,6 +119,7 @@ class ClockTest(unittest.TestCase):
         self.assertEqual([at.hour for _, at in ran], [7, 6])
 
     def test_a_group_sums_up_every_outcome(self):
+        earlier = len(jobs.runs(invert))
         group = jobs.enqueue_many(invert, [2, 0, 4], key="album", then=total)
         self.assertEqual((group.summary.result(), ran), (Decimal("0.75"), [("album", self.start)]))
         self.assertRaisesRegex(pawl.JobFailed, "DivisionByZero", group.items[1].result)
@@ -109,7 +127,7 @@ class ClockTest(unittest.TestCase):
         self.assertRaisesRegex(pawl.Rejected, "different list", jobs.enqueue_many, invert, [2, 0, 4, 8], key="album", then=total)
         self.assertEqual(jobs.enqueue_many(invert, [], key="empty", then=total).summary.result(), 0)
         self.assertRaisesRegex(pawl.Rejected, "different list", jobs.enqueue_many, invert, [2], key="empty", then=total)
-        self.assertEqual(len(jobs.runs(invert)), 3)
+        self.assertEqual(len(jobs.runs(invert)), earlier + 3)
 
     def test_a_retry_waits_and_resumes(self):
         job = jobs.enqueue(busy)

@@ -5,6 +5,7 @@ from ._attempt import Attempt, Cancelled, GiveUp, Retry
 from ._client import Client
 from ._definition import JobDefinition, define_job
 from ._errors import JobFailed, OutcomeUnknown, PawlError, Rejected
+from ._groups import GroupHandle, GroupMember, GroupSnapshot
 from ._job import job
 from ._library import EnqueuedJobs, JobGroup, JobOutbox, Pawl, connect
 from ._results import JobHandle, JobSnapshot
@@ -15,5 +16,5 @@ from ._worker import Worker
 __all__ = [
     "Attempt", "Cancelled", "Client", "EnqueuedJobs", "GiveUp", "JobDefinition", "JobFailed", "JobGroup", "JobHandle", "JobOutbox",
     "JobSnapshot", "OutcomeUnknown", "Pawl", "PawlError", "Rejected", "Retry", "StepError", "Worker", "connect", "define_job", "job",
-    "types",
+    "types", "GroupHandle", "GroupMember", "GroupSnapshot",
 ]

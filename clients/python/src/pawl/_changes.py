@@ -26,6 +26,16 @@ def _needs_upgrade(error: PawlError) -> bool:
     return error.code == "upgrade_pending" or (error.code == "invalid" and error.field in _NEW_NAMES and "unknown" in error.message)
 
 
+def on_new_route(call: str, send: Callable[[], T]) -> T:
+    """For a route that older members lack. Their 404 names no field, unlike the 404 for a missing job."""
+    try:
+        return send()
+    except PawlError as error:
+        if error.code != "not_found" or error.field is not None:
+            raise
+        raise type(error)("upgrade_pending", f"{call}() needs a newer version of Pawl; upgrade every member of the cluster") from None
+
+
 def _for_older(job: Mapping[str, Any]) -> dict[str, Any]:
     return with_time({name: value for name, value in job.items() if name != "traceparent"})
 
@@ -101,6 +111,15 @@ class Changes:
             # A token that can't read jobs can't check, and a derived id already contains the namespace and the type.
             return error.code == "forbidden"
         return all(stored.get(name, "default") == job[name] for name in ("job_type", "namespace") if name in job)
+
+    def wake(self, job_id: str) -> bool:
+        try:
+            on_new_route("wake", partial(self._client.jobs.wake, job_id))
+        except Rejected as error:
+            if error.code not in ("not_found", "conflict"):
+                raise
+            return False
+        return True
 
     def _either(self, current: Callable[[], T], older: Callable[[], T]) -> T:
         if time.monotonic() < self._older_until:

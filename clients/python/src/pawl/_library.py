@@ -11,10 +11,11 @@ from functools import partial
 from typing import Any, Generic, TypeVar, cast, overload
 
 from ._caller import UNSET, json_body
-from ._changes import Changes
+from ._changes import Changes, on_new_route
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
+from ._groups import GroupHandle
 from ._ids import Key, derive_id, group_label, key_text, new_id
 from ._job import Duration, to_timedelta
 from ._lanes import Lanes
@@ -133,7 +134,7 @@ class Pawl:
     def cancel(self, job: str | JobHandle[Any]) -> bool: ...
     def cancel(self, job: Any, key: Any = None) -> bool:
         """Cancels a job by its key or its id. Returns False if there is none, or it has finished. A running attempt goes on to its end."""
-        job_id = self.id_of(job, key) if key is not None or isinstance(job, JobDefinition) else _reference(job, None)[0]
+        job_id = self._target_id(job, key)
         return bool(self._lanes.run(job_id, partial(self._changes.cancel, job_id), is_set=False))
 
     @overload
@@ -163,7 +164,8 @@ class Pawl:
         items = [{**fields, "payload": payload, **self._identity(job, key, at)} for at, payload in enumerate(written)]
         summary = None if then is None else self._summary(then, then_payload, key, job, items, options.get("traceparent"))
         label = None if key is UNSET else group_label(then and then.type, written)
-        replies = self._send_list(items, summary, label)
+        send = partial(self._send_list, items, summary, label)
+        replies = send() if key is UNSET else self._lanes.run(self.id_of(job, key), send)
         handles = [self._handle(job, reply, key) for reply in replies[: len(items)]]
         return EnqueuedJobs(handles) if then is None else JobGroup(handles, self._handle(then, replies[-1], key))
 
@@ -190,6 +192,27 @@ class Pawl:
         """Returns a job's status, progress and result without waiting."""
         outcome = read_outcome(self.client._caller.json, *_reference(job, receipt))
         return JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
+
+    @overload
+    def wake(self, job: AnyJob, key: Key) -> bool: ...
+    @overload
+    def wake(self, job: str | JobHandle[Any]) -> bool: ...
+    def wake(self, job: Any, key: Any = None) -> bool:
+        """Ends a job's backoff, sleep or delay, without adding a run. Returns False if there is none to end."""
+        job_id = self._target_id(job, key)
+        return bool(self._lanes.run(job_id, partial(self._changes.wake, job_id)))
+
+    def group(self, job: AnyJob, key: Key, *, then: AnyJob | None = None) -> GroupHandle:
+        """The group that `enqueue_many(job, ..., key=key)` created. `then` reads the summary's result, and finds it without a worker."""
+        name = {"job_type": checked(job).type, "key": key_text(key), "summary_type": then and checked(then).type}
+
+        def send(route: Any, **more: Any) -> Any:
+            identity = self._identity(job, key)
+            request = partial(route, namespace=identity["namespace"], **name, **more)
+            return self._lanes.run(identity["job_id"], partial(on_new_route, "group", request))
+
+        result: Any = self.result
+        return GroupHandle(self.client, send, lambda job_id: JobHandle(job_id, "submitted", None, partial(result, job_id, of=then)))
 
     def id_of(self, job: AnyJob, key: Key) -> str:
         """Returns the id of the job with this key, whether or not it exists."""
@@ -221,6 +244,9 @@ class Pawl:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _target_id(self, job: Any, key: Any) -> str:
+        return self.id_of(job, key) if key is not None or isinstance(job, JobDefinition) else _reference(job, None)[0]
 
     def _now(self) -> datetime:
         return datetime.now(zones.utc)

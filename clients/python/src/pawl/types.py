@@ -395,7 +395,7 @@ class JobCopies(_JobCopiesRequired, _JobCopiesOptional):
 
 
 class JobWaitingFor(TypedDict):
-    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "upstream", "pod", "adoption"]
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity", "upstream", "pod", "adoption"]
     text: str
 
 
