@@ -40,6 +40,7 @@ import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
 import { backups } from "./backups.ts";
 import { lifeCycle } from "./life-cycle.ts";
+import { actions } from "./actions.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -81,4 +82,5 @@ export const mutants: readonly Mutant[] = [
   ...steps,
   ...adoption,
   ...backups,
+  ...actions,
 ];

@@ -40,6 +40,7 @@ export const timelines: readonly string[] = [
   ...lettered("H30", "h"),
   ...lettered("H31", "f"),
   ...lettered("H32", "d"),
+  ...lettered("H33", "e"),
 ];
 
 /** Why there is nothing to put back. */

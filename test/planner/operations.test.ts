@@ -25,6 +25,7 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
+import { introducedIn } from "../../src/base/state-versions.ts";
 
 type OperateChange = Extract<Change, { kind: "operate" }>;
 
@@ -296,6 +297,26 @@ test("the first ten refusals are listed, and other jobs proceed", async () => {
   const { done, refused, refusals } = await cluster.finish(cluster.begin({ action: "cancel", select: { prefix: "job-" } }));
   assert.deepEqual([done, refused, refusals.length], [28, 12, 10]);
   assert.deepEqual([refusals[0]?.jobId, refusals[0]?.code], ["job-1", "has_dependants"]);
+});
+
+test("a deletion takes selected dependents first, and misses nothing if one of them changes meanwhile", async () => {
+  for (const rate of [undefined, 1, 30]) {
+    const cluster = new Cluster();
+    cluster.machine.entry([{ kind: "raiseVersion", to: introducedIn.groupActions }]);
+    addJobs(cluster, 3);
+    const chains = { "job-a": ["job-1"], "job-b": ["job-1"], "job-c": ["job-a", "job-b", "job-2"], "job-d": ["job-3"], other: ["job-d"] };
+    for (const [id, before] of Object.entries(chains)) {
+      cluster.machine.create(id, spec({ kind: "after", upstreams: before.map((jobId) => ({ jobId, on: "success" })) }), 0);
+    }
+    const request = { action: "cancel", select: { prefix: "job-" }, rate } as const;
+    const dry = await cluster.finish(cluster.begin({ ...request, isDry: true }));
+    const number = cluster.begin(request);
+    const step = (await cluster.step()) ?? [];
+    cluster.change({ kind: "pause", jobId: "job-c" });
+    cluster.apply(step);
+    const { done, refusals } = await cluster.finish(number);
+    assert.deepEqual([dry.done, dry.refused, done, refusals.map(({ jobId }) => jobId)], [5, 2, 5, ["job-3", "job-d"]]);
+  }
 });
 
 test("the rate is enforced, triggers wait for capacity, and cancelling stops the work", async () => {

@@ -19,6 +19,7 @@ import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { demand } from "./oracle.ts";
 import { supports } from "../../src/base/state-versions.ts";
+import { GROUP_LABEL } from "../../src/base/derived-ids.ts";
 
 export const ALERT = "watch";
 
@@ -95,9 +96,10 @@ export class Followers {
     const jobId = this.nameOf(jobKey, event);
     // If the new job reuses a deleted job's id, forget the deleted job's latest run.
     if (this.deleted.delete(jobId)) this.newest.delete(jobId);
-    const { schedule } = this.specOf(jobId) ?? {};
+    const { schedule, labels = {} } = this.specOf(jobId) ?? {};
     if (jobId === ALERT) this.isWatched = true;
-    if (schedule?.kind !== "after") return;
+    // A group's summary can consume a run twice. actions.ts checks it.
+    if (schedule?.kind !== "after" || GROUP_LABEL in labels) return;
     const { upstreams } = schedule;
     this.followers.set(jobId, { upstreams, named: new Set(), usedUpTo: this.state.lastOrdinal, isJoin: false });
   }

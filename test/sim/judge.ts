@@ -30,6 +30,7 @@
 //   I33                  stepledger.ts: no stored step runs again, and no sleep ends early
 //   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
 //   I35                  backups.ts: only members take backups, and their status is true
+//   I38                  actions.ts: waking adds no run, and a summary sees its items' newest outcomes
 //   I40                  overruns.ts: an attempt stays open while its handler overruns its timeout
 //   I36                  life-cycle.ts: a deletion is final, a pause creates no runs, and a one-off job waits for room
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
@@ -82,6 +83,7 @@ import type { Conversions } from "./conversions.ts";
 import type { Upserts } from "./upserts.ts";
 import type { SimBackups } from "./backups.ts";
 import { LifeCycle, namespacesCountRuns } from "./life-cycle.ts";
+import type { Actions } from "./actions.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
 type Shown = { readonly index: number; readonly seen: Seen };
@@ -120,6 +122,7 @@ export class Judge {
   everyNode: EveryNode | undefined;
   conversions: Conversions | undefined;
   upserts: Upserts | undefined;
+  actions: Actions | undefined;
   steps: StepPrograms | undefined;
   pods: SimKubernetes | undefined;
   overruns: Overruns | undefined;
@@ -308,6 +311,7 @@ export class Judge {
     this.upserts?.entry(entry.data, reference.replies, events);
     this.steps?.ledger.entry(entry.data, reference.replies, events);
     this.pods?.entry();
+    this.actions?.entry(reference.replies, events, recordOf);
     this.overruns?.entry();
     this.backups?.entry(events);
     this.limitsHold();

@@ -33,6 +33,7 @@ import { World } from "./world.ts";
 import { EveryNode } from "./everynode.ts";
 import { Conversions } from "./conversions.ts";
 import { Upserts } from "./upserts.ts";
+import { Actions } from "./actions.ts";
 
 export type RunResult = {
   readonly seed: number;
@@ -72,6 +73,8 @@ export type RunOptions = {
   readonly conversions?: boolean;
   /** Jobs that are set with `if_exists` (upserts.ts). */
   readonly upserts?: boolean;
+  /** Groups that are woken, cancelled and summarized again (actions.ts). */
+  readonly actions?: boolean;
   /** Programs of steps and sleeps, which the HTTP workers run instead of other jobs (steps.ts). */
   readonly steps?: boolean;
   /** The attached workers form a Kubernetes pool, and run only container jobs (pods.ts). */
@@ -154,6 +157,7 @@ export class Simulation implements Field {
     if (options.everyNode ?? (attachedIn(options) > 0 && options.seed % 2 === 0)) {
       this.judge.everyNode = new EveryNode(this.judge.reference.state);
     }
+    if (options.actions) this.judge.actions = new Actions(this.judge.reference.state);
     if (options.upserts) this.judge.upserts = new Upserts(this.judge.reference.state);
     if (options.overruns) this.judge.overruns = new Overruns(this);
     if (options.pods) this.judge.pods = new SimKubernetes(this);
@@ -386,6 +390,7 @@ export class Simulation implements Field {
     this.remotes.begin();
     this.judge.oneRun.begin(this.seed, world, this.nodes, () => !this.storming);
     this.judge.overruns?.begin(world, this.nodes, () => !this.storming);
+    this.judge.actions?.begin(world, this.nodes, () => !this.storming);
     const { everyNode, conversions, upserts, steps, pods, backups } = this.judge;
     for (const each of [everyNode, conversions, upserts, steps, pods, backups]) each?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
