@@ -25,7 +25,6 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
-import { introducedIn } from "../../src/base/state-versions.ts";
 
 type OperateChange = Extract<Change, { kind: "operate" }>;
 
