@@ -1,0 +1,34 @@
+// A transport over the platform's `fetch`.
+
+import { messageOf } from "../base/errors.ts";
+import { USER_AGENT } from "../base/user-agent.ts";
+import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../client/transport.ts";
+import { limits } from "../limits.ts";
+import { portableSystem } from "../system/portable.ts";
+
+export const fetchTransport: Transport = { send, close: async () => undefined };
+
+async function send({ server, path, method, headers, body, signal, waitMs = 0 }: TransportRequest): Promise<TransportResponse> {
+  const stop = new AbortController();
+  const abort = (): void => stop.abort();
+  const timer = portableSystem.after(limits.clientTimeoutMs + waitMs, () => stop.abort(new Error("no response in time")));
+  signal?.addEventListener("abort", abort);
+  try {
+    signal?.throwIfAborted();
+    const request = { method, headers: { "user-agent": USER_AGENT, ...headers }, body: body ?? null, signal: stop.signal };
+    // Don't follow redirects. A redirect could turn a POST into a GET, and a successful GET would look as if the job had been stored.
+    const response = await fetch(server + path, { ...request, redirect: "manual" });
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    return { status: response.status, header: (name) => response.headers.get(name) ?? undefined, body: onePiece(bytes) };
+  } catch (error) {
+    // `fetch` doesn't report whether the request was sent, so assume that it may have been.
+    throw new TransportError(`${server}: ${messageOf(error)}`, true, error);
+  } finally {
+    timer.cancel();
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+async function* onePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}
