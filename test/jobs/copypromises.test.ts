@@ -64,6 +64,40 @@ test("H26h: runs missed for lack of quota are recorded", () => {
   assert.deepEqual(play.records("j@c"), ["13 missed 2", "15 completed"]);
 });
 
+test("H26h: a node that waits for room answers for every run after a resume, even if no leader looks", () => {
+  const play = withQuota(3);
+  play.add("j", everywhere(hourly));
+  play.ask({ kind: "pause", jobId: "j" });
+  play.machine.entry(play.commands({ kind: "resume", jobId: "j" }));
+  play.leader.pass(2 * HOUR + SECOND);
+  play.set(settingNames.namespace("default"), undefined);
+  play.pass(SECOND);
+  assert.deepEqual(play.records("j@c"), ["13 missed 1", "14 completed"]);
+});
+
+test("H26h: a node that boots without room for its copy runs the job once there is room", () => {
+  const runsAt = (version: number, meanwhile?: (play: Play) => void): number[] => {
+    const play = new Play([], undefined, version);
+    play.set(settingNames.namespace("default"), { jobs: 2 });
+    for (const node of ["first", "restarts", "boots"]) play.attach(node, ["web"], node);
+    play.add("j", everywhere({ kind: "boot" }, { placement: { tags: ["web"], mode: "all" } }));
+    play.attach("restarts", ["web"], "restarts");
+    for (const bootId of ["two", "three", "three"]) play.attach("boots", ["web"], bootId);
+    meanwhile?.(play);
+    play.pass(HOUR);
+    play.set(settingNames.namespace("default"), undefined);
+    advanceHours(play, 2);
+    return [runsOf(play, "j@restarts"), runsOf(play, "j@boots")];
+  };
+  const describe = (play: Play): void => void update(play, { description: "new" });
+  const pauseAndResume = (play: Play): void => {
+    for (const kind of ["pause", "resume"] as const) play.ask({ kind, jobId: "j" });
+  };
+  assert.deepEqual(runsAt(5, describe), [0, 1]);
+  assert.deepEqual(runsAt(5, pauseAndResume), [0, 0]);
+  assert.deepEqual(runsAt(4), [0, 0], "older members forget the boot, and all must agree");
+});
+
 test("a node doesn't catch up on the time when it wasn't selected, or when it had a copy", () => {
   const pin = (play: Play, ...tags: string[]): string => update(play, { class: { placement: { tags, mode: "all" } } });
   for (const isOrderLate of [false, true]) {

@@ -55,6 +55,11 @@ export const everyNode: readonly Mutant[] = [
     file: "src/jobs/tables/everynode.ts", find: '!supports(version, "trackedCopies")', put: "true",
   }),
   mutant("H26h", "what a node missed for lack of room has no record", promises, editJob("waitedSinceMs ?? clockMs", "clockMs")),
+  mutant("H26h", "a node's wait for room begins a few seconds late", simulated,
+    editJob("sinceMs = state.clockMs", "sinceMs = state.clockMs + 3_000")),
+  mutant("H26h", "a boot is forgotten during a wait for room", simulated, editCopy("if (isOwed) oweBoot", "if (false) oweBoot")),
+  mutant("H26h", "after a resume, the wait for room begins when a leader looks", promises,
+    editJob("noteWaiting(state, parent, node.id);", "continue;")),
   mutant("H26i", "finished copies outlive their parent", promises,
     editJob('!supports(state, "trackedCopies") ? [] : state.nodes.rows', "state.nodes.rows.slice(9)")),
   mutant("H26i", "a deleted copy's retry waits forever", promises, {

@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crowd } from "./crowding.ts";
 import { Simulation } from "./run.ts";
 
 const SEEDS = 4;
 
 test("H26: each node has one run or one missed run for each due time, and one run for each boot", async (t) => {
-  const sums = { runs: 0, missed: 0, dropped: 0, boots: 0, required: 0 };
+  const sums = { runs: 0, missed: 0, dropped: 0, boots: 0, required: 0, waited: 0, lateBoots: 0 };
   for (let seed = 1; seed <= SEEDS; seed++) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 10, everyNode: true, stormMs: 45_000 });
-    // The callers usually fill the job table, and then no run is owed, because a node's copy may find no room.
-    if (seed > 1) simulation.callers.stop();
+    crowd(simulation, 30_000);
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
-    for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += simulation.judge.everyNode?.counts[name] ?? 0;
+    for (const [name, count] of Object.entries(simulation.judge.everyNode?.counts ?? {})) sums[name as keyof typeof sums] += count;
   }
   t.diagnostic(JSON.stringify(sums));
   for (const [name, count] of Object.entries(sums)) assert.ok(count > 0, `no ${name}, which proves nothing`);

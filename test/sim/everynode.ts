@@ -101,8 +101,10 @@ export class EveryNode {
   private next(world: World): Change | undefined {
     const job = findJob(this.state, TIMED);
     const spec = specFor({ kind: "every", everyMs: EVERY_MS, anchorMs: 0 }, world.pick(["skip", "fire_once"] as const));
+    // In a crowded table, the first job's copies leave no room for the second job, so the order varies.
+    const addsBooted = findJob(this.state, BOOTED) === 0 && (job !== 0 || world.seed % 2 === 1);
+    if (addsBooted) return { kind: "create", jobId: BOOTED, spec: specFor({ kind: "boot" }, "fire_once") };
     if (job === 0) return { kind: "create", jobId: TIMED, spec };
-    if (findJob(this.state, BOOTED) === 0) return { kind: "create", jobId: BOOTED, spec: specFor({ kind: "boot" }, "fire_once") };
     if (this.state.jobs.has(job, jobFlags.paused)) return { kind: "resume", jobId: TIMED };
     if (world.chance(0.05)) return { kind: "pause", jobId: TIMED };
     return world.chance(0.1) ? { kind: "update", jobId: TIMED, patch: { description: String(world.nowMs) } } : undefined;
@@ -159,7 +161,7 @@ export class EveryNode {
     if (type === "job.paused") close(this.active, atMs);
     for (const [name, machine] of this.machines) {
       if (type === "job.paused") machine.wait = {};
-      else this.beginWait(name, atMs, type !== "job.resumed");
+      else this.beginWait(name, atMs, type !== "job.resumed" || supports(this.version, "owedToWaitingNodes"));
     }
   }
 
@@ -222,6 +224,7 @@ export class EveryNode {
       machine.bootId = worker.offer.bootId;
       const copy = findJob(state, copyId(BOOTED, id));
       const isNew = copy === 0 || definitionOf(state, copy).createdAtMs === state.clockMs;
+      machine.isOwedBoot ||= wasFull && copy === 0 && findJob(state, BOOTED) !== 0 && supports(state, "owedToWaitingNodes");
       if (wasFull && isNew && !jobs.dueAtMs[copy]) continue;
       // Don't count this boot if the run for the previous boot hasn't started yet. That single run covers both boots.
       if (findJob(state, BOOTED) !== 0 && (copy === 0 || jobs.dueAtMs[copy] === 0 || machine.boots === machine.bootRuns)) machine.boots++;
@@ -233,10 +236,10 @@ export class EveryNode {
   }
 
   finished(untilMs: number): void {
-    if (this.active[0] === undefined) return;
-    const firstMs = (Math.floor(this.active[0].fromMs / EVERY_MS) + 1) * EVERY_MS;
+    const firstMs = (Math.floor((this.active[0]?.fromMs ?? untilMs) / EVERY_MS) + 1) * EVERY_MS;
     for (const [name, { there, excused, records, hasCopy, isUp, boots, bootRuns }] of this.machines) {
-      demand(!isUp || hasCopy || this.lastFullMs > untilMs - REFILL_MS, "I23", `${name} has no copy, although there is room`);
+      const lacksCopy = isUp && !hasCopy && this.active.length > 0;
+      demand(!lacksCopy || this.lastFullMs > untilMs - REFILL_MS, "I23", `${name} has no copy, although there is room`);
       for (let dueMs = firstMs; dueMs <= untilMs; dueMs += EVERY_MS) {
         const isOwed = within(this.active, dueMs) && within(there, dueMs) && !within(excused, dueMs);
         demand(!isOwed || records.has(dueMs), "I23", `${name} has no record for ${dueMs}`);
