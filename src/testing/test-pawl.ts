@@ -2,10 +2,11 @@
 
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
+import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { formatDuration, formatInstant, parseInstant } from "../base/time.ts";
 import type { Client, Execution, TransportRequest } from "../client/index.ts";
 import { createConnection } from "../library/connection.ts";
-import { checkNames, invalid } from "../library/errors.ts";
+import { checkNames, hasCode, invalid } from "../library/errors.ts";
 import { toHandlers, type AroundHook, type Duration, type JobDefinition, type Pawl } from "../library/exports.ts";
 import { checkDefinition } from "../library/fields.ts";
 import type { HostContext, HostHandler } from "../library/handlers.ts";
@@ -228,7 +229,10 @@ export class Stepper implements OutcomeSource {
     this.watchdog?.cancel();
     this.workers.startDefault();
     const update = async (): Promise<void> => {
-      for (const waiter of [...this.waiters]) await readOutcome(this.link, waiter).then(waiter.update, waiter.fail);
+      for (const waiter of [...this.waiters]) {
+        const isUnsent = (error: unknown): boolean => hasCode(error, "not_found") && parseOutboxReceipt(waiter.receipt) !== undefined;
+        await readOutcome(this.link, waiter).then(waiter.update, (error: unknown) => isUnsent(error) || waiter.fail(error));
+      }
     };
     if (toMs > nowMs) await simulation.pass(toMs, update);
     // `pass` stops as soon as the clock reaches `toMs`, so another call is needed to run the jobs that are due at exactly that time.
