@@ -17,3 +17,9 @@ await test("the Python package has Pawl's version", () => {
   const version = /"version": "(.+)"/.exec(readFileSync(join(root, "package.json"), "utf8"))?.[1];
   assert.equal(/__version__ = "(.+)"/.exec(readFileSync(join(root, "clients/python/src/pawl/_version.py"), "utf8"))?.[1], version);
 });
+
+test("a route's type covers all of its successful responses", () => {
+  const types = readFileSync(join(root, "clients/python/src/pawl/types.py"), "utf8");
+  const submitted = /class _JobsSubmitResponseRequired[^]*?class JobsSubmitResponse/.exec(types)?.[0] ?? "";
+  for (const part of ['"submitted"', '"kept"', "managed_by", "receipt"]) assert.ok(submitted.includes(part), part);
+});

@@ -145,10 +145,18 @@ class EntryReader implements ReadFiles {
       const first = this.entries.get(key);
       if (first !== undefined) throw new PawlError("invalid", `${key} is already defined at ${first.file}:${first.line}`);
       this.entries.set(key, entry);
+      this.noteMinutes(entry);
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
       this.problems.push(`${file}:${line}: ${error.message}`);
     }
+  }
+
+  /** A plan shows a phrase as it was written, so it wouldn't reveal how this was read. */
+  private noteMinutes({ file, definition }: FileEntry): void {
+    if (!/\dM\b/.test(textIn(recordIn(definition, "schedule"), "when") ?? "")) return;
+    const note = `${file}: in schedule.when, M is never read as months; write m for minutes`;
+    if (!this.notes.includes(note)) this.notes.push(note);
   }
 
   private entryOf(file: string, line: number, text: string, isCompact: boolean): FileEntry {
