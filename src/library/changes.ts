@@ -18,16 +18,34 @@ const TRIGGERS = ["schedule_time", "schedule", "depends_on", "alert"];
 export class JobChanges {
   private readonly link: ClusterLink;
   private readonly batches: JobBatches;
+  private readonly batchJobsMax: number | undefined;
+  private readonly holdQuery: string;
 
-  constructor(link: ClusterLink, batchJobsMax?: number) {
+  constructor(link: ClusterLink, batchJobsMax?: number, holds = false) {
+    this.batchJobsMax = batchJobsMax;
+    this.holdQuery = holds ? "&hold=true" : "";
     this.link = link;
     this.batches = new JobBatches(link, batchJobsMax);
+  }
+
+  /** The same requests, but each leaves its job on hold. */
+  holding(): JobChanges {
+    return new JobChanges(this.link, this.batchJobsMax, true);
+  }
+
+  /** Returns undefined if the cluster is too old for holds, or the token can't read jobs. */
+  async jobsOnHold(limit: number): Promise<string[] | undefined> {
+    return (await this.link.json<{ job_ids: string[] }>({ method: "GET", path: `${API}/holds?limit=${limit}` }).catch(noHold))?.job_ids;
+  }
+
+  async release(id: string): Promise<void> {
+    await this.link.json({ method: "POST", path: `${jobPath(id)}/release`, change: true, repeatable: true }).catch(noHold);
   }
 
   keep(job: WireJob, declaresType = true): Promise<CreateReply> {
     const query = declaresType ? "?if_exists=keep&declare_type=true" : "?if_exists=keep";
     return this.link.withFallback(
-      () => this.batches.add(job, query, true).catch((error: unknown) => this.keptDespite(error, job)),
+      () => this.batches.add(job, query + this.holdQuery, true).catch((error: unknown) => this.keptDespite(error, job)),
       () => this.create({ ...job, traceparent: undefined }),
     );
   }
@@ -45,10 +63,11 @@ export class JobChanges {
     return { status: "kept" };
   }
 
-  /** Creates the job without `if_exists`, so that every version of Pawl accepts the request. */
+  /** Creates the job without `if_exists`, which only a hold needs, so that every version of Pawl accepts the request. */
   async create(job: WireJob): Promise<CreateReply> {
     const hasTime = TRIGGERS.some((name) => (job[name] ?? null) !== null);
     try {
+      if (this.holdQuery !== "") return await this.batches.add(job, `?if_exists=keep${this.holdQuery}`, true);
       return await this.batches.add(hasTime ? job : { ...job, schedule_time: new Date(this.link.system.wallMs()) }, "", true);
     } catch (error) {
       if (hasCode(error, "exists")) return { status: "kept" };
@@ -58,7 +77,7 @@ export class JobChanges {
 
   async replace(job: WireJob, { at_latest, declare_type, idempotency_key: idempotencyKey }: ReplaceParameters): Promise<CreateReply> {
     const latest = at_latest ? `&at_latest=${encodeURIComponent(at_latest)}` : "";
-    const query = `?if_exists=replace${latest}${declare_type === true ? "&declare_type=true" : ""}`;
+    const query = `?if_exists=replace${latest}${declare_type === true ? "&declare_type=true" : ""}${this.holdQuery}`;
     try {
       if (idempotencyKey === undefined) return await this.batches.add(job, query, false);
       return await this.link.json({ method: "POST", path: `${API}/jobs${query}`, body: job, change: true, idempotencyKey });
@@ -88,11 +107,17 @@ export class JobChanges {
   }
 
   remove(id: string, query: string, idempotencyKey?: string): Promise<boolean> {
-    return this.link.json({ method: "DELETE", path: jobPath(id) + query, change: true, idempotencyKey }).then(() => true, falseIfMissing);
+    return this.link
+      .json({ method: "DELETE", path: jobPath(id) + query + (query && this.holdQuery), change: true, idempotencyKey })
+      .then(() => true, falseIfMissing);
   }
 }
 
 function falseIfMissing(error: unknown): false {
   if (hasCode(error, "not_found")) return false;
   throw error;
+}
+
+function noHold(error: unknown): undefined {
+  if (!hasCode(error, "not_found", "upgrade_pending", "forbidden", "invalid")) throw error;
 }

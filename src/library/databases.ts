@@ -26,6 +26,19 @@ function has(value: unknown, name: string): boolean {
 const isSqlite = (value: unknown): value is SqliteDatabase => has(value, "prepare") && has(value, "exec");
 const isPool = (value: unknown): boolean => has(value, "getConnection") || has(value, "idleCount");
 
+/** TypeORM's DataSource and its global EntityManager run each query on any connection of their pool. */
+export function isOrmPool(value: unknown): boolean {
+  if (!isObject(value)) return false;
+  return (
+    has(value, "createQueryRunner") || (has(value, "getRepository") && has(value, "transaction") && value["queryRunner"] === undefined)
+  );
+}
+
+/** Awaiting a query builder of Kysely or TypeORM doesn't run it. Connections and transactions can have an `execute` too. */
+export function isUnexecuted(value: unknown): boolean {
+  return isObject(value) && typeof value["execute"] === "function" && !has(value, "query") && !has(value, "transaction");
+}
+
 export function sqlOn(connection: SqlConnection | SqliteDatabase): RunSql {
   if (isSqlite(connection)) {
     return async (sql, ...values) => connection.prepare(sql)[sql.startsWith("SELECT") ? "all" : "run"](...(values as never[])) as Rows;

@@ -1,12 +1,14 @@
 // Writes and sends the rows of the table pawl_outbox (docs/outbox.md). A row is deleted only after Pawl has confirmed it, so it may be sent
 // again after a crash. Two rows for the same job are never sent in the same round, so a resent row can't undo a later row.
+// A row that has a later one leaves its job on hold, so the job starts only after its last row (H28i).
 
 import { PawlError, messageOf } from "../base/errors.ts";
+import { outboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import { worthRetrying } from "../client/caller.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { JobChanges, ReplaceParameters, WireJob } from "./changes.ts";
-import { checkDatabase, sqlOn, withSenderLock, type RunSql } from "./databases.ts";
+import { checkDatabase, isOrmPool, isUnexecuted, sqlOn, withSenderLock, type RunSql } from "./databases.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
 import { randomId, referenceOf } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
@@ -14,8 +16,8 @@ import { idOf, prepareJob, prepareSet } from "./prepare.ts";
 import type { EnqueueOptions, JobDefinition, JobOutbox, JobReference, OutboxDatabase, OutboxTotals, OutboxTransaction } from "./types.ts";
 
 type Instructions = ReplaceParameters & { readonly if_exists?: string; readonly cancel?: boolean };
-/** `text` is null in a row that cancels a job and its dependants. */
-type Row = { readonly id: string; readonly jobId: string; readonly text: string | null };
+/** `text` is null in a row that cancels a job and its dependants. `isFollowed` means that the job has a later row. */
+type Row = { readonly id: string; readonly jobId: string; readonly text: string | null; isFollowed: boolean };
 
 const ERROR_MAX_CHARS = 1_000;
 const FAILURES_PER_WARNING = 30;
@@ -30,11 +32,20 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
   if (typeof transaction === "function" && ("raw" in transaction || "unsafe" in transaction)) {
     throw invalid("transaction", 'pass a function that inserts the row, like (row) => trx("pawl_outbox").insert(row)');
   }
+  if (isOrmPool(transaction)) {
+    link.warnOnce(
+      "pool",
+      "outbox() got a DataSource or its manager, so its rows survive a rollback; pass your transaction's EntityManager",
+    );
+  }
   const write = async ({ job_id: id, ...fields }: WireJob, pawl: Instructions): Promise<JobReference> => {
     const job = ascii(JSON.stringify({ ...fields, pawl }));
-    if (typeof transaction === "function") await transaction({ job_id: id, job });
-    else await sqlOn(transaction)("INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", id, job);
-    return { id };
+    const receipt = pawl.idempotency_key ?? outboxReceipt(link.system.wallMs());
+    if (typeof transaction !== "function") await sqlOn(transaction)("INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", id, job);
+    else if (isUnexecuted(await transaction({ job_id: id, job }))) {
+      throw invalid("transaction", "your function returned a query builder, which inserts nothing until you add .execute()");
+    }
+    return { id, receipt };
   };
   return {
     async enqueue(job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}) {
@@ -42,7 +53,11 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
     },
     async set(definition, payload, options) {
       const { job, parameters } = await prepareSet(link, definition, payload, options);
-      return write(job, { if_exists: "replace", ...parameters, idempotency_key: randomId(link.system) });
+      return write(job, {
+        if_exists: "replace",
+        ...parameters,
+        idempotency_key: outboxReceipt(link.system.wallMs(), randomId(link.system)),
+      });
     },
     async cancel(job, key) {
       await write({ job_id: await idOf(link, job, key) }, { cancel: true, idempotency_key: randomId(link.system) });
@@ -65,6 +80,7 @@ export class OutboxSender {
     for (let failures = 0; !stop.aborted;) {
       try {
         const { count, obstacle } = await withSenderLock(database, (sql) => this.round(sql));
+        if (hasCode(obstacle, "capacity")) await this.finishHeldJobs(database, stop);
         if (obstacle !== undefined) throw obstacle;
         failures = 0;
         if (count > 0) continue;
@@ -80,16 +96,27 @@ export class OutboxSender {
     return this.totals;
   }
 
+  /** Jobs on hold may fill the very quota that the next row waits for, so their remaining rows go ahead of it. */
+  private async finishHeldJobs(database: OutboxDatabase, stop: AbortSignal): Promise<void> {
+    const jobIds = (await this.changes.jobsOnHold(libraryLimits.outboxRowsMax)) ?? [];
+    while (jobIds.length > 0 && !stop.aborted) {
+      const { count, obstacle } = await withSenderLock(database, (sql) => this.round(sql, jobIds));
+      if (count === 0 || obstacle !== undefined) return;
+    }
+  }
+
   /**
    * Sends one batch of rows. An error that stops the batch is returned as `obstacle` instead of being thrown, so that the rows that were
    * already sent are still deleted.
    */
-  private async round(sql: RunSql): Promise<{ count: number; obstacle: unknown }> {
-    const rows = await nextRows(sql);
+  private async round(sql: RunSql, jobIds?: readonly string[]): Promise<{ count: number; obstacle: unknown }> {
+    const rows = await nextRows(sql, jobIds);
+    const canHold = rows.some((row) => row.isFollowed) && (await this.changes.jobsOnHold(1)) !== undefined;
+    const holding = canHold ? this.changes.holding() : this.changes;
     const sent: string[] = [];
     let obstacle: unknown;
     for (const group of concurrentGroups(rows)) {
-      const replies = await Promise.allSettled(group.map((row) => this.send(row)));
+      const replies = await Promise.allSettled(group.map((row) => (row.isFollowed ? this.send(row, holding) : this.sendLast(row))));
       for (const [at, reply] of replies.entries()) {
         const row = group[at] as Row;
         if (reply.status === "fulfilled") sent.push(row.id);
@@ -98,7 +125,7 @@ export class OutboxSender {
       }
       if (obstacle !== undefined) break;
     }
-    if (sent.length > 0) await sql(`DELETE FROM pawl_outbox WHERE id IN (${sent.map(() => "?").join(", ")})`, ...sent);
+    if (sent.length > 0) await sql(`DELETE FROM pawl_outbox WHERE id IN (${placeholders(sent)})`, ...sent);
     this.totals.sent += sent.length;
     return { count: rows.length, obstacle };
   }
@@ -110,9 +137,20 @@ export class OutboxSender {
     this.totals.refused++;
   }
 
-  private async send({ jobId, text }: Row): Promise<unknown> {
+  /** A job's last row ends its hold. If that row is refused, the job goes on as the earlier rows left it. */
+  private async sendLast(row: Row): Promise<void> {
+    const { id } = referenceOf(row.jobId);
+    try {
+      await this.send(row, this.changes);
+    } catch (error) {
+      if (isRowsFault(error)) await this.changes.release(id);
+      throw error;
+    }
+  }
+
+  private async send({ jobId, text, isFollowed }: Row, changes: JobChanges): Promise<unknown> {
     const { id } = referenceOf(jobId);
-    if (text === null) return this.changes.remove(id, "?dependants=cancel");
+    if (text === null) return changes.remove(id, "?dependants=cancel");
     const { pawl = {}, ...fields } = parseRow(text);
     checkNames(pawl, ["if_exists", "at_latest", "declare_type", "idempotency_key", "cancel"], "pawl");
     const { if_exists: mode, cancel, declare_type: declaresType, idempotency_key: key } = pawl as Instructions;
@@ -120,21 +158,36 @@ export class OutboxSender {
       throw invalid("pawl.idempotency_key", "expected a unique ASCII text");
     }
     const job = { ...fields, job_id: id };
-    if (cancel === true) return this.changes.cancel(id, key);
-    if (mode === undefined) return this.changes.create(job);
-    if (mode === "keep") return this.changes.keep(job, declaresType === true);
-    if (mode === "replace") return this.changes.replace(job, pawl as Instructions);
+    if (cancel === true) return changes.cancel(id, key);
+    // A plain create doesn't touch a job that exists, not even its hold.
+    if (mode === undefined) return (await changes.create(job)).status === "kept" && !isFollowed ? changes.release(id) : undefined;
+    if (mode === "keep") return changes.keep(job, declaresType === true);
+    if (mode === "replace") return changes.replace(job, pawl as Instructions);
     throw invalid("pawl.if_exists", 'expected "keep" or "replace"');
   }
 }
 
-async function nextRows(sql: RunSql): Promise<Row[]> {
-  const found = await sql(`SELECT id, job_id, job FROM pawl_outbox WHERE error IS NULL ORDER BY id LIMIT ${libraryLimits.outboxRowsMax}`);
-  const rows = new Map<unknown, Row>();
-  for (const { id, job_id: jobId, job } of found) {
-    if (rows.has(jobId)) break;
-    rows.set(jobId, { id: String(id), jobId: String(jobId), text: columnText(job) });
+function placeholders(values: readonly string[]): string {
+  return values.map(() => "?").join(", ");
+}
+
+/** Returns the oldest rows, up to the first job that appears twice. With `jobIds`, it looks only at those jobs. */
+async function nextRows(sql: RunSql, jobIds: readonly string[] = []): Promise<Row[]> {
+  const { outboxRowsMax } = libraryLimits;
+  const pending = (ids: readonly string[]): string =>
+    `FROM pawl_outbox WHERE error IS NULL${ids.length === 0 ? "" : ` AND job_id IN (${placeholders(ids)})`}`;
+  const page = await sql(`SELECT id, job_id, job ${pending(jobIds)} ORDER BY id LIMIT ${outboxRowsMax}`, ...jobIds);
+  const rows = new Map<string, Row>();
+  for (const { id, job_id: jobId, job } of page) {
+    if (rows.has(String(jobId))) break;
+    rows.set(String(jobId), { id: String(id), jobId: String(jobId), text: columnText(job), isFollowed: false });
   }
+  const markFollowed = (later: typeof page): void => {
+    for (const row of later.map(({ job_id: jobId }) => rows.get(String(jobId)))) if (row !== undefined) row.isFollowed = true;
+  };
+  markFollowed(page.slice(rows.size));
+  const unsure = page.length < outboxRowsMax ? [] : [...rows.values()].filter((row) => !row.isFollowed).map((row) => row.jobId);
+  if (unsure.length > 0) markFollowed(await sql(`SELECT job_id ${pending(unsure)} AND id > ?`, ...unsure, String(page.at(-1)?.["id"])));
   return [...rows.values()];
 }
 

@@ -2,6 +2,7 @@
 
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
+import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import type { System } from "../system.ts";
 import { JobFailed, checkNames, hasCode } from "./errors.ts";
 import { API, hasFinished, jobPath, type ClusterLink } from "./link.ts";
@@ -85,9 +86,15 @@ export async function readOutcome(link: ClusterLink, { id, receipt }: JobReferen
   try {
     return await link.json({ method: "GET", path: `${jobPath(id)}/result${query}` });
   } catch (error) {
+    if (isReceiptTooNew(error, receipt)) return readOutcome(link, { id });
     if (!hasCode(error, "not_found", "upgrade_pending")) throw error;
     return readOlderOutcome(link, id);
   }
+}
+
+/** Older members refuse the receipt of an outbox row. They can only report the job's current run. */
+export function isReceiptTooNew(error: unknown, receipt: string | undefined): boolean {
+  return hasCode(error, "invalid") && parseOutboxReceipt(receipt) !== undefined;
 }
 
 /** Older members have no route for results, so this reads the job and then its run. */

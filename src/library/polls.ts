@@ -7,7 +7,7 @@ import { libraryLimits } from "../limits/library.ts";
 import type { System } from "../system.ts";
 import { hasCode } from "./errors.ts";
 import { API, type ClusterLink } from "./link.ts";
-import { readOlderOutcome, type OutcomeSource, type PendingResult, type WireOutcome } from "./outcomes.ts";
+import { isReceiptTooNew, readOlderOutcome, type OutcomeSource, type PendingResult, type WireOutcome } from "./outcomes.ts";
 
 type Kind = "full" | "partial" | "short";
 type Poll = { readonly kind: Kind; readonly waiters: Set<PendingResult>; readonly stop: AbortController };
@@ -77,6 +77,8 @@ export class ResultPolls implements OutcomeSource {
       const { results } = await this.link.json<{ results: (WireOutcome & { index: number })[] }>(call);
       for (const outcome of results) waiters[outcome.index]?.update(outcome);
     } catch (error) {
+      const tooNew = waiters.filter(({ receipt }) => isReceiptTooNew(error, receipt));
+      if (tooNew.length === waiters.length) return tooNew.forEach((waiter) => Object.assign(waiter, { receipt: undefined }));
       if (hasCode(error, "invalid", "too_large") && waiters.length > 1) {
         // One waiter's invalid receipt must not fail the other waiters, so keep halving the list until that waiter is isolated.
         const half = waiters.length >> 1;

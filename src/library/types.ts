@@ -363,9 +363,9 @@ type EnqueueArguments<Payload> = undefined extends Payload
 
 /** Writes calls to the table `pawl_outbox`. They take effect only if your transaction commits, so await them before that. */
 export type JobOutbox = {
-  /** Like `pawl.enqueue`. Returns the id that the job will have. */
+  /** Like `pawl.enqueue`. Pass the reference to `pawl.result` to wait for this row's run. */
   enqueue<Job extends JobDefinition>(job: Job, ...rest: EnqueueArguments<PayloadOf<Job>>): Promise<JobReference>;
-  /** Like `pawl.set`. Returns the id that the job will have. */
+  /** Like `pawl.set`. Pass the reference to `pawl.result` to wait for this row's run. */
   set<Job extends JobDefinition>(job: Job, payload: PayloadOf<Job>, options: SetJobOptions): Promise<JobReference>;
   /** Like `pawl.cancel`. */
   cancel(job: JobDefinition, key: JobKey): Promise<void>;

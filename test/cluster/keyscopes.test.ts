@@ -6,7 +6,7 @@ import { test } from "node:test";
 import type { KeyUse } from "../../src/jobs/command.ts";
 import { keyForLog } from "../../src/jobs/tables/keys.ts";
 import type { ChangeOrigin } from "../../src/jobs/views.ts";
-import { keyOf } from "../../src/threads/requester.ts";
+import { keyOf } from "../../src/api/requester.ts";
 import { HOUR, Machine, NOON, at, spec } from "../jobs/machine.ts";
 
 const request = { route: "POST /jobs", key: "k", bodyHash: "b" };

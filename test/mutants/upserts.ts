@@ -5,6 +5,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 const state = "test/jobs/upsert.test.ts";
 const simulated = "test/sim/upserts.test.ts";
 const cluster = "test/cluster/leadership.test.ts";
+const outbox = "test/library/outbox.test.ts";
 const file = "src/jobs/apply/upsert.ts";
 const executions = "src/jobs/apply/executions.ts";
 const items = "src/jobs/apply/applyitems.ts";
@@ -74,4 +75,27 @@ export const upserts: readonly Mutant[] = [
     find: "this.proposals.isOvertaken &&",
     put: "false &&",
   }),
+  mutant("H28i", "a new job on hold starts at once", simulated, {
+    file: "src/jobs/apply/applyitems.ts",
+    find: "!isOwed && isOnHold(state, job)",
+    put: "false",
+  }),
+  mutant("H28i", "a retry ignores a hold", state, { file: "src/jobs/apply/admission.ts", find: "isOnHold(state, job) || ", put: "" }),
+  mutant("H28i", "a restart forgets holds", state, { file: "src/jobs/state.ts", find: "this.holds.jobs.add(number(key))", put: "key" }),
+  mutant("H28i", "the sender sees only one page of rows", outbox, {
+    file: "src/library/outbox.ts",
+    find: "unsure.length > 0",
+    put: "false",
+  }),
+  mutant("H28j", "a refused last row leaves its job on hold", outbox, {
+    file: "src/library/outbox.ts",
+    find: "if (isRowsFault(error)) await",
+    put: "if (false) await",
+  }),
+  mutant("H28j", "jobs on hold block a quota", outbox, {
+    file: "src/library/outbox.ts",
+    find: 'hasCode(obstacle, "capacity")',
+    put: "false",
+  }),
+  mutant("H28j", "a hold outlives its job", state, { file: "src/jobs/apply/executions.ts", find: "state.holds.drop(job);", put: "" }),
 ];

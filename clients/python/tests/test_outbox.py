@@ -16,7 +16,8 @@ from unittest import mock
 import pawl
 from pawl import outbox
 from pawl._databases import connector
-from support import closed_port, until
+from pawl.testing import TestPawl
+from support import closed_port, scripted, until
 
 PAGE = (Path(__file__).parents[3] / "docs" / "outbox.md").read_text()
 LATER = timedelta(days=1)
@@ -99,6 +100,51 @@ class OutboxTest(unittest.TestCase):
             self.assertEqual(((before["payload"], before["status"]), self.sender.send().refused), (expected, 0))
             self.assertEqual(client.jobs.get(job_id), before)
         self.assertEqual(self.left(), [])
+
+    def test_a_job_starts_only_after_its_last_row(self):
+        ran = []
+        note = pawl.define_job("note")(lambda text: ran.append(text) or text)
+        with TestPawl([note]) as jobs, mock.patch.object(outbox, "ROUND_ROWS_MAX", 2), self.assertLogs("pawl.outbox"):
+            jobs.set(note, "old", key="moved").result()
+            jobs.client.request("PUT", "/api/v1/namespaces/default", {"jobs_max": 2})
+            calls, sender = jobs.outbox(self.cursor), outbox.Sender(self.connect, jobs.client)
+            self.addCleanup(sender.close)
+            moved, *_ = [calls.set(note, key, key=key) for key in ("moved", "cancelled", "refused", "unreadable")]
+            calls.cancel(note, "cancelled")
+            calls.set(note, "new", key="moved")
+            calls.set(note, "never", key="refused", cron="never")
+            self.add("default:note:unreadable", pawl=1)
+            self.database.commit()
+            self.assertRaises(TimeoutError, jobs.result, moved)
+            for _ in range(8):
+                with contextlib.suppress(pawl.Rejected):
+                    sender.send()
+                jobs.advance(1)
+            self.assertEqual((sorted(ran), jobs.result(moved)), (["new", "old", "refused", "unreadable"], "new"))
+
+    def test_batched_rows_hold_their_jobs_too(self):
+        for instructions in {}, {"if_exists": "keep"}:
+            job_id = self.add(None, pawl=instructions)
+            self.add(job_id, pawl=instructions)
+            self.database.commit()
+            for expected in [job_id], []:
+                self.assertEqual((self.sender.send(), client.request("GET", "/api/v1/holds")["job_ids"]), ((1, 0), expected))
+
+    def test_a_result_waits_for_a_job_that_does_not_exist_yet(self):
+        jobs = pawl.Pawl(client, namespace="default")
+        job_id = jobs.outbox(self.cursor).enqueue(pawl.define_job("remind", input=int), 1)
+        self.assertRaises(TimeoutError, jobs.result, job_id, timeout=0)
+        self.assertRaisesRegex(pawl.Rejected, "not_found", jobs.status, job_id)
+
+    def test_a_gateway_neither_drops_nor_refuses_a_row(self):
+        for instructions in {}, {"if_exists": "keep"}, {"if_exists": "replace", "idempotency_key": "k"}, {"cancel": True}, None:
+            self.cursor.execute("DELETE FROM pawl_outbox")
+            outbox.cancel(self.cursor, "j") if instructions is None else self.add("j", pawl=instructions)
+            self.database.commit()
+            for status in 404, 500:
+                with pawl.Client(scripted(self, (status, b"page not found")).url, attempts=1) as gateway:
+                    self.assertRaises(pawl.PawlError, outbox.Sender(self.connect, gateway).send)
+                self.assertEqual(self.left(), [("j", None)])
 
     def test_bad_instructions_and_another_type_are_set_aside(self):
         for bad in 1, {"cancel": "yes"}, {"if_exists": "replace"}, {"if_exists": "x"}, {"cancel": True, "idempotency_key": "\n"}, {"x": 1}:

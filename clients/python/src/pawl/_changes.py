@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
@@ -41,14 +42,16 @@ def _for_older(job: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class Changes:
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, *, hold: bool = False) -> None:
+        """With `hold`, each request leaves its job on hold."""
+        self._hold = hold or None
         self._client = client
         self._caller = client._caller
         self._older_until = 0.0
 
     def keep(self, job: Mapping[str, Any]) -> Any:
         """Creates the job unless it exists. Its id makes retries safe, so this needs no idempotency key."""
-        call = Call("POST", JOBS, {"if_exists": "keep", "declare_type": True}, body=json_body(job))
+        call = Call("POST", JOBS, {"if_exists": "keep", "declare_type": True, "hold": self._hold}, body=json_body(job))
 
         def older() -> Any:
             return self._caller.json(Call("POST", JOBS, body=json_body(_for_older(job))))
@@ -67,7 +70,8 @@ class Changes:
 
     def _keep_batch(self, jobs: Sequence[Mapping[str, Any]], declare_type: bool) -> list[Any]:
         def current() -> list[Any]:
-            lines = _streams.batch(self._caller, Call("POST", f"{JOBS}/batch", {"if_exists": "keep", "declare_type": declare_type}), jobs)
+            query = {"if_exists": "keep", "declare_type": declare_type, "hold": self._hold}
+            lines = _streams.batch(self._caller, Call("POST", f"{JOBS}/batch", query), jobs)
             if any(line.get("error", {}).get("code") == "upgrade_pending" for line in lines):
                 raise OutcomeUnknown("upgrade_pending", "some of the jobs need every member to be upgraded")
             return lines
@@ -79,7 +83,7 @@ class Changes:
         ]
 
     def replace(self, body: bytes, at_latest: str | None, key: str | None = None, declare_type: bool = True) -> Any:
-        query = {"if_exists": "replace", "at_latest": at_latest, "declare_type": declare_type or None}
+        query = {"if_exists": "replace", "at_latest": at_latest, "declare_type": declare_type or None, "hold": self._hold}
         try:
             return self._caller.json(Call("POST", JOBS, query, body=body, key=key_or_new(key)))
         except PawlError as error:
@@ -89,7 +93,7 @@ class Changes:
 
     def cancel(self, job_id: str, key: str | None = None) -> bool:
         """Returns False if there is no such job, or it has finished."""
-        call = Call("DELETE", f"{JOBS}/{segment(job_id)}", {"finished": "leave"}, key=key_or_new(key))
+        call = Call("DELETE", f"{JOBS}/{segment(job_id)}", {"finished": "leave", "hold": self._hold}, key=key_or_new(key))
         jobs = self._client.jobs
         try:
             return self._either(
@@ -100,6 +104,23 @@ class Changes:
             if error.code != "not_found":
                 raise
             return False
+
+    def jobs_on_hold(self, limit: int) -> list[str] | None:
+        """Returns None if the cluster is too old for holds, or the token can't read jobs."""
+        job_ids: list[str] | None = self._about_holds(Call("GET", "/api/v1/holds", {"limit": limit})).get("job_ids")
+        return job_ids
+
+    def release(self, job_id: str) -> None:
+        if re.fullmatch(r"(?!\.\.?$)[\w.:-]{1,128}", job_id, re.ASCII):
+            self._about_holds(Call("POST", f"{JOBS}/{segment(job_id)}/release"))
+
+    def _about_holds(self, call: Call) -> Any:
+        try:
+            return self._caller.json(call)
+        except PawlError as error:
+            if error.code not in ("not_found", "upgrade_pending", "forbidden", "invalid"):
+                raise
+            return {}
 
     def _is_stored(self, job: Mapping[str, Any]) -> bool:
         """An older cluster says `exists` for every taken id. A newer one says it only if the id belongs to a different job."""

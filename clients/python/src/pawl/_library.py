@@ -21,7 +21,7 @@ from ._job import Duration, to_timedelta
 from ._lanes import Lanes
 from ._lazy import LazyClient
 from ._options import ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, iso_duration, merge, setting_fields, time_fields
-from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, result_of, wait_for_outcome
+from ._results import JobHandle, JobSnapshot, OnProgress, OutboxId, read_outcome, result_of, wait_for_outcome
 from ._runner import log
 from ._settings import FilePath, find_devs, find_servers
 from ._worker import Worker
@@ -357,25 +357,33 @@ class JobOutbox:
         self._pawl = pawl
         self._cursor = cursor
 
-    def enqueue(self, job: JobDefinition[P, Any], payload: P = UNSET, **options: Any) -> str:
+    def enqueue(self, job: JobDefinition[P, Any], payload: P = UNSET, **options: Any) -> OutboxId:
         """Like `Pawl.enqueue`. Returns the id that the job will have."""
         return self._write(self._pawl._build(job, payload, options), if_exists="keep", declare_type=True)
 
-    def set(self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key, at_latest: Duration | None = None, **options: Any) -> str:
+    def set(
+        self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key, at_latest: Duration | None = None, **options: Any
+    ) -> OutboxId:
         """Like `Pawl.set`. Returns the id that the job will have."""
         built = self._pawl._build(job, payload, {**options, "key": key})
         latest = _latest(built, at_latest) or UNSET
-        return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, idempotency_key=new_id())
+        return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, idempotency_key=f"{self._stamp()}-{new_id()}")
 
     def cancel(self, job: AnyJob, key: Key) -> None:
         """Like `Pawl.cancel`."""
         self._write({"job_id": self._pawl.id_of(job, key)}, cancel=True, idempotency_key=new_id())
 
-    def _write(self, job: dict[str, Any], **instructions: object) -> str:
+    def _stamp(self) -> str:
+        return f"outbox-{int(self._pawl._now().timestamp() * 1000)}"
+
+    def _write(self, job: dict[str, Any], **instructions: Any) -> OutboxId:
         # `python3 -m pawl.outbox` would warn if the package had already imported that module.
         from .outbox import add
 
-        return add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)}))
+        receipt = instructions.get("idempotency_key") or self._stamp()
+        job_id = OutboxId(add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)})))
+        job_id.receipt = receipt
+        return job_id
 
 
 def _latest(job: dict[str, Any], at_latest: Duration | None) -> str | None:
@@ -387,6 +395,8 @@ def _latest(job: dict[str, Any], at_latest: Duration | None) -> str | None:
 def _reference(job: object, receipt: str | None) -> tuple[str, str | None]:
     if isinstance(job, JobHandle):
         return job.id, receipt or job.receipt
+    if isinstance(job, OutboxId):
+        return job, receipt or job.receipt
     if not isinstance(job, str):
         raise invalid("id", f"must be a job's id, as enqueue(), set() and id_of() give it; got {job!r}")
     return job, receipt

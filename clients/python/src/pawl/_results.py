@@ -51,13 +51,23 @@ class JobHandle(Generic[R]):
         return self._wait(timeout=timeout, on_progress=on_progress)
 
 
+class OutboxId(str):
+    """The id that an outbox row's job will have. With it, or with its `receipt` in another process, `result` waits for that row's run."""
+
+    receipt: str | None = None
+
+
 def read_outcome(get: Callable[[Call], Any], job_id: str, receipt: str | None, wait: float = 0, seen: object = None) -> Any:
     path = f"{JOBS}/{segment(job_id)}"
     query = {"wait": f"{round(wait * 1000)}ms", "receipt": receipt, "seen": seen}
     try:
         return get(Call("GET", f"{path}/result", query, timeout=wait + MARGIN_SECONDS))
     except Rejected as error:
-        if error.code not in ("not_found", "upgrade_pending") or receipt is not None:
+        is_of_outbox = receipt is not None and receipt.startswith("outbox-")
+        # Older members refuse the receipt of an outbox row. They can only report the job's current run.
+        if is_of_outbox and error.code == "invalid":
+            return read_outcome(get, job_id, None, wait, seen)
+        if error.code not in ("not_found", "upgrade_pending") or (receipt is not None and not is_of_outbox):
             raise
     # Older members have no route for results.
     job = get(Call("GET", path))
@@ -80,7 +90,7 @@ def wait_for_outcome(caller: Caller, job_id: str, receipt: str | None, timeout: 
     while True:
         asked_at, failure, pause = time.monotonic(), None, POLL_SECONDS
         try:
-            wait = max(0, min(WAIT_MAX_SECONDS, deadline - asked_at))
+            wait = max(0.001, min(WAIT_MAX_SECONDS, deadline - asked_at))
             outcome = read_outcome(lambda call: caller.attempt(turn, call, read_json), job_id, receipt, wait, seen)
         except PawlError as error:
             if error.code not in TRANSIENT:

@@ -18,13 +18,14 @@ class JobsRoutes:
         self._caller = caller
 
     def submit(self, body: types.NewJob, *, if_exists: Optional[Literal["keep", "replace"]] = None, at_latest: Optional[str] = None,
-            declare_type: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.JobsSubmitResponse:
+            declare_type: Optional[bool] = None, hold: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> types.JobsSubmitResponse:
         """POST /api/v1/jobs
 
         Submits a job. Also accepts a job as GET returns it, and ignores the read-only fields
         """
-        call = Call("POST", "/api/v1/jobs", query={"if_exists": if_exists, "at_latest": at_latest, "declare_type": declare_type},
-                body=json_body(body), key=key_or_new(idempotency_key))
+        call = Call("POST", "/api/v1/jobs", query={"if_exists": if_exists, "at_latest": at_latest, "declare_type": declare_type,
+                "hold": hold}, body=json_body(body), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
@@ -56,13 +57,14 @@ class JobsRoutes:
         return self._caller.json(call)
 
     def cancel(self, job_id: str, *, running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
-            finished: Optional[Literal["leave"]] = None, idempotency_key: Optional[str] = None) -> types.JobsCancelResponse:
+            finished: Optional[Literal["leave"]] = None, hold: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> types.JobsCancelResponse:
         """DELETE /api/v1/jobs/{job_id}
 
         Cancels a job and its queued executions. Running executions continue unless running=cancel
         """
-        call = Call("DELETE", f"/api/v1/jobs/{segment(job_id)}", query={"running": running, "dependants": dependants, "finished": finished},
-                key=key_or_new(idempotency_key))
+        call = Call("DELETE", f"/api/v1/jobs/{segment(job_id)}", query={"running": running, "dependants": dependants, "finished": finished,
+                "hold": hold}, key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
@@ -138,16 +140,24 @@ class JobsRoutes:
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
+    def release(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsReleaseResponse:
+        """POST /api/v1/jobs/{job_id}/release
+
+        Ends a job's hold. A paused job stays paused
+        """
+        call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/release", key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
     def submit_many(self, jobs: Iterable[types.NewJob], *, if_exists: Optional[Literal["keep", "replace"]] = None,
-            at_latest: Optional[str] = None, declare_type: Optional[bool] = None, results: Optional[Literal["all", "errors"]] = None,
-            dry_run: Optional[bool] = None, idempotency_key: Optional[str] = None) -> builtins.list[Union[types.JobsSubmitManyLine,
-            types.JobsSubmitManyLine2]]:
+            at_latest: Optional[str] = None, declare_type: Optional[bool] = None, hold: Optional[bool] = None,
+            results: Optional[Literal["all", "errors"]] = None, dry_run: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> builtins.list[Union[types.JobsSubmitManyLine, types.JobsSubmitManyLine2]]:
         """POST /api/v1/jobs/batch
 
         Submits jobs in bulk, and streams a result for each line
         """
         call = Call("POST", "/api/v1/jobs/batch", query={"if_exists": if_exists, "at_latest": at_latest, "declare_type": declare_type,
-                "results": results, "dry_run": dry_run}, key=key_or_new(idempotency_key))
+                "hold": hold, "results": results, "dry_run": dry_run}, key=key_or_new(idempotency_key))
         return _streams.batch(self._caller, call, jobs)
 
     def executions(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
@@ -225,6 +235,19 @@ class JobsRoutes:
         """
         call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/backfill", body=fields_body({"from": from_}, {"to": to, "only": only,
                 "max_concurrent": max_concurrent, "dry_run": dry_run}), key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+
+class HoldsRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def list(self, *, limit: Optional[int] = None) -> types.HoldsListResponse:
+        """GET /api/v1/holds
+
+        Lists jobs that are on hold, up to the limit
+        """
+        call = Call("GET", "/api/v1/holds", query={"limit": limit})
         return self._caller.json(call)
 
 
@@ -1238,6 +1261,7 @@ class Routes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
         self.jobs = JobsRoutes(caller)
+        self.holds = HoldsRoutes(caller)
         self.job_groups = JobGroupsRoutes(caller)
         self.apply = ApplyRoutes(caller)
         self.executions = ExecutionsRoutes(caller)

@@ -2,6 +2,7 @@
 
 A row is deleted only after Pawl has confirmed it, so a crash sends it again, and Pawl recognizes the job's id.
 Cancelling frees that id. So two rows with the same id never share a round: the first is deleted for good before the second is sent.
+A row that has a later one leaves its job on hold, so the job starts only after its last row.
 """
 
 from __future__ import annotations
@@ -64,12 +65,14 @@ class _Row(NamedTuple):
     id: int
     job_id: str
     job: Any
+    #: The job has a later row.
+    is_followed: bool = False
 
 
 class _Change(NamedTuple):
     """What a row asks for. `instructions` is the `pawl` object in its JSON."""
 
-    row_id: int
+    row: _Row
     action: str
     job: dict[str, Any]
     instructions: dict[str, Any]
@@ -86,6 +89,7 @@ class Sender:
         self._connect = connect
         self._client = client or Client()
         self._changes = Changes(self._client)
+        self._holding = Changes(self._client, hold=True)
         self._connection: Any = None
         self._stopped = threading.Event()
 
@@ -116,12 +120,22 @@ class Sender:
     def send(self) -> Round:
         """Sends up to 500 rows. If it raises, the rows that Pawl hasn't confirmed stay for the next call."""
         try:
+            return self._round()
+        except PawlError as error:
+            # Jobs on hold may fill the very quota that the next row waits for, so their remaining rows go ahead of it.
+            job_ids = self._changes.jobs_on_hold(ROUND_ROWS_MAX) if error.code == "capacity" else None
+            while job_ids and not self._stopped.is_set() and self._round(job_ids) != Round(0, 0):
+                pass
+            raise
+
+    def _round(self, job_ids: Sequence[str] = ()) -> Round:
+        try:
             if self._connection is None:
                 self._connection = self._connect()
                 _turn_off_autocommit(self._connection)
             cursor = self._connection.cursor()
             release = _wait_for_turn(cursor)
-            rows = _next_rows(cursor)
+            rows = _next_rows(cursor, job_ids)
             verdicts: _Verdicts = {}
             try:
                 self._deliver(rows, verdicts)
@@ -142,41 +156,58 @@ class Sender:
             try:
                 changes.append(_change_of(row))
             except Rejected as refusal:
-                verdicts[row.id] = refusal
-        for (action, declares), group in itertools.groupby(changes, lambda each: (each.action, each.instructions.get("declare_type"))):
+                verdicts[row.id] = self._not_applied(row, refusal)
+        can_hold = any(row.is_followed for row in rows) and self._changes.jobs_on_hold(1) is not None
+
+        def kind_of(change: _Change) -> tuple[str, bool, bool]:
+            return change.action, bool(change.instructions.get("declare_type")), can_hold and change.row.is_followed
+
+        for (action, declares, hold), group in itertools.groupby(changes, kind_of):
             if action in ("create", "keep"):
-                self._submit({change.row_id: change.job for change in group}, action, bool(declares), verdicts)
+                self._submit(list(group), declares, hold, verdicts)
                 continue
             for change in group:
-                verdicts[change.row_id] = self._send_alone(change, bool(declares))
+                verdicts[change.row.id] = self._send_alone(change, declares, hold)
 
-    def _send_alone(self, change: _Change, declares: bool) -> PawlError | None:
-        key = change.instructions.get("idempotency_key")
+    def _not_applied(self, row: _Row, verdict: PawlError | None) -> PawlError | None:
+        """A job's last row ends its hold. If that row changes nothing, the job goes on as the earlier rows left it."""
+        if not row.is_followed:
+            self._changes.release(str(row.job_id))
+        return verdict
+
+    def _send_alone(self, change: _Change, declares: bool, hold: bool) -> PawlError | None:
+        key, changes = change.instructions.get("idempotency_key"), self._holding if hold else self._changes
         try:
             if change.action == "replace":
-                self._changes.replace(json_body(change.job), change.instructions.get("at_latest"), key, declares)
+                changes.replace(json_body(change.job), change.instructions.get("at_latest"), key, declares)
             elif change.action == "cancel":
-                self._changes.cancel(change.job["job_id"], key)
+                changes.cancel(change.job["job_id"], key)
             else:
-                self._client.jobs.cancel(change.job["job_id"], dependants="cancel")
+                self._client.jobs.cancel(change.job["job_id"], dependants="cancel", hold=hold or None)
         except Rejected as refusal:
             if refusal.code in _TEMPORARY:
                 raise
-            return None if refusal.code == "not_found" and change.action != "replace" else refusal
+            return None if refusal.code == "not_found" and change.action != "replace" else self._not_applied(change.row, refusal)
         return None
 
-    def _submit(self, jobs: dict[int, Any], action: str, declares: bool, verdicts: _Verdicts) -> None:
-        lines = self._changes.keep_many(list(jobs.values()), declares) if action == "keep" else self._client.jobs.submit_many(jobs.values())
+    def _submit(self, group: Sequence[_Change], declares: bool, hold: bool, verdicts: _Verdicts) -> None:
+        jobs: list[Any] = [change.job for change in group]
+        is_keep, changes = group[0].action == "keep", self._holding if hold else self._changes
+        lines = changes.keep_many(jobs, declares and is_keep) if is_keep or hold else self._client.jobs.submit_many(jobs)
+        # After a crash, all of these jobs may exist already. One look saves a release for each.
+        may_be_held = not is_keep and any("error" in line for line in lines) and self._changes.jobs_on_hold(1)
         obstacle: PawlError | None = None
-        for row_id, line in zip(jobs, lines):
+        for (row, *_), line in zip(group, lines):
             error = cast("dict[str, Any]", line).get("error")
-            if error is None or (error["code"] == "exists" and action == "create"):
-                verdicts[row_id] = None
+            if error is None:
+                verdicts[row.id] = None
+            elif error["code"] == "exists" and not is_keep:
+                verdicts[row.id] = self._not_applied(row, None) if may_be_held else None
             elif error["code"] in _TEMPORARY:
                 obstacle = obstacle or Rejected(error["code"], error["message"])
             # Behind an obstacle, a job may have been refused only because it runs after the one that is waiting.
             elif obstacle is None:
-                verdicts[row_id] = Rejected(error["code"], error["message"])
+                verdicts[row.id] = self._not_applied(row, Rejected(error["code"], error["message"]))
         if obstacle is not None:
             raise obstacle
 
@@ -190,8 +221,8 @@ def _execute(cursor: Any, statement: str, *values: object) -> None:
         raise TypeError("the outbox needs a blocking cursor; with an async driver, write the INSERT yourself")
 
 
-def _fetch(cursor: Any, query: str) -> list[tuple[Any, ...]]:
-    cursor.execute(query)
+def _fetch(cursor: Any, query: str, *values: object) -> list[tuple[Any, ...]]:
+    _execute(cursor, query, *values)
     return [tuple(row.values() if isinstance(row, Mapping) else row) for row in cursor.fetchall()]
 
 
@@ -235,19 +266,27 @@ def _database_hash(cursor: Any) -> Any:
     return _fetch(cursor, "SELECT LEFT(SHA2(DATABASE(), 256), 32)")[0][0]
 
 
-def _next_rows(cursor: Any) -> list[_Row]:
-    query = f"SELECT id, job_id, job FROM pawl_outbox WHERE error IS NULL ORDER BY id LIMIT {ROUND_ROWS_MAX}"
+def _next_rows(cursor: Any, job_ids: Sequence[str]) -> list[_Row]:
+    """Returns the oldest rows, up to the first job that appears twice. With `job_ids`, it looks only at those jobs."""
+
+    def pending(ids: Sequence[str]) -> str:
+        return "FROM pawl_outbox WHERE error IS NULL" + (f" AND job_id IN ({', '.join('?' * len(ids))})" if ids else "")
+
+    page = [_Row(*row) for row in _fetch(cursor, f"SELECT id, job_id, job {pending(job_ids)} ORDER BY id LIMIT {ROUND_ROWS_MAX}", *job_ids)]
     rows: dict[str, _Row] = {}
-    for row in map(_Row._make, _fetch(cursor, query)):
+    for row in page:
         if row.job_id in rows:
             break
         rows[row.job_id] = row
-    return list(rows.values())
+    followed = {row.job_id for row in page[len(rows) :]}
+    if len(page) == ROUND_ROWS_MAX and (unsure := [job_id for job_id in rows if job_id not in followed]):
+        followed.update(job_id for (job_id,) in _fetch(cursor, f"SELECT job_id {pending(unsure)} AND id > ?", *unsure, page[-1].id))
+    return [row._replace(is_followed=row.job_id in followed) for row in rows.values()]
 
 
 def _change_of(row: _Row) -> _Change:
     if row.job is None:
-        return _Change(row.id, "cancel_with_dependants", {"job_id": row.job_id}, {})
+        return _Change(row, "cancel_with_dependants", {"job_id": row.job_id}, {})
     try:
         # Drivers parse json columns themselves.
         fields = json.loads(row.job) if isinstance(row.job, (str, bytes)) else row.job
@@ -261,7 +300,7 @@ def _change_of(row: _Row) -> _Change:
         json_body(job)
     except (ValueError, RecursionError) as error:
         raise Rejected("invalid", f"can't read the column job: {error}") from None
-    return _Change(row.id, action, job, instructions)
+    return _Change(row, action, job, instructions)
 
 
 def _as_submitted(fields: dict[str, Any]) -> dict[str, Any]:

@@ -1261,6 +1261,19 @@ class JobsSkipResponse(TypedDict):
     next_run: Optional[str]
 
 
+class _JobsReleaseResponseRequired(TypedDict):
+    status: Literal["changed"]
+    job_id: str
+
+
+class _JobsReleaseResponseOptional(TypedDict, total=False):
+    managed_by: str
+
+
+class JobsReleaseResponse(_JobsReleaseResponseRequired, _JobsReleaseResponseOptional):
+    pass
+
+
 class _JobsSubmitManyLineRequired(TypedDict):
     line: int
     status: Literal["submitted", "kept", "replaced", "unchanged"]
@@ -1487,6 +1500,10 @@ class _JobsBackfillResponseOptional(TypedDict, total=False):
 
 class JobsBackfillResponse(_JobsBackfillResponseRequired, _JobsBackfillResponseOptional):
     pass
+
+
+class HoldsListResponse(TypedDict):
+    job_ids: list[str]
 
 
 class _JobGroupsGetResponseItemsItemRequired(TypedDict):
