@@ -112,7 +112,7 @@ type RouteBase = {
   readonly isSecret?: true;
   /** With `isSecret`: only this optional field is secret, so refusals can explain the others. */
   readonly secretField?: string;
-  readonly mend?: OpaqueFields;
+  readonly opaqueFields?: OpaqueFields;
   /** What a body of another form means, if it has one that is taken too. */
   readonly revised?: (body: unknown) => unknown;
   handle(call: Call<unknown, unknown>): Promise<Result> | Result;

@@ -223,7 +223,7 @@ function bareServer({ tls, logger, system }: ApiOptions, access: Access, proxies
   app.addContentTypeParser("application/json", { parseAs: "buffer" }, (request: FastifyRequest, body: Buffer, done) => {
     settle(done, () => {
       requireForm(request, false);
-      return parseBody(body, routeOf(request)?.isSecret, routeOf(request)?.mend);
+      return parseBody(body, routeOf(request)?.isSecret, routeOf(request)?.opaqueFields);
     });
   });
   app.addContentTypeParser(NDJSON, async (request: FastifyRequest, source: IncomingMessage) => {

@@ -71,7 +71,7 @@ async function callRoute(
 function checkBody(row: Route, body: Uint8Array, refused: BodyRefused): void {
   try {
     if (body.length > limits.bodyMaxBytes) throw new PawlError("too_large", `the body is larger than ${limits.bodyMaxBytes} bytes`);
-    parseBody(body, row.isSecret, row.mend);
+    parseBody(body, row.isSecret, row.opaqueFields);
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
     refused(error);

@@ -10,6 +10,7 @@ import type { TakeBody } from "../../src/api/workers/take-schemas.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";
 import { admin } from "../../src/api/access/authentication.ts";
 import { resultOutcome } from "../../src/jobs/items.ts";
+import { OpenedSecrets } from "../../src/worker/secrets/attempt-secrets.ts";
 import type { ResultBatch } from "../../src/worker/types.ts";
 
 function bodyWith(fields: string, instance = "12345678"): TakeBody {
@@ -50,4 +51,9 @@ test("a remote worker's results get the same checks", () => {
   const { completed, warned, failed } = resultOutcome;
   const sent: Partial<ResultBatch> = { outcomes: Uint8Array.of(completed, warned, failed), texts: ["{no", "a\tb\n[1]", "x".repeat(600)] };
   assert.deepEqual(validResults(sent as ResultBatch).texts, ['"{no"', "a b\n[1]", "x".repeat(512)]);
+});
+
+test("a result is still JSON after a secret number in it is masked", () => {
+  const secrets = new OpenedSecrets({ namespace: "a", sealed: { pin: "" } }, { decrypt: () => "123456789" }, { write: () => undefined });
+  assert.deepEqual(secrets.masked({ ok: true, result: "[123456789]" }), { ok: true, result: '"[[secret pin]]"' });
 });

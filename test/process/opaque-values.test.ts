@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { createClient, createWorker } from "../../src/index.ts";
 import { connect, defineJob, toHandlers, type JobContext } from "../../src/library/index.ts";
 import { MANY_KEYS, ODD_VALUES } from "../support/odd-json.ts";
-import { TOKEN, layOut, ran } from "../support/processes.ts";
+import { TOKEN, layOut, ran, until } from "../support/processes.ts";
 
 const timeout = "2m";
 const values = ODD_VALUES.map((text) => JSON.parse(text) as unknown);
@@ -33,7 +33,7 @@ test("payloads, steps, checkpoints and results are opaque", async (t) => {
   const { nodes, folder, client: anyNode } = await layOut(t, ["a", "b"]);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
-  const { leader } = await anyNode.cluster.status();
+  const leader = await until("a leader is known", 20_000, async () => (await anyNode.cluster.status()).leader_id ?? undefined);
   const options = { servers: nodes.filter(({ id }) => id !== leader).map(({ api }) => api), token: TOKEN };
   await using pawl = connect({ ...options, namespace: "default", logger: { warn: () => undefined } });
   void pawl.work([taken, rows, summary]);

@@ -7,13 +7,11 @@ import type { JobSpec } from "../../definition/spec.ts";
 import { withMode, type CreateMode } from "../../jobs/bulk.ts";
 import type { ExistingJob } from "../../jobs/reply.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
+import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import type { Backend, BulkReply } from "../backend.ts";
 import { jobSpecOf, type Known } from "../parse.ts";
 import type { CreateQuery, NewJobBody } from "../schemas.ts";
 import { receiptText } from "../../jobs/results.ts";
-
-/** `declare_type` is ignored for these built-in job types, because it would bypass the validation of their payloads. */
-const ownTypes: ReadonlySet<string> = new Set(["noop", "http", "shell", "container", "email"]);
 
 export function modeOf({
   if_exists: ifExists,
@@ -35,7 +33,8 @@ export function modeOf({
  */
 export function specInMode(body: NewJobBody, mode: CreateMode | undefined, known: Known, nowMs: number, jobId: string): JobSpec {
   if (mode === undefined) return jobSpecOf(body, known, nowMs, jobId);
-  const types = mode.declaresType && !ownTypes.has(body.job_type) ? declaring(known, body.job_type) : known;
+  // Declaring a built-in type would bypass the validation of its payload.
+  const types = mode.declaresType && !BUILT_IN_TYPES.has(body.job_type) ? declaring(known, body.job_type) : known;
   const spec = jobSpecOf(body, types, nowMs, jobId, { kind: "at", atMs: Math.trunc(nowMs) });
   if (mode.atLatestMs !== undefined && spec.schedule.kind !== "at") throw invalid("at_latest", "applies only to a one-off job");
   return spec;

@@ -26,7 +26,7 @@ export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[
     isLongPoll: true,
     summary: "A worker reports its results and takes the next attempts. Safe to repeat, at any member",
     body: takeRequest,
-    mend: reportFields,
+    opaqueFields: reportFields,
     query: noQuery,
     answers: { 200: takeResponse },
     handle: async (call) => {

@@ -1,5 +1,6 @@
 // Decrypts an attempt's secrets for its executor, and masks them in its output, result and error.
 
+import { jsonOrText } from "../../handler/values.ts";
 import type { OutputSink, RunOutcome } from "../executor.ts";
 import { unprocessable } from "../payload.ts";
 import type { Vault } from "./vault.ts";
@@ -39,6 +40,7 @@ export class OpenedSecrets {
   masked(outcome: RunOutcome): RunOutcome {
     this.output.end();
     if (!outcome.ok) return { ...outcome, error: this.mask.text(outcome.error) };
-    return outcome.result === undefined ? outcome : { ...outcome, result: this.mask.text(outcome.result) };
+    // Masking a number leaves text that is no longer JSON.
+    return outcome.result === undefined ? outcome : { ...outcome, result: JSON.stringify(jsonOrText(this.mask.text(outcome.result))) };
   }
 }
