@@ -1,13 +1,11 @@
-// Derives job ids and group labels. They are stored in clusters and shared with Python, so they can never change
+// Checks keys, and makes random ids and group labels. Labels are stored in clusters and shared with Python, so they can never change
 // (test/library/vectors.json).
 
 import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
 import { invalid } from "./errors.ts";
 import type { JobReference } from "./types.ts";
-import { derivedId, sha256 } from "../base/derived-ids.ts";
-
-export { derivedId };
+import { sha256 } from "../base/derived-ids.ts";
 
 const LABEL_DIGITS = 32;
 const encoder = new TextEncoder();

@@ -3,10 +3,11 @@
 import type { ReplaceParameters, WireJob } from "./changes.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { ENQUEUE_OPTIONS, checkDefinition, isoDuration, jobFields } from "./fields.ts";
-import { derivedId, keyText, randomId } from "./ids.ts";
+import { keyText, randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { checkedPayload } from "./payload.ts";
 import type { EnqueueOptions, JobDefinition, SetJobOptions } from "./types.ts";
+import { derivedId } from "../base/derived-ids.ts";
 
 export type PreparedSet = { readonly job: WireJob; readonly parameters: ReplaceParameters };
 

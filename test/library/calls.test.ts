@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { derivedId, groupLabel, keyText } from "../../src/library/ids.ts";
+import { derivedId } from "../../src/base/derived-ids.ts";
+import { groupLabel, keyText } from "../../src/library/ids.ts";
 import { defineJob, type JobHandle, type PawlError } from "../../src/library/index.ts";
 import { Scripted, dated } from "./support.ts";
 import vectors from "./vectors.json" with { type: "json" };
