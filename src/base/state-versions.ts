@@ -63,6 +63,8 @@ export const introducedIn = {
   groupActions: 5,
   /** A job can be on hold between its outbox rows, and any caller can wait for a row's result. */
   orderedChanges: 5,
+  /** A node that waits for room for its copy keeps its boot, and its runs from the moment of a resume. */
+  owedToWaitingNodes: 5,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -5,13 +5,13 @@ import type { ByteReader } from "../../base/bytes.ts";
 import type { JobRef } from "../command.ts";
 import { lacksCopy, NODE_GONE, selectsNode, statusIfDropped, type CopiesOrder, type MissedRuns } from "../everynode.ts";
 import type { State } from "../state.ts";
+import { valueOn } from "../tables/everynode.ts";
 import type { NodeOffer, NodeRow } from "../tables/nodes.ts";
 import { isUsedUp } from "../tables/runcounts.ts";
 import { settingNames } from "../tables/settings.ts";
-import { setAnew } from "../unsure.ts";
 import { holdInterval } from "./afterend.ts";
 import { copier, current, notAnInstant } from "./applychanges.ts";
-import { endWaiting, noteWaiting } from "./everynode.ts";
+import { endWaiting, makeDue, noteWaiting, oweBoot } from "./everynode.ts";
 import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
 
 /** Called when a node gets a new session or its eligibility changes. `isBack` means the node couldn't start jobs until now. */
@@ -24,6 +24,8 @@ export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void 
     const copy = everyNode.copyOn(parent, node.id);
     if (copy !== 0 && isBack) everyNode.changeCopy(copy, { backAtMs: clockMs });
     else if (node.session !== 0 && lacksCopy(state, parent, node)) copier.addCopy(state, parent, node.id, clockMs);
+    const row = everyNode.parents.get(parent);
+    if (isBack && row?.isAtBoot && lacksCopy(state, parent, node)) oweBoot(state, parent, node.id, valueOn(row.boots, node.id) ?? 0);
   }
 }
 
@@ -56,6 +58,8 @@ export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefi
   const { everyNode, jobs, clockMs } = state;
   if (everyNode.isEmpty || !hasBooted(state, node, before)) return;
   for (const parent of everyNode.sortedParents()) {
+    const isOwed = jobs.enabled(parent) && valueOn(everyNode.parents.get(parent)?.boots, node.id) !== undefined;
+    if (isOwed) oweBoot(state, parent, node.id, clockMs);
     const copy = everyNode.parents.get(parent)?.isAtBoot === true ? everyNode.copyOn(parent, node.id) : 0;
     if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selectsNode(state.classOf(parent).spec, node)) continue;
     // Skip jobs created after the node got its session. The boot happened before those jobs existed, though it is reported only now.
@@ -73,13 +77,6 @@ function hasBooted({ nodes }: State, node: NodeRow, before: NodeOffer | undefine
   // An unnamed worker gets a new name each time it starts. To tell whether we have seen it before, compare the boot id and tags.
   const isSame = (other: NodeRow): boolean => other.worker?.offer.bootId === bootId && other.tags.join() === node.tags.join();
   return node.worker === undefined || !nodes.rows.some((other) => other !== node && isSame(other));
-}
-
-function makeDue(state: State, copy: number, dueMs: number): void {
-  state.jobs.dueAtMs[copy] = dueMs;
-  setAnew(state, copy);
-  state.armJob(copy);
-  state.jobs.rows.touch(copy);
 }
 
 /** Applies each item only if the job and node rows that it relies on are unchanged since the leader read them (H1). */

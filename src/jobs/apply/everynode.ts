@@ -21,6 +21,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import { carryRuns, limitRuns, runCountOf, runsToCarry } from "../tables/runcounts.ts";
 import { NEXT_RUN } from "../tables/skips.ts";
+import { setAnew } from "../unsure.ts";
 import { takeOverFromCopies } from "./conversion.ts";
 import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
 import { leaveIfDone } from "./executions.ts";
@@ -74,8 +75,8 @@ export class Copier {
     const isRescheduled = before?.schedule !== text;
     const counts = before ?? carried ?? { earlierRuns: runsToCarry(state, job) };
     const { runCounts, earlierRuns }: Partial<ParentRow> = state.jobs.has(job, jobFlags.counted) ? counts : {};
-    const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
-    everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
+    const { ended, waiting, boots }: Pick<ParentRow, "ended" | "waiting" | "boots"> = isRescheduled ? { ended: [] } : before;
+    everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns, boots });
     if (supports(state, "everyNodeConversion") && state.jobs.has(job, jobFlags.dead)) {
       // The job is now an every-node parent, so drop its dead letter. Only its copies will run, so nothing would clear the dead letter
       // later.
@@ -114,6 +115,9 @@ export class Copier {
     }
     carryRuns(state, copy, runCount);
     inheritSkips(state, parent, copy);
+    const bootMs = valueOn(row.boots, node);
+    if (bootMs !== undefined) oweBoot(state, parent, node, undefined);
+    if (bootMs && !fields.paused) makeDue(state, copy, Math.min(bootMs, clockMs));
   }
 
   private updateCopy(state: State, copy: number, reschedule: boolean): void {
@@ -199,7 +203,10 @@ export class Copier {
     const { everyNode } = state;
     clearSchedule(state, parent);
     // Forget which nodes were waiting for a copy. Nothing was due during the pause, so they have no runs to catch up on.
-    if (everyNode.parents.get(parent)?.waiting !== undefined) everyNode.changeParent(parent, { waiting: undefined });
+    if (everyNode.parents.get(parent)?.waiting !== undefined) everyNode.changeParent(parent, { waiting: undefined, boots: undefined });
+    for (const node of supports(state, "owedToWaitingNodes") ? state.nodes.rows : []) {
+      if (node.session !== 0 && lacksCopy(state, parent, node)) noteWaiting(state, parent, node.id);
+    }
     for (const copy of everyNode.copiesOf(parent)) {
       if (!state.jobs.has(copy, jobFlags.paused)) continue;
       const { specJson } = copyFields(state, parent, (everyNode.copies.get(copy) as CopyRow).node, false);
@@ -230,6 +237,20 @@ export function endWaiting(state: State, parent: number, node: NodeRow): void {
   const { waiting } = state.everyNode.parents.get(parent) as ParentRow;
   if (valueOn(waiting, node.id) === undefined || selectsNode(state.classOf(parent).spec, node)) return;
   state.everyNode.changeParent(parent, { waiting: withValueOn(waiting, node.id, undefined) });
+  oweBoot(state, parent, node.id, undefined);
+}
+
+/** Keeps a node's boot until there is room for its copy. See `ParentRow.boots`. */
+export function oweBoot(state: State, parent: number, node: string, bootMs: number | undefined): void {
+  const { boots } = state.everyNode.parents.get(parent) as ParentRow;
+  if (supports(state, "owedToWaitingNodes")) state.everyNode.changeParent(parent, { boots: withValueOn(boots, node, bootMs) });
+}
+
+export function makeDue(state: State, copy: number, dueMs: number): void {
+  state.jobs.dueAtMs[copy] = dueMs;
+  setAnew(state, copy);
+  state.armJob(copy);
+  state.jobs.rows.touch(copy);
 }
 
 /** The job's last due time before it became an every-node job, shifted by this copy's jitter. */

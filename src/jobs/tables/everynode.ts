@@ -23,6 +23,8 @@ export type ParentRow = {
   readonly earlierRuns?: number | undefined;
   /** Set once a leader has confirmed that no node, whether up or down, still needs a copy. */
   readonly isOver?: true | undefined;
+  /** For at-boot jobs, the nodes that came up without room for a copy, each with the time of its boot or 0. Needs state version 5. */
+  readonly boots?: ByNode | undefined;
 };
 type ByNode = readonly (readonly [node: string, value: number])[];
 
@@ -117,8 +119,8 @@ export class EveryNodeTable {
     return this.isParent(job) ? combinedStatus(this.parents.get(job)?.ended.map(([, status]) => status) ?? []) : undefined;
   }
 
-  putParent(job: number, { schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver }: ParentRow): void {
-    const value = utf8Bytes(JSON.stringify({ schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver }));
+  putParent(job: number, { schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver, boots }: ParentRow): void {
+    const value = utf8Bytes(JSON.stringify({ schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver, boots }));
     this.restoreParent(job, value);
     this.cold.put(coldKeys.parent(job), value);
     this.changes++;
