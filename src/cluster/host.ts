@@ -25,7 +25,7 @@ import { clusterView } from "./members/clusterview.ts";
 import { FaceFeed } from "./members/facefeed.ts";
 import { peersOf, Whereabouts } from "./members/addressbook.ts";
 import { sweepKeys } from "./upkeep/keysweep.ts";
-import { keepOffer } from "./upkeep/resources.ts";
+import { hasInheritedTypes, keepOffer } from "./upkeep/resources.ts";
 import { coreMetrics } from "./figures/metrics.ts";
 import { logSizesFor } from "../storage/log/logsegments.ts";
 import { usualPace } from "./time/pace.ts";
@@ -107,7 +107,14 @@ export class Host {
       { node: options.node, incarnation: options.incarnation, slots: options.slots, tags: options.tags },
       assembled.replica.state,
       {
-        toLeader: (message) => this.assembled?.replica.toLeader(message) ?? false,
+        toLeader: (message) => {
+          const replica = this.assembled?.replica;
+          if (replica === undefined) return false;
+          if (message.kind !== "beat" || !hasInheritedTypes(replica.state, options)) return replica.toLeader(message);
+          // Keep the lease, but take no work until this process's own job types are published.
+          this.system.soon(() => this.withdraw?.());
+          return replica.toLeader({ ...message, leaving: true });
+        },
         start: (batch) => post({ kind: "start", batch }),
         stop: (batch) => post({ kind: "stop_attempts", batch }),
         recordOf: (ordinal) => this.assembled?.history.record(ordinal),

@@ -13,14 +13,14 @@ import type { CoreOptions } from "../port.ts";
 type ReplicaView = { readonly state: State; submit(change: Change, key: KeyUse | undefined, bytes: number, answer: () => void): void };
 
 /**
- * Keeps this node's published capacity up to date. Returns a function for setting which job types the node can't run right now.
- * `getReplica` returns undefined while a snapshot is being installed.
+ * Keeps this node's published capacity up to date. Returns a function that publishes it at once, and can set which job types the node
+ * can't run right now. `getReplica` returns undefined while a snapshot is being installed.
  */
 export function keepOffer(
   system: System,
   { node, incarnation, offer }: CoreOptions,
   getReplica: () => ReplicaView | "ended" | undefined,
-): (withdrawn: readonly string[]) => void {
+): (withdrawn?: readonly string[]) => void {
   if (offer === undefined) return () => undefined;
   const name = settingNames.offer(node);
   let withdrawn: readonly string[] = [];
@@ -40,9 +40,14 @@ export function keepOffer(
     replica.submit({ kind: "set", name, value, what: "worker.cpu" }, undefined, 0, () => pollLater());
   }
   poll();
-  return (types) => {
+  return (types = withdrawn) => {
     withdrawn = types;
     timer?.cancel();
     if (timer !== undefined) poll();
   };
+}
+
+/** Whether the cluster still lists a job type that only an earlier process of this node could run. */
+export function hasInheritedTypes({ nodes }: State, { node, offer }: CoreOptions): boolean {
+  return nodes.find(node)?.offer?.types?.some((type) => offer?.types?.includes(type) === false) === true;
 }
