@@ -60,7 +60,8 @@ function install() {
 // Compiled beside the old output and swapped in, so that a running process never loads half a build.
 function build() {
   const stamp = at("dist", ".built");
-  const wanted = hashOf([...filesUnder(at("src")), at("tsconfig.json"), at("bin", "dashboard.mjs"), at("package-lock.json")]);
+  const scripts = [at("bin", "dashboard.mjs"), at("bin", "commonjs.mjs")];
+  const wanted = hashOf([...filesUnder(at("src")), at("tsconfig.json"), ...scripts, at("package-lock.json")]);
   if (stampIs(stamp, wanted)) return;
   process.stderr.write("pawl: compiling\n");
   const fresh = at(`dist.${process.pid}`);
@@ -68,6 +69,7 @@ function build() {
   mkdirSync(fresh);
   run(compiler, ["-p", at("tsconfig.json"), "--outDir", fresh], "the compiler");
   run(process.execPath, [at("bin", "dashboard.mjs"), join(fresh, "dashboard")], "the build of the dashboard");
+  run(process.execPath, [at("bin", "commonjs.mjs"), fresh], "the CommonJS build");
   cpSync(at("src", "base", "native"), join(fresh, "base", "native"), { recursive: true });
   writeFileSync(join(fresh, ".built"), wanted);
   rmSync(at("dist"), { recursive: true, force: true });

@@ -6,7 +6,7 @@
 //   another step starts, the handler must have caught the error. Only then is the failure stored, and only if the step was awaited.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { nextTick } from "node:process";
+import { nextTick as currentNextTick } from "node:process";
 import { durationMsOf } from "../base/duration-option.ts";
 import { orElse } from "../base/values.ts";
 import { stepNameProblem, stepSizeProblem, type FinishedStep, type Snooze, type StoredStep } from "../definition/steps.ts";
@@ -33,6 +33,8 @@ export type StepOptions = {
 
 const UPGRADE_WAIT_MAX_MS = 90_000;
 const INSTANT = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
+/** Captured now, because Jest's fake timers replace it. */
+const nextTick = currentNextTick;
 const ignore = (): void => undefined;
 
 /**

@@ -2,7 +2,7 @@
 // nodes, whose leader is killed. This needs the npm registry.
 
 import assert from "node:assert/strict";
-import { renameSync } from "node:fs";
+import { readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
@@ -50,6 +50,17 @@ function copyManual(workspace: Workspace): void {
   const calls = pieces.filter((piece) => /^(?:pawl\.|ctx\.|throw )/.test(piece)).map((piece) => `() => { ${piece} };`);
   assert.ok(calls.length > 20);
   workspace.write("fragments.ts", [PRELUDE, first("docs/workers.md"), ...calls].join("\n"));
+}
+
+/** The project is inside the shop, so it finds the packages that are installed there. */
+async function runJest(workspace: Workspace): Promise<void> {
+  const devDependencies = { jest: "30.5.2", typescript: "5.9.3" };
+  const scripts = {
+    test: "tsc --strict --skipLibCheck --target es2022 --module commonjs --types node --outDir out jobs.test.ts && jest out/",
+  };
+  workspace.write("commonjs/package.json", JSON.stringify({ scripts, devDependencies }));
+  workspace.write("commonjs/jobs.test.ts", readFileSync(join(import.meta.dirname, "jest.txt"), "utf8"));
+  for (const task of ["install", "test"]) await workspace.run({ line: `npm ${task} --prefix commonjs` });
 }
 
 type Shop = { readonly url: string; readonly services: ShopServices };
@@ -179,6 +190,7 @@ test("the example application", async (t) => {
   await t.test("it passes its type check and its tests, and bundles", async () => {
     for (const command of commandsOf(pageAt(`${EXAMPLE}/README.md`))) await workspace.run(command);
   });
+  await t.test("testPawl works in a CommonJS project, with TypeScript 5 and Jest's defaults", () => runJest(workspace));
   await t.test("the manual's embedded node runs its job", () => workspace.run({ line: "node embedded.ts", printed: "Hello, Ann" }));
   await t.test("each of its tasks happens exactly once, although the leader is killed", (t) => surviveFailover(t, workspace, cluster));
 });

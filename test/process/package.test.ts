@@ -33,6 +33,8 @@ async function projectWith(archive: string, folder: string): Promise<string> {
   return project;
 }
 
+const commonJsFiles = ["dist/library/index.cjs", "dist/testing/index.cjs", "dist/testing/typebox-license.txt"];
+
 /** Returns the files that shouldn't be in the package, such as files in dist without a source file. */
 function unexpectedFiles(pawl: string): string[] {
   const files = readdirSync(pawl, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
@@ -41,7 +43,11 @@ function unexpectedFiles(pawl: string): string[] {
   const dashboardFile = /^dist\/dashboard\/[\w-]+\.\w+$/;
   const sourceOf = (path: string): string => join(root, path.replace(/^dist/, "src").replace(/(\.d\.ts|\.js)$/, ".ts"));
   return paths.filter(
-    (path) => !others.test(path) && !dashboardFile.test(path) && !(path.startsWith("dist/") && existsSync(sourceOf(path))),
+    (path) =>
+      !others.test(path) &&
+      !dashboardFile.test(path) &&
+      !commonJsFiles.includes(path) &&
+      !(path.startsWith("dist/") && existsSync(sourceOf(path))),
   );
 }
 
@@ -75,15 +81,17 @@ test("a clone that was never built builds itself before it is packed", async (t)
   const needed = ["bin", "package.json", "package-lock.json", "tsconfig.json"];
   for (const name of needed) cpSync(join(root, name), join(clone, name), { recursive: true });
   symlinkSync(join(root, "node_modules"), join(clone, "node_modules"));
-  mkdirSync(join(clone, "src"));
-  writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
+  for (const folder of ["src", "src/library", "src/testing"]) {
+    mkdirSync(join(clone, folder));
+    writeFileSync(join(clone, folder, "index.ts"), "export const one: number = 1;\n");
+  }
   writeFileSync(join(clone, "src", "limits.ts"), "export const limits: object = {};\n");
   for (const name of ["dashboard", "base/native"]) cpSync(join(root, "src", name), join(clone, "src", name), { recursive: true });
   writeFileSync(join(clone, "src", "dashboard", "main.tsx"), 'document.title = "Pawl";');
   const { stdout } = await run("tar", ["-tzf", await pack(clone, clone)]);
-  const compiled = ["dist/index.d.ts", "dist/index.js", "dist/limits.d.ts", "dist/limits.js"];
+  const compiled = ["index", "limits", "library/index", "testing/index"].flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
   const native = readdirSync(join(root, "src/base/native")).map((name) => `dist/base/native/${name}`);
-  const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, ...native, "package.json"].sort();
+  const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, ...commonJsFiles, ...native, "package.json"].sort();
   const [pages, others] = [true, false].map((isPage) => {
     return stdout
       .trim()
