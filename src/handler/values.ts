@@ -60,20 +60,19 @@ export function resultOmitted(why: string, { output }: { readonly output: Output
 export function checkpointText(value: unknown, replacer?: Replacer): string {
   const json = orElse(() => JSON.stringify(value, replacer), undefined);
   const text = json?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
-  if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a JSON-serializable value", { field: "checkpoint" });
-  if (text.length <= limits.progressMaxBytes) return text;
-  const instead = "save only where to resume, such as a row number or a file name, and store the rest elsewhere";
-  const size = `checkpoint: ${text.length} bytes as JSON, but the limit is ${limits.progressMaxBytes}`;
-  throw new PawlError("too_large", `${size}; ${instead}`, { field: "checkpoint" });
+  return checked("checkpoint", text, "; save only where to resume, such as a row number or a file name, and store the rest elsewhere");
 }
 
 export function progressJson(value: unknown): string {
-  const field = "progress";
   const text = orElse(() => JSON.stringify(value), undefined);
+  return checked("progress", text);
+}
+
+function checked(field: string, text: string | undefined, advice = ""): string {
   if (text === undefined) throw new PawlError("invalid", `${field}: expected a JSON-serializable value`, { field });
   const bytes = Buffer.byteLength(text);
   if (bytes <= limits.progressMaxBytes) return text;
-  throw new PawlError("too_large", `${field}: ${bytes} bytes as JSON, but the limit is ${limits.progressMaxBytes}`, { field });
+  throw new PawlError("too_large", `${field}: ${bytes} bytes as JSON, but the limit is ${limits.progressMaxBytes}${advice}`, { field });
 }
 
 /** Parses the text as JSON, or returns it unchanged if it isn't JSON. Returns undefined for blank text. */

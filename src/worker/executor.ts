@@ -3,8 +3,8 @@
 // (E1) An executor ends its run soon after `signal` aborts. It may ignore it, but then nobody waits for it.
 // (E2) What `run` throws is a failure of the attempt, never of the node; only a BugError ends the process.
 
-import type { OutputSink, RunOutcome, StepHost } from "../handler/host.ts";
-import type { UpstreamRun } from "../jobs/about.ts";
+import type { RunOutcome } from "../handler/host.ts";
+import type { HostedAttempt } from "../handler/run.ts";
 import type { Alternative, EndedTokens, PodRef } from "../jobs/pods.ts";
 import type { Usage } from "../jobs/views.ts";
 import type { Briefing } from "./alerts/context.ts";
@@ -48,56 +48,25 @@ export type ExecutorHost = {
 };
 
 /** One attempt, as an executor sees it. */
-export type RunContext = {
-  readonly executionId: string;
-  readonly jobId: string;
-  readonly namespace?: string | undefined;
-  readonly labels?: Readonly<Record<string, string>> | undefined;
-  readonly traceparent?: string | undefined;
-  /** From 1. */
-  readonly attempt: number;
-  /** Fencing token as decimal text, for targets. */
-  readonly token: string;
+export type RunContext = HostedAttempt & {
   readonly tokenCounter: number;
-  readonly scheduledAtMs: number;
-  readonly payload: unknown;
-  readonly inputs?: Readonly<Record<string, string>> | undefined;
   /** Aborts at the timeout, at a cancellation, and when the token has become void. */
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
-  /** True for at_most_once: nothing may be sent a second time for any reason. */
-  readonly deliverOnce: boolean;
   /** Whether an attempt may be given back: members that run an older Pawl would try it again at once. */
   readonly mayGiveBack?: boolean | undefined;
   /** What it may use at most, where its job says so. */
   readonly memoryMib?: number | undefined;
   /** Processors. */
   readonly cpu?: number | undefined;
-  /** Whether what it gives back is kept: then an executor puts it into the outcome. */
-  readonly keepsResult?: boolean | undefined;
   /** The job's `exit_codes` or `status_codes`. */
   readonly codes?: string | undefined;
-  /** The executions that it follows, where its job runs after others. */
-  readonly upstream?: readonly UpstreamRun[] | undefined;
   /** What happened, where its job is an alert. */
   readonly news?: Briefing | undefined;
-  /** What the attempts before it have saved last, as JSON. */
-  readonly checkpoint?: string | undefined;
-  /** Saves how far it has got: a text of checkpointText(). */
-  readonly save?: ((text: string) => void) | undefined;
-  /** Takes a text from progressJson(). */
-  readonly progress?: ((text: string) => void) | undefined;
-  /** Says that it is alive, where its job asks for that; what it writes and saves says so too. */
-  readonly heartbeat?: (() => void) | undefined;
   /** The secrets that its payload refers to; undefined where it refers to none that is there. */
   readonly secretOf?: SecretOf | undefined;
-  /** Hides those secrets in a text. */
-  readonly mask?: ((text: string) => string) | undefined;
-  /** Undefined until every member supports steps. */
-  readonly stepHost?: (() => StepHost) | undefined;
   /** Set if the executor has a pool. */
   readonly pod?: PodHost | undefined;
-  readonly output: OutputSink;
   readonly logger: Logger;
 };
 

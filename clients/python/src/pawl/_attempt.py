@@ -21,6 +21,7 @@ from ._steps import Answered, Steps, StepStore, awaiting_upgrade, run_now
 
 VALUE_MAX_BYTES = 4096
 ERROR_MAX_CHARS = 512
+INNER_ERRORS_MAX = 5
 OUTPUT_MAX_CHARS = 64 * 1024
 PROGRESS_SECONDS = 1.0
 VALUE_MAX_DEPTH = 256
@@ -323,11 +324,16 @@ class Attempt:
         return Report(self._token, "results", to_json({**fields, **unsent, **extra}), {**fields, **instead})
 
 
-def _describe(error: BaseException) -> str:
+def _describe(error: BaseException, depth: int = 0) -> str:
     # This survives an exception whose __str__ fails.
     text = "".join(traceback.format_exception_only(type(error), error))
     if type(error) in (GiveUp, Retry):
         text = text.partition(": ")[2] or type(error).__name__
+    # An exception group's own text only counts its errors. Before Python 3.11, such groups come from libraries.
+    with suppress(Exception):
+        inner = getattr(error, "exceptions", ())[: INNER_ERRORS_MAX - depth]
+        if inner and all(isinstance(each, BaseException) for each in inner):
+            text = f"{text.rstrip()}: {'; '.join(_describe(each, depth + 1) for each in inner)}"
     return _one_line(text)
 
 

@@ -1,0 +1,89 @@
+"""A worker with the handlers of test/library/host-cases.ts, which says how each must end."""
+
+import builtins
+import copy
+import json
+import queue
+from typing import Any
+
+import pawl
+
+HALF_EMOJI = "a\ud83d"
+DEEP = json.loads("[" * 100 + "]" * 100)
+RESERVED = {"__proto__": 1, "constructor": 2}
+jobs = pawl.connect()
+reasons = queue.Queue()
+
+
+class Backport(Exception):
+    """Stands in for ExceptionGroup before Python 3.11."""
+
+    def __init__(self, message, exceptions):
+        super().__init__(message)
+        self.exceptions = tuple(exceptions)
+
+
+def throw(error):
+    raise error
+
+
+def checkpoint(attempt):
+    if attempt.number > 1:
+        return attempt.checkpoint
+    attempt.save_checkpoint([HALF_EMOJI, RESERVED, DEEP])
+    raise OSError
+
+
+def steps(attempt):
+    first = attempt.step("first", lambda: attempt.number)
+    attempt.sleep("rest", "1ms")
+    return first
+
+
+def stop_reason(attempt):
+    try:
+        attempt.sleep(60)
+    except pawl.Cancelled as reason:
+        return type(reason).__name__
+
+
+def returns_when_cancelled(attempt):
+    jobs.client.executions.cancel(attempt.execution_id)
+    stop_reason(attempt)
+
+
+CASES = {
+    "nothing": lambda _: None,
+    "context": lambda attempt: [attempt.number, attempt.namespace, attempt.labels, attempt.inputs, attempt.upstream],
+    "half_emoji": lambda _: HALF_EMOJI,
+    "deep": lambda _: DEEP,
+    "too_deep": lambda _: json.loads("[" * 300 + "]" * 300),
+    "reserved_keys": lambda _: RESERVED,
+    "large": lambda _: "x" * 5000,
+    "not_json": lambda _: object(),
+    "map": lambda _: {"totals": {1: 2}},
+    "nan": lambda _: [float("nan")],
+    "throws": lambda _: throw(OSError(HALF_EMOJI)),
+    "several_errors": lambda _: throw(getattr(builtins, "ExceptionGroup", Backport)("", [OSError(f"refused by {each}") for each in "ab"])),
+    "gives_up": lambda _: throw(pawl.GiveUp("no")),
+    "uncounted": lambda attempt: attempt.number > 2 or throw(pawl.Retry(after=0.001, count=False)),
+    "checkpoint": checkpoint,
+    "large_progress": lambda attempt: attempt.progress("x" * 5000),
+    "steps": steps,
+    # If it caught Cancelled and returned, its result would race with the cluster's timeout.
+    "ends_at_timeout": lambda attempt: attempt.sleep(60),
+    "returns_when_cancelled": returns_when_cancelled,
+    # The cluster doesn't wait for a thread after its timeout, so a checkpoint could come too late.
+    "timeout_reason": lambda attempt: reasons.get() if attempt.number > 1 else throw(OSError(reasons.put(stop_reason(attempt)))),
+    "logs_omitted": lambda attempt: "5002" in json.dumps([attempt.upstream, repr(attempt.upstream), copy.deepcopy(attempt.upstream)]),
+    "reads_omitted": lambda attempt: attempt.upstream[0].get("result", 0),
+}
+
+
+@pawl.define_job("on-python")
+def run(name: str, attempt: pawl.Attempt) -> Any:
+    return CASES[name](attempt)
+
+
+if __name__ == "__main__":
+    jobs.worker([run]).run()
