@@ -22,6 +22,7 @@ import { handlerSupervisor, releaseClock } from "./handler-time.ts";
 import { byDueTime } from "./run.ts";
 import { Simulation, type SimulateOptions } from "./simulate.ts";
 import { delay, type StandInParts } from "./standins.ts";
+import { withStrictValues } from "./strict-values.ts";
 import { TestWorkers, type TestWorkersIo } from "./workers.ts";
 
 /** Options for `testPawl`. */
@@ -161,7 +162,7 @@ export class Stepper implements OutcomeSource {
     const warn = (difference: string): void => this.warn(difference);
     this.simulation = new Simulation(options, seed, testingLimits.steppedJobsMax, {
       remote,
-      supervisor: handlerSupervisor(this.patienceMs, strict ? undefined : warn),
+      supervisor: strict ? withStrictValues(handlerSupervisor(this.patienceMs, undefined)) : handlerSupervisor(this.patienceMs, warn),
       bodyRefused: remote === undefined ? (error) => this.bodyRefused(error) : undefined,
       advice: `To let time pass, await pawl.delay()${strict ? "" : ". To await a result in a handler, pass `strict: true`"}`,
     });
@@ -262,7 +263,7 @@ export class Stepper implements OutcomeSource {
 
   private giveUp(): void {
     const advice =
-      "If it runs later or waits for a retry, call advance(). Its definition must be in testPawl's `jobs`, or passed to a work() that has its tags";
+      "If it runs later or waits for a retry, call advance(). Its definition must be in testPawl's `jobs`, or in a work() with its tags";
     for (const waiter of this.waiters) {
       if (!this.inHandlers.has(waiter))
         waiter.fail(new PawlError("timeout", `${waiter.id} hasn't finished, and the clock stands still. ${advice}`));

@@ -14,12 +14,13 @@
 //      as an adoption, to which R1 and R2 apply anew (H31).
 // (R6) A start without details of an instant type costs no promise, no timer and no object.
 
-import type { System, Timer } from "../system.ts";
+import type { System } from "../system.ts";
 import type { Investigate } from "./alerts/context.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome, StepHost } from "./executor.ts";
-import { failureOf, invoke, listening, type Pulse } from "./invoke.ts";
+import { isOverrunning, silenceOf, verdictOn, type RunnerAttempt as Attempt } from "./held-attempt.ts";
+import { failureOf, invoke, listening } from "./invoke.ts";
 import { replayNumber } from "./output/replays.ts";
 import type { OutputStore } from "./outputs.ts";
 import { PodLink, type WritePod } from "./pod-link.ts";
@@ -28,7 +29,6 @@ import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
 import type { Vault } from "./secrets/vault.ts";
 import { assert } from "../base/errors.ts";
 import { Histogram } from "../base/histogram.ts";
-import { formatDuration } from "../base/time.ts";
 import { parseExecutionId, tokenText } from "../base/token.ts";
 import type { HeldAttempt } from "../jobs/attach.ts";
 import { resultOutcome } from "../jobs/items.ts";
@@ -61,30 +61,6 @@ export type RunnerOptions = {
   /** Without it, alerts go out with their news alone. */
   readonly investigate?: Investigate | undefined;
   readonly logger: Logger;
-};
-
-/** One attempt whose executor did not answer at once. */
-type Attempt = {
-  readonly jobId: string;
-  readonly executionId: string;
-  readonly sequence: number;
-  readonly token: number;
-  readonly startAtMs: number;
-  /** Monotonic. */
-  readonly deadlineMs: number;
-  readonly timeoutMs: number;
-  /** Where its job asks for signs of life. */
-  readonly pulse: Pulse | undefined;
-  readonly controller: AbortController;
-  readonly pod: PodLink | undefined;
-  timer: Timer | undefined;
-  /** Why it was aborted, and so how it ends. */
-  verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
-  readonly deliverOnce: boolean;
-  /** Whether the cluster waits for its handler after a timeout. */
-  readonly mayOverrun: boolean;
-  reported: boolean;
-  isHung?: boolean;
 };
 
 export class Runner {
@@ -525,21 +501,6 @@ export class Runner {
       if (token <= this.newestToken || this.stopsAhead.size > limits.stopsAheadMax) this.stopsAhead.delete(token);
     }
   }
-}
-
-function verdictOn({ verdict, pod }: Attempt, outcome: RunOutcome): Attempt["verdict"] {
-  if (verdict === "cancelled" || verdict === "given_back") return verdict;
-  if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
-  // The pod of an overdue attempt that is gone, or didn't exit by itself, was probably stopped by its last worker.
-  return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
-}
-
-function isOverrunning({ mayOverrun, verdict }: Attempt): boolean {
-  return mayOverrun && (verdict === "timeout" || verdict === "silent");
-}
-
-function silenceOf({ pulse }: Attempt): string {
-  return `no heartbeat for ${formatDuration(pulse?.silentMaxMs ?? 0)}`;
 }
 
 /** For a moment after a node has joined or restarted. */

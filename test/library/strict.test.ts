@@ -55,6 +55,12 @@ test("a handler that outlasts its timeout keeps its key, for up to 30 seconds", 
   assert.deepEqual(await endings(), ["timed out after 10000 ms", "timed out after 10000 ms", "completed"]);
 });
 
+test("a handler that outlasts its timeout in real time fails too", async () => {
+  const hung = defineJob("hung", { retry, timeout: 1, run: (_, { signal }) => once(signal, "abort") });
+  await using pawl = await testPawl({ jobs: [hung], strict: true });
+  await assert.rejects((await pawl.enqueue(hung)).result(), { name: "JobFailed", message: "timed out after 1 ms" });
+});
+
 test("a stopped worker hands back what outlasts its grace, and close() doesn't wait for the clock", async () => {
   const { pawl, slow, starts, endings } = await started();
   const stop = new AbortController();

@@ -1,0 +1,46 @@
+// What the runner knows about an attempt that it holds, and how that decides the attempt's ending.
+
+import { formatDuration } from "../base/time.ts";
+import type { Timer } from "../system.ts";
+import type { RunOutcome } from "./executor.ts";
+import type { Pulse } from "./invoke.ts";
+import type { PodLink } from "./pod-link.ts";
+
+/** One attempt whose executor did not answer at once. */
+export type RunnerAttempt = {
+  readonly jobId: string;
+  readonly executionId: string;
+  readonly sequence: number;
+  readonly token: number;
+  readonly startAtMs: number;
+  /** Monotonic. */
+  readonly deadlineMs: number;
+  readonly timeoutMs: number;
+  /** Where its job asks for signs of life. */
+  readonly pulse: Pulse | undefined;
+  readonly controller: AbortController;
+  readonly pod: PodLink | undefined;
+  timer: Timer | undefined;
+  /** Why it was aborted, and so how it ends. */
+  verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
+  readonly deliverOnce: boolean;
+  /** Whether the cluster waits for its handler after a timeout. */
+  readonly mayOverrun: boolean;
+  reported: boolean;
+  isHung?: boolean;
+};
+
+export function verdictOn({ verdict, pod }: RunnerAttempt, outcome: RunOutcome): RunnerAttempt["verdict"] {
+  if (verdict === "cancelled" || verdict === "given_back") return verdict;
+  if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
+  // The pod of an overdue attempt that is gone, or didn't exit by itself, was probably stopped by its last worker.
+  return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
+}
+
+export function isOverrunning({ mayOverrun, verdict }: RunnerAttempt): boolean {
+  return mayOverrun && (verdict === "timeout" || verdict === "silent");
+}
+
+export function silenceOf({ pulse }: RunnerAttempt): string {
+  return `no heartbeat for ${formatDuration(pulse?.silentMaxMs ?? 0)}`;
+}
