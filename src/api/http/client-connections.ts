@@ -33,7 +33,10 @@ export function connectionNotes(nodeId: string, { open, busy, max }: ConnectionU
 /** A TCP load balancer picks a member only for a new connection, so this is the way to move a client. */
 export function closeAfter(reply: FastifyReply): void {
   const { stream } = reply.raw as { readonly stream?: { readonly session?: { close(): void } } };
-  // HTTP/2 has no Connection header. Closing its session lets the open requests finish.
-  if (stream === undefined) reply.header("connection", "close");
-  else stream.session?.close();
+  if (stream === undefined) return void reply.header("connection", "close");
+  // Closing an HTTP/2 session refuses the requests that are on their way, so only a failure is worth it.
+  const { session } = stream;
+  reply.raw.once("finish", () => {
+    if (reply.statusCode >= 503) session?.close();
+  });
 }
