@@ -3,7 +3,7 @@
 import { formatInstant } from "../base/time.ts";
 import { BACKUP_JOB } from "../definition/backup-job.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
-import { lastErrorOf } from "../jobs/apply/messages.ts";
+import { lastErrorOf } from "../jobs/apply/alert-messages.ts";
 import { backupRecord, destinationOf, type BackupStatus } from "../jobs/backups.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { State } from "../jobs/state.ts";

@@ -76,7 +76,7 @@ export const everyNode: readonly Mutant[] = [
     file: "src/jobs/apply/admission.ts", find: 'supports(version, "everyNodeConversion")', put: "false",
   }),
   mutant("H25g", "a replacement that can't succeed deletes the old job", "test/sim/applies.test.ts", {
-    file: "src/jobs/apply/applyreplace.ts", find: "if (problem) return problem;",
+    file: "src/jobs/apply/recreate.ts", find: "if (problem) return problem;",
     put: "if (problem) return (cancel(state, ref, 0, jobId, index), problem);",
   }),
 ];

@@ -76,12 +76,12 @@ export const followers: readonly Mutant[] = [
     put: "alert === undefined",
   }),
   mutant("H18e", "the events of a message that failed are lost", SEEDS, {
-    file: "src/jobs/apply/messages.ts",
+    file: "src/jobs/apply/alert-messages.ts",
     find: "  if (news === undefined) return;\n",
     put: "  if (news === undefined || ending !== COMPLETED) return;\n",
   }),
   mutant("H18e", "the events of a skipped message are lost", messages, {
-    file: "src/jobs/apply/messages.ts",
+    file: "src/jobs/apply/alert-messages.ts",
     find: 'supports(state, "alertRedelivery") && news !== undefined',
     put: "state.version > 3 && news !== undefined",
   }),
@@ -91,7 +91,7 @@ export const followers: readonly Mutant[] = [
     put: "if (from < 2 && to >= 3) recoverMessages",
   }),
   mutant("H18e", "version 2 takes events back, which older members don't", messages, {
-    file: "src/jobs/apply/messages.ts",
+    file: "src/jobs/apply/alert-messages.ts",
     find: 'if (!supports(state, "alertRedelivery") || !state.alerts.rows.has(job)) return;',
     put: "if (!state.alerts.rows.has(job)) return;",
   }),

@@ -5,7 +5,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 const state = "test/jobs/managed.test.ts";
 const racing = "test/sim/applies.test.ts";
 const file = "src/jobs/apply/applymanaged.ts";
-const replacing = "src/jobs/apply/applyreplace.ts";
+const replacing = "src/jobs/apply/recreate.ts";
 
 export const managing: readonly Mutant[] = [
   mutant("H25a", "an apply begins on any plan", racing, { file, find: "(before?.version ?? 0) !== plannedOn", put: "plannedOn < 0" }),

@@ -14,7 +14,7 @@ import type { Read } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { runsMade } from "../../jobs/apply/applyreplace.ts";
+import { runsMade } from "../../jobs/apply/recreate.ts";
 import { selectsNode } from "../../jobs/everynode.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { copiesWithOwnSkips, upcomingSkips } from "../../jobs/apply/copyskips.ts";

@@ -24,7 +24,7 @@ import { applyManageBegin, applyManageStep, withManager } from "./applymanaged.t
 import { applyStoreSteps } from "./applysteps.ts";
 import { applySave } from "./checkpoints.ts";
 import { goOnTelling } from "./executions.ts";
-import { recoverMessages } from "./messages.ts";
+import { recoverMessages } from "./alert-messages.ts";
 import { applyBegin, applyFinish, applyStep } from "./applyoperations.ts";
 import { applyRestored } from "./applyrestored.ts";
 import { applyLowerClock, applyRedue } from "./applyclock.ts";
@@ -39,7 +39,7 @@ import { checkUnderstood } from "../versions.ts";
 import { applySkip, applyTriggerWith } from "./applyonerun.ts";
 import { applyCopies } from "./applycopies.ts";
 import { endParents } from "./everynode.ts";
-import { applyReplace } from "./applyreplace.ts";
+import { applyRecreate } from "./recreate.ts";
 import { applyStartNew } from "./startnew.ts";
 import { supports } from "../../base/state-versions.ts";
 import { cancelDeletedRetries } from "./deleted-runs.ts";
@@ -54,7 +54,7 @@ type Keyed = (state: State, body: ByteReader, index: number) => Reply;
 const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.create, applyCreate],
   [commandKind.createMany, applyCreateMany],
-  [commandKind.replace, applyReplace],
+  [commandKind.replace, applyRecreate],
   [commandKind.update, applyUpdate],
   [commandKind.cancel, applyCancel],
   [commandKind.pause, applyPause],

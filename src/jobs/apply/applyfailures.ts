@@ -19,7 +19,7 @@ import { findJob } from "./applychanges.ts";
 import { addAbout } from "./chains.ts";
 import { leaveIfDone, makeExecution, origin, suspendExecution, tellFollowers } from "./executions.ts";
 import { spansByHand } from "./dependencies.ts";
-import { takeNow, wasPutBack } from "./messages.ts";
+import { takeNow, wasPutBack } from "./alert-messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
 import { splitCopyId } from "../../definition/copies.ts";

@@ -10,7 +10,7 @@ import {
   unlink,
 } from "./executions.ts";
 import type { Ending } from "./executions.ts";
-import { noteUnsent } from "./messages.ts";
+import { noteUnsent } from "./alert-messages.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About, EndRef } from "../about.ts";
 import { PlanCursor, planType, ResultCursor, resultOutcome, isUnheld } from "../items.ts";

@@ -9,7 +9,7 @@ import { countedAttempts } from "../steps.ts";
 import { definitionOf, findDefinition } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Streak } from "../tables/streaks.ts";
-import { lastErrorOf } from "./messages.ts";
+import { lastErrorOf } from "./alert-messages.ts";
 import { tellAlerts } from "./outcomes.ts";
 
 const NO_STREAK: Streak = { failures: 0, lostNodes: 0 };

@@ -17,7 +17,7 @@ import { definitionOf, findDefinition } from "../tables/definitionrows.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { isWarned } from "../warnings.ts";
 import { notifyAlert } from "./alerting.ts";
-import { noteMessage } from "./messages.ts";
+import { noteMessage } from "./alert-messages.ts";
 import { fingerprintOf } from "./steplife.ts";
 import { BACKUP_TYPE } from "../../definition/backup-job.ts";
 import { noteBackup } from "./backups.ts";

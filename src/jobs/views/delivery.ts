@@ -2,7 +2,7 @@
 
 import { limits } from "../../limits.ts";
 import { countEvents, type News } from "../about.ts";
-import { lastErrorOf } from "../apply/messages.ts";
+import { lastErrorOf } from "../apply/alert-messages.ts";
 import type { AlertView } from "../followups.ts";
 import { messageOf } from "../alertretry.ts";
 import type { State } from "../state.ts";

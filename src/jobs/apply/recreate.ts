@@ -1,6 +1,6 @@
-// Replaces a job in one step (H25g). All checks come first. Then the old job is deleted and the new job is created. The new job inherits
+// Recreates a job for `pawl apply` (H25g). After all checks, the old job is deleted and the new job is created. The new job inherits
 // the old job's run count, its mute setting and any requests to skip a run. The new job starts its own history, and doesn't wait for the
-// old job's runs to finish.
+// old job's runs to finish. The command is called "replace", but `if_exists: "replace"` is in upsert.ts.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { untimedIn } from "../../definition/stored.ts";
@@ -16,13 +16,13 @@ import { runsOfCopies } from "./conversion.ts";
 import { upcomingSkips } from "./copyskips.ts";
 import type { NodeCounts } from "./everynode.ts";
 
-export function applyReplace(state: State, body: ByteReader, index: number): Reply {
+export function applyRecreate(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const added = { jobId: body.string(), nextDueMs: body.f64(), ...definitionIn(body) };
   const { jobId } = added;
   const old = ref.job;
   const found = findJob(state, jobId);
-  const problem = (old === 0 && found === 0 ? undefined : old === 0 ? stale : current(state, ref)) ?? replaceProblem(state, old, added);
+  const problem = (old === 0 && found === 0 ? undefined : old === 0 ? stale : current(state, ref)) ?? recreateProblem(state, old, added);
   if (problem) return problem;
   const skips = upcomingSkips(state, old);
   const mutedUntilMs = state.alerts.rows.get(old)?.mutedUntilMs;
@@ -62,7 +62,7 @@ function countsByNode(state: State, job: number): NodeCounts | undefined {
   return { runCounts, earlierRuns: row.earlierRuns };
 }
 
-/** Returns a refusal if the job can't be replaced. `old` is the old job's number, or 0 if that job isn't in the table. */
-function replaceProblem(state: State, old: number, added: JobToAdd): Reply | undefined {
+/** Returns a refusal if the job can't be recreated. `old` is the old job's number, or 0 if that job isn't in the table. */
+function recreateProblem(state: State, old: number, added: JobToAdd): Reply | undefined {
   return old !== 0 && state.jobs.has(old, jobFlags.followed) ? hasDependants(state, old) : additionProblem(state, added, old);
 }
