@@ -24,8 +24,11 @@ export function afterAction(state: State, action: string): SpecAfter | undefined
 
 /** Whether the job's queue or the cluster is paused. Always false for dependent jobs and alerts, which never miss runs. */
 export function isInPausedQueue(state: State, job: number): boolean {
-  const isPaused = state.settings.halt !== undefined || state.classOf(job).queue.halt !== undefined;
-  return isPaused && supports(state, "changesDuringBreaks") && !state.jobs.has(job, jobFlags.follows);
+  return isHalted(state, job) && supports(state, "changesDuringBreaks") && !state.jobs.has(job, jobFlags.follows);
+}
+
+function isHalted(state: State, job: number): boolean {
+  return state.settings.halt !== undefined || state.classOf(job).queue.halt !== undefined;
 }
 
 export function isNodeAway(state: State, job: number): boolean {
@@ -38,6 +41,8 @@ export function waitsThrough(state: State, job: number, after: SpecAfter | undef
   if (after === "resumed") return true;
   // Resuming makes these jobs due again. That must not happen to one that may have run before a restore (H15).
   if (after === "paused") return state.jobs.has(job, jobFlags.oneShot | jobFlags.follows) && !isUnsure(state, job);
+  const isDependent = state.jobs.has(job, jobFlags.follows) && !state.alerts.rows.has(job);
+  if (isDependent) return after !== undefined && isHalted(state, job) && supports(state, "lifeCycleRules");
   const isAway = isNodeAway(state, job);
   if (after === undefined || !supports(state, "changesDuringBreaks") || !(isAway || isInPausedQueue(state, job))) return false;
   if (after === "unchanged") return true;

@@ -16,6 +16,7 @@ import { queriesOf } from "../cluster/answering.ts";
 import { after } from "../jobs/chainplay.ts";
 import { everywhere, Play } from "../jobs/copyplay.ts";
 import { HOUR, Machine, NOON, SECOND, at, hourly, spec } from "../jobs/machine.ts";
+import { batchOf } from "../jobs/upsertplay.ts";
 
 class Cluster extends Machine {
   readonly session: number;
@@ -237,4 +238,33 @@ test("a deleted job's runs are mentioned for as long as they are going", async (
     play.pass(SECOND);
     assert.equal((await cluster.why("job"))[0], "It was deleted at 13:00.");
   }
+});
+
+test("why tells how a job's run ended, when the job is kept, paused or stopped", async () => {
+  const cluster = new Cluster();
+  const play = new Play([], cluster);
+  const text = async (jobId: string): Promise<string> => (await cluster.why(jobId))[0];
+  for (const jobId of ["item", "paused", "extra"]) cluster.oneShot(jobId);
+  for (const on of ["success", "failure"] as const) play.add(on, spec({ kind: "after", upstreams: [{ jobId: "item", on }] }));
+  play.leader.settle();
+  play.ask({ kind: "pause", jobId: "paused" });
+  play.ask({ kind: "trigger", jobId: "extra" });
+  cluster.result(cluster.only("item"), "failed", 0, "broken");
+  for (const jobId of ["paused", "extra"]) cluster.result(cluster.liveOf(jobId)[0] as number, "completed");
+  play.leader.settle();
+  for (const jobId of ["failure", "extra"]) cluster.result(cluster.only(jobId), "cancelled");
+  assert.match(await text("item"), /failed: broken. The job has ended as failed/);
+  assert.match(await text("paused"), /already ended as completed/);
+  assert.match(await text("failure"), /^It was cancelled after it started/);
+  assert.match(await text("extra"), /The job finished/);
+});
+
+test("why counts the failures of replaced runs", async () => {
+  const cluster = new Cluster();
+  const play = new Play([], cluster);
+  cluster.oneShot("j");
+  play.leader.settle();
+  play.ask(batchOf({ ifExists: "replace" }, ["j", spec(hourly)]));
+  cluster.result(cluster.only("j"), "failed", 0, "broken");
+  assert.match((await cluster.why("j"))[0], /One attempt has failed.* broken\.$/);
 });

@@ -13,6 +13,7 @@ import { BEFORE_RULES, RulePlay } from "./ruleplay.ts";
 
 const catchUp = { misfire: { policy: "fire_all", withinMs: SECOND, max: 10 } } as const;
 const pause = { kind: "pause", jobId: "j" } as const;
+const edit = { kind: "update", jobId: "j", patch: { description: "changed" } } as const;
 const resume = { kind: "resume", jobId: "j" } as const;
 
 /** Adds a job, and then pauses the cluster for three hours. */
@@ -47,8 +48,9 @@ test("H14: before the upgrade, a pause still queues the run that was waiting", (
 
 test("H9b: a due one-off job that is paused runs once, after it is resumed", () => {
   for (const job of [spec(at(NOON + HOUR)), everywhere(at(NOON + HOUR))]) {
-    const play = pauseAndRelease(held(job));
-    assert.deepEqual(play.endings, []);
+    const play = held(job);
+    assert.equal(play.ask(edit), "updated");
+    assert.deepEqual(pauseAndRelease(play).endings, []);
     play.ask(resume);
     play.pass(SECOND);
     assert.deepEqual(play.endings, ["completed"]);
@@ -61,6 +63,8 @@ test("H9b: so does a chained job whose upstream job has finished", () => {
   play.add("j", spec({ kind: "after", upstreams: [{ jobId: "first", on: "success" }] }));
   play.tick();
   play.machine.result(play.machine.only("first"), "completed");
+  play.set(settingNames.halt, { reason: "", by: "admin", atMs: NOON });
+  assert.equal(play.ask(edit), "updated");
   assert.deepEqual(pauseAndRelease(play).records("j"), []);
   play.ask(resume);
   play.pass(SECOND);

@@ -17,6 +17,7 @@ import { explainRun, explainWait } from "./run-outcome.ts";
 import { explainEnded, explainRunLimit } from "./window.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { explainAfterEnd, explainPlannedSkip, onlyAt } from "./skips.ts";
+import { endings } from "../../jobs/history.ts";
 
 /**
  * Returns the time range to search in the history. If the due time is known, the range covers only that instant, so that nearby manual runs
@@ -115,7 +116,8 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
   // A one-off job is "cancelled" if either the job was deleted or its run was cancelled. We can tell the two apart because only a deletion
   // appears in the change history.
-  const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
+  const endsWithRun = status === "cancelled" && (schedule.kind === "at" || schedule.kind === "after");
+  const isRunCancelled = deleted === undefined && past !== undefined && endsWithRun && job.execution?.status === "cancelled";
   if (isRunCancelled) return explainRun(facts, job.execution, job.execution.scheduledAtMs);
   if (isDeleted) return withRunsLeft({ code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next }, job);
   if (job.execution?.reason === "upstream") return explainRun(facts, job.execution, job.execution.scheduledAtMs);
@@ -201,7 +203,11 @@ function ownCauseNow(facts: Facts): Cause {
   if (isLive && execution.startAtMs !== undefined) return explainRun(facts, execution, execution.scheduledAtMs);
   const then = stateAt(facts, Number.POSITIVE_INFINITY);
   if (isLive) return explainRun(facts, execution, execution.scheduledAtMs);
-  if (then.paused) return explainPause(facts, then, nowMs, undefined);
+  if (then.paused) return withEndedRun(explainPause(facts, then, nowMs, undefined), job);
+  if (endings.some((ending) => ending === job.status)) {
+    const text = `The job has ended as ${job.status}, and jobs that depend on it are still waiting.`;
+    return withLastRun({ code: "ended", text, next: `\`pawl job graph ${jobId}\` shows them` }, execution);
+  }
   const skip = nextDueAtMs === undefined ? undefined : explainPlannedSkip(facts, nextDueAtMs);
   if (skip !== undefined) return skip;
   if (job.copies !== undefined && job.runningCount > 0) {
@@ -216,6 +222,12 @@ function ownCauseNow(facts: Facts): Cause {
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}${result}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
   return withLastRun({ code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs }, execution);
+}
+
+/** A one-off job that is paused during its run stays paused after it. */
+function withEndedRun(paused: Cause, { spec: { schedule }, lastScheduledAtMs = 0, execution }: JobView): Cause {
+  if (schedule.kind !== "at" || schedule.atMs > lastScheduledAtMs || execution === undefined) return paused;
+  return { ...paused, text: `${paused.text} Its last run has already ended as ${execution.status}, and resuming won't run it again.` };
 }
 
 function withLastRun(cause: Cause, run: ExecutionView | undefined): Cause {

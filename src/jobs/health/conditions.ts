@@ -189,6 +189,7 @@ function nearLimits({ limits: uses = [] }: HealthFacts): Match[] {
 function fullQuotas({ fullQuotas: quotas = [] }: HealthFacts): Match[] {
   return quotas.map(({ namespace, what }) => ({
     text: `the namespace ${namespace} has reached its quota of ${what}`,
+    ...(what === "unfinished runs" && { command: "pawl execution ls --status retrying" }),
     privacy: { namespace, permission: "jobs:read", redacted: `a namespace has reached its quota of ${what}` },
   }));
 }
