@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
+import { cancelLive } from "../../src/jobs/apply/executions.ts";
 import { limits } from "../../src/limits.ts";
 import { Planner } from "../../src/planner/planner.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
@@ -45,6 +46,17 @@ test("an attempt stays open until its handler ends, and is a timeout however tha
     cluster.call({ ...fields, results: [{ token, outcome: "completed" }] });
     assert.deepEqual(cluster.endings, ["failed"]);
   }
+});
+
+test("a run that is cancelled during an overrun ends as cancelled", () => {
+  const endings = [VERSION, VERSION - 1].flatMap((version) => {
+    const { cluster } = started(["slow"], version);
+    const slot = cluster.machine.only("a");
+    cancelLive(cluster.machine.state, slot);
+    cluster.machine.result(slot, "timeout");
+    return cluster.endings;
+  });
+  assert.deepEqual(endings, ["cancelled", "failed"]);
 });
 
 test("a member waits no longer than 30 seconds", () => {

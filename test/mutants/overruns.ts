@@ -27,4 +27,7 @@ export const overruns: readonly Mutant[] = [
   mutant("H7e", "a handler that returns after its timeout succeeds", units, {
     file: member, find: "if (assigned.overrun !== undefined) this.writeTimeout", put: "if (false) this.writeTimeout",
   }),
+  mutant("H7e", "a run that is cancelled during an overrun fails", units, {
+    file: "src/jobs/apply/applyitems.ts", find: " || isLateTimeout", put: "",
+  }),
 ];

@@ -1,5 +1,6 @@
 // Owns: the two hot commands: what the leader planned and what became of attempts. Loops over packed items, no object per item.
 
+import { supports } from "../../base/state-versions.ts";
 import { countedAttempts } from "../steps.ts";
 import { awaitsReplaced, isFull, isOnHold, mayStart, sharedObstacle } from "./admission.ts";
 import { orphan } from "./applypods.ts";
@@ -224,7 +225,9 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   if (outcome === resultOutcome.notStarted) {
     state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
   }
-  if (outcome === resultOutcome.cancelled || (cancelling && outcome === resultOutcome.notStarted)) {
+  // A timeout is reported only after the handler's overrun, during which the run can be cancelled.
+  const isLateTimeout = outcome === resultOutcome.timeout && supports(state, "overrunningHandlers");
+  if (outcome === resultOutcome.cancelled || (cancelling && (outcome === resultOutcome.notStarted || isLateTimeout))) {
     return endExecution(state, slot, ending.cancelled, item.endAtMs || state.clockMs, "cancelled", item.startAtMs);
   }
   if (outcome === resultOutcome.notStarted) {
