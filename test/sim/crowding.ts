@@ -13,7 +13,7 @@ export function crowd(simulation: Simulation, untilMs: number): void {
   const pending = FILLERS.filter((jobId) => (findJob(judge.reference.state, jobId) !== 0) === isOver);
   const leader = nodes.find(({ up, assembled }) => up && assembled?.replica.leads)?.assembled?.replica;
   for (const jobId of pending) {
-    const change = isOver ? ({ kind: "cancel", jobId, cancelRunning: false } as const) : ({ kind: "create", jobId, spec: filler } as const);
+    const change = isOver ? ({ kind: "cancel", jobId, running: "leave" } as const) : ({ kind: "create", jobId, spec: filler } as const);
     leader?.submit(change, undefined, 200, () => undefined);
   }
   if (!isOver || pending.length > 0) world.at(300, () => crowd(simulation, untilMs));

@@ -212,7 +212,7 @@ function sharedTypeNames(files: readonly SourceFile[]): Finding[] {
 }
 
 function bareStateVersions({ path, lines }: SourceFile): Finding[] {
-  if (roomOf(path) === undefined || OLDER.has(`/${path}`)) return [];
+  if (roomOf(path) === undefined || isOlder(path)) return [];
   const advice = "ask for the behaviour by name, with `supports` from src/base/state-versions.ts.";
   return lines.flatMap((text, i) => (/\b(v|stateV)ersion (<=?|>=?|[!=]==) \d/.test(text) ? [{ path, line: i + 1, advice }] : []));
 }
