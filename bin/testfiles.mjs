@@ -18,7 +18,7 @@ export const parts = {
   processes: [
     ...under("process", "deploy health children recovery roles chaos apply lasting tls"),
     "process/",
-    ...under("library", "package hosts cluster"),
+    ...under("library", "actions package hosts cluster"),
     ...under("cli", "import onerun recovery rollback"),
     "api/passwords.",
   ],
