@@ -1,6 +1,6 @@
-// Owns: docs/benchmarks.md, which is made of bench/benchmarks.md (what holds for all), the text beside each benchmark (what is measured,
-// what is not) and the figures that were kept in docs/benchmarks/. Nothing in it is written by hand elsewhere.
-// docs/benchmarks/parts.md is made of bench/parts.md in the same way.
+// Owns: docs/benchmarks/results.md, which is made of bench/results.md (what holds for all), the text beside each benchmark (what is
+// measured, what is not) and the figures that were kept in docs/benchmarks/. Nothing in it is written by hand elsewhere.
+// docs/benchmarks/parts.md is made of bench/parts.md in the same way, and docs/benchmarks.md of bench/summary.md.
 //   node bin/run.mjs bench:docs
 // (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machine of the newest one, {{benches}} the
 //      names of all and {{sections}} the texts of all in the order of bench/benches.ts; {{comparison}} the table beside other schedulers.
@@ -13,16 +13,23 @@ import { type Figure, verdict } from "./figure.ts";
 import { factsMarkdown, tableMarkdown } from "./peers/table.ts";
 import { APPLICATION, COMPARISON, readComparison, readRecord } from "./record.ts";
 import type { BenchRecord, ComparisonRecord } from "./record.ts";
+import { withFigures } from "./summary.ts";
 
 const here = import.meta.dirname;
-const file = join(here, "..", "docs", "benchmarks.md");
+const summaryFile = join(here, "..", "docs", "benchmarks.md");
+const file = join(here, "..", "docs", "benchmarks", "results.md");
 const partsFile = join(here, "..", "docs", "benchmarks", "parts.md");
 
 type Records = (name: string) => BenchRecord | undefined;
 
 /** docs/benchmarks.md as it must be. */
+export function renderedSummary(): string {
+  return withFigures(filled(readFileSync(join(here, "summary.md"), "utf8"), readRecord));
+}
+
+/** docs/benchmarks/results.md as it must be. */
 export function rendered(records: Records = readRecord, comparison = readComparison(COMPARISON)): string {
-  const text = filled(readFileSync(join(here, "benchmarks.md"), "utf8"), records);
+  const text = filled(readFileSync(join(here, "results.md"), "utf8"), records);
   const beside = readFileSync(join(here, "peers.md"), "utf8")
     .replace("{{application}}", () => comparisonOf(readComparison(APPLICATION)))
     .replace("{{comparison}}", () => comparisonOf(comparison))
@@ -133,5 +140,6 @@ function line(cells: readonly string[]): string {
 if (import.meta.main) {
   writeFileSync(file, rendered());
   writeFileSync(partsFile, renderedParts());
-  process.stdout.write(`${file}\n${partsFile}\n`);
+  writeFileSync(summaryFile, renderedSummary());
+  process.stdout.write(`${file}\n${partsFile}\n${summaryFile}\n`);
 }

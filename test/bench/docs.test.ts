@@ -4,13 +4,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { rendered, renderedParts } from "../../bench/docs.ts";
+import { rendered, renderedParts, renderedSummary } from "../../bench/docs.ts";
 import { verdict } from "../../bench/figure.ts";
 import type { BenchRecord, ComparisonRecord } from "../../bench/record.ts";
 
 test("docs/benchmarks.md is what the kept figures make of it", () => {
   const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks.md"), "utf8");
-  assert.equal(text, rendered(), "run `npm run bench:docs`");
+  assert.equal(text, renderedSummary(), "run `npm run bench:docs`");
+  const results = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks", "results.md"), "utf8");
+  assert.equal(results, rendered(), "run `npm run bench:docs`");
   const parts = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks", "parts.md"), "utf8");
   assert.equal(parts, renderedParts(), "run `npm run bench:docs`");
 });

@@ -1,0 +1,21 @@
+// Fills the placeholders of bench/summary.md from the recorded figures, so that the summary follows each new measurement.
+// `{{record; figure}}` or `{{record; figure; row}}` becomes one number. A comparison's figure becomes one cell for each scheduler.
+
+import assert from "node:assert/strict";
+import { APPLICATION, COMPARISON, readRecord } from "./record.ts";
+
+const COLUMNS = ["pawl, one node", "pawl, three nodes", "bullmq", "graphile-worker", "pg-boss"];
+
+export function withFigures(template: string): string {
+  return template.replaceAll(/\{\{(.+?)\}\}/g, (_, placeholder: string) => {
+    const [record = "", figure = "", row] = placeholder.split("; ");
+    const rows = record === COMPARISON || record === APPLICATION ? COLUMNS : [row];
+    return rows.map((each) => formatFigure(record, figure, each)).join(" | ");
+  });
+}
+
+function formatFigure(record: string, figure: string, row: string | undefined): string {
+  const found = readRecord(record)?.figures.find((each) => each.figure === figure && each.of === row);
+  assert.ok(found !== undefined, `docs/benchmarks/${record}.json has no figure "${figure}"${row === undefined ? "" : ` for "${row}"`}`);
+  return found.value.toLocaleString("en", found.value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 });
+}
