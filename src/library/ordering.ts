@@ -23,9 +23,10 @@ export class OrderedCalls {
   add<T, Reply>(kind: Kind, id: Promise<string>, preparing: Promise<T>, send: (prepared: T) => Promise<Reply>): Promise<Reply> {
     return new Promise((resolve, reject) => {
       const call = preparing.then((prepared): Call => ({ send: () => send(prepared), resolve, reject }), reject);
-      this.admitted = Promise.allSettled([id, this.admitted]).then(([known]) => {
-        if (known.status === "rejected") reject(known.reason);
-        else this.push(known.value, kind, call);
+      const known = id.catch(reject);
+      this.admitted = this.admitted.then(async () => {
+        const jobId = await known;
+        if (jobId !== undefined) this.push(jobId, kind, call);
       });
     });
   }
@@ -41,9 +42,13 @@ export class OrderedCalls {
   private async drain(id: string, queue: Step[]): Promise<void> {
     this.queues.set(id, queue);
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
-      const calls = (await Promise.all(step.calls)).filter((call) => call !== undefined);
+      const calls: Call[] = [];
+      for (const preparing of step.calls) {
+        const call = await preparing;
+        if (call !== undefined) calls.push(call);
+      }
       if (step.kind === "set" && calls.length > 1) await Promise.all([this.link.sleep(libraryLimits.hotKeyMs), sendNewest(calls)]);
-      else await Promise.all(calls.map(({ send, resolve, reject }) => send().then(resolve, reject)));
+      else for (const sent of calls.map(({ send, resolve, reject }) => send().then(resolve, reject))) await sent;
     }
     this.queues.delete(id);
   }
