@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
+import { AttachedWorkers, type FromWorkers } from "../../src/cluster/attachedworkers.ts";
+import { decodeWorkerMessage, encodeWorkerMessage } from "../../src/dispatch/messages.ts";
 import { cancelLive } from "../../src/jobs/apply/executions.ts";
 import { limits } from "../../src/limits.ts";
 import { Planner } from "../../src/planner/planner.ts";
@@ -85,4 +87,23 @@ test("the leader waits longer only for a worker that asks, or that it hasn't hea
     cluster.elect();
     assert.equal(leaderWaitMs(cluster, 3_000), 3_000 + graceMs);
   }
+});
+
+test("a remote worker's heartbeat asks the leader to wait, unless the worker or the cluster is older", () => {
+  const asks = (version: number, mayOverrun: boolean): boolean => {
+    const sent: FromWorkers[number][] = [];
+    const { state } = new Cluster(version).machine;
+    const replica = { state, submit: () => undefined, workers: { toLeader: (messages: FromWorkers) => void sent.push(...messages) } };
+    const backend = { replica, history: { record: () => undefined } };
+    const member = new AttachedWorkers(
+      { monotonicMs: () => 1, soon: (run) => run() },
+      () => backend,
+      () => undefined,
+    );
+    member.receive([{ kind: "hello", connection: 1, hello: { ...worker, turn: 1, newest: 0, held: [], mayOverrun } }]);
+    member.sessionOpened(worker.node, 1, 1);
+    member.receive([{ kind: "beat", connection: 1, atMs: 1, wallMs: 1, leaving: false, newest: 0 }]);
+    return sent.some(([, message]) => "mayOverrun" in decodeWorkerMessage(encodeWorkerMessage(message)));
+  };
+  assert.deepEqual([asks(VERSION, true), asks(VERSION, false), asks(VERSION - 1, true)], [true, false, false]);
 });

@@ -12,7 +12,7 @@ export const overruns: readonly Mutant[] = [
   mutant("H7e", "a member ends an attempt whose handler is still executing", simulator, {
     file: member, find: "overrunTypes.includes(jobType)", put: "false",
   }),
-  mutant("H7e", "the leader isn't told that a worker waits for its handlers", simulator, {
+  mutant("H7e", "the leader isn't told that a worker waits for its handlers", units, {
     file: "src/cluster/attachedworkers.ts", find: "hello.mayOverrun === true", put: "false",
   }),
   mutant("H7e", "a new leader doesn't wait for a worker that it hasn't heard from", units, {
