@@ -17,6 +17,7 @@ import { at, HOUR, spec } from "../jobs/machine.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import type { World } from "./world.ts";
+import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 
 const NAMESPACE = "grouped";
 const ITEMS = 3;
@@ -77,10 +78,16 @@ export class Actions {
       const own = { namespace: NAMESPACE, payload: { duration_ms: 1 }, labels: { [GROUP_LABEL]: "list" } };
       return { kind: "create", jobId: summaryId, spec: spec({ kind: "after", upstreams }, policy, own) };
     }
-    if (findJob(this.state, summaryId) === 0 && world.chance(0.2)) this.groups[caller] = group + 1;
+    if (findJob(this.state, summaryId) === 0) {
+      // Repair the group as a user would: redrive, and then ask for a new summary right away.
+      if (items.some((id) => this.of(id).isLive)) return { kind: "summarize", jobId: summaryId };
+      const failed = items.find((id) => findDeadLetter(this.state, id) !== undefined);
+      if (failed !== undefined && world.chance(0.8)) return { kind: "redrive", jobId: failed };
+      this.groups[caller] = group + 1;
+    }
     const jobId = world.pick(items);
     if (world.chance(0.15)) return { kind: "summarize", jobId: summaryId };
-    if (world.chance(0.1)) return { kind: "cancel", jobId, running: "leave", finished: "leave" };
+    if (world.chance(0.02)) return { kind: "cancel", jobId, running: "leave", finished: "leave" };
     return { kind: world.chance(0.2) ? "redrive" : "wake_job", jobId };
   }
 
