@@ -100,8 +100,8 @@ export const jobs: readonly Mutant[] = [
     put: "return due < 0 ? stale : undefined;",
   }, {
     file: "src/planner/changes.ts",
-    find: "  const settle = job === 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);",
-    put: "  const settle = job >= 0 ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);",
+    find: "  const settle = job === 0 ||",
+    put: "  const settle = job >= 0 ||",
   }),
   mutant("H2a", "numbers are reused last in, first out, as this process remembers it", SEEDS, {
     file: "src/jobs/tables/numberpool.ts",
@@ -280,7 +280,7 @@ export const jobs: readonly Mutant[] = [
   }),
   mutant("H11d", "apply keeps no keys", jobsTimelines, {
     file: "src/jobs/apply/apply.ts",
-    find: '  if (key && reply.kind === "done") rememberKey(state, key, reply);\n',
+    find: '  if (key && reply.kind === "done" && !reply.isVoid) rememberKey(state, key, reply);\n',
     put: "",
   }),
   mutant("H12", "a definition is deleted while an execution needs it", jobsTimelines, {

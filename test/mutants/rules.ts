@@ -34,7 +34,7 @@ export const timelines: readonly string[] = [
   ...lettered("H25", "h"),
   ...lettered("H26", "k"),
   ...lettered("H27", "f"),
-  ...lettered("H28", "h"),
+  ...lettered("H28", "j"),
   "H28l",
   ...lettered("H29", "c"),
   ...lettered("H30", "h"),

@@ -371,6 +371,7 @@ export class Callers {
     for (const change of each(whole, reply)) {
       if (!("jobId" in change) || change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") continue;
       if (change.kind === "backfill" || change.kind === "skip" || change.kind === "replace") continue;
+      if (change.kind === "release" || change.kind === "summarize" || change.kind === "wake_job") continue;
       const isDefinition = change.kind === "create" || change.kind === "update";
       const from = change.kind === "update" ? change.from?.revision : undefined;
       const text = isDefinition ? { tag: key, from, paused: change.kind === "create" && change.spec.paused } : {};

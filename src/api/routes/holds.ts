@@ -1,13 +1,12 @@
 // Routes that list and release the jobs that `hold=true` has put on hold (H28i).
 
 import Type from "typebox";
-import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { changes, reads } from "../endpoint.ts";
 import { pageLimit, read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { changed, isNotFound } from "../responses/change-result.ts";
+import { changedJob } from "../responses/change-result.ts";
 import { input, text } from "../../protocol/schema-parts.ts";
 
 export function holdRoutes(backend: Backend): readonly Route[] {
@@ -26,10 +25,7 @@ export function holdRoutes(backend: Backend): readonly Route[] {
       ...changes("POST", `${PREFIX}/jobs/{job_id}/release`, "jobs:write", "job"),
       summary: "Ends a job's hold. A paused job stays paused",
       answers: { 200: Type.Object({ status: Type.Literal("changed"), job_id: text, managed_by: Type.Optional(text) }) },
-      handle: ({ param, origin }) =>
-        changed(backend, { kind: "release", jobId: param("job_id") }, origin).catch((error: unknown) => {
-          throw isNotFound(error) ? new PawlError("not_found", `there is no job ${param("job_id")} on hold`, { field: "job_id" }) : error;
-        }),
+      handle: ({ param, origin }) => changedJob(backend, { kind: "release", jobId: param("job_id") }, origin),
     }),
   ];
 }

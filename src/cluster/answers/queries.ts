@@ -5,7 +5,7 @@
 // (U2) Live executions and jobs by status are found through their own tables and rows, by type and time through columns; definitions
 //      are read only of what is answered.
 
-import { listHolds } from "../../jobs/views/holds.ts";
+import { listHolds } from "./holds.ts";
 import { executionId, parseExecutionId, tokenText } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";

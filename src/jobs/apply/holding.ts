@@ -7,28 +7,28 @@ import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { changeEnded, findEnded } from "../tables/endedrows.ts";
 
-/** Returns whether this ended a hold. `job` is 0 for a job that has left the table. */
-export function setHold(state: State, job: number, isOnHold: boolean): boolean {
+/** `job` is 0 for a job that has left the table. */
+export function setHold(state: State, job: number, isOnHold: boolean): void {
   if (isOnHold && job !== 0) state.holds.add(job);
-  if (isOnHold || !state.holds.drop(job)) return false;
+  if (isOnHold || !state.holds.drop(job)) return;
   // The planner has parked whatever was due. Arming it again puts it back in line at once.
   state.armJob(job);
   for (let slot = state.jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) state.armLive(slot);
-  return true;
 }
 
-/** A cancelled job starts nothing anyway. Its hold tells those who wait for a result that the job may be about to come back. */
+/** The hold of a cancelled job tells those who wait for a result that the job may come back. Returns whether anything changed. */
 export function setCancelledHold(state: State, jobId: string, isOnHold: boolean): boolean {
   const ended = findEnded(state, jobId);
   if (ended?.status !== "cancelled" || (ended.isOnHold ?? false) === isOnHold) return false;
   changeEnded(state, jobId, ended, { ...ended, isOnHold });
-  return !isOnHold;
+  return true;
 }
 
 export function applyRelease(state: State, body: ByteReader, index: number): Reply {
   const { job, generation, revision } = takeRef(body);
   const jobId = body.string();
   if (job !== 0 && !state.jobs.is(job, generation, revision)) return stale;
-  const wasOnHold = job === 0 ? setCancelledHold(state, jobId, false) : setHold(state, job, false);
-  return wasOnHold ? { kind: "done", status: "changed", jobId, sequence: undefined, index } : refused("not_found", "no such job");
+  if (job === 0 && !setCancelledHold(state, jobId, false)) return refused("not_found", "no such job");
+  setHold(state, job, false);
+  return { kind: "done", status: "changed", jobId, sequence: undefined, index };
 }
