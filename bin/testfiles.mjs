@@ -8,7 +8,14 @@ const under = (folder, names) => names.split(" ").map((name) => `${folder}/${nam
 /** Each part of the test suite, slowest first, with its path prefixes under test/. A file belongs to the first matching part. */
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
-  simulator: ["sim/sim.", "sim/", ...under("schedule", "oracle days holidays"), "planner/churn.", ...under("jobs", "finished replicas")],
+  simulator: [
+    "sim/sim.",
+    "lifecycle/pairs.",
+    "sim/",
+    ...under("schedule", "oracle days holidays"),
+    "planner/churn.",
+    ...under("jobs", "finished replicas"),
+  ],
   browser: [
     "dashboard/pages.",
     "process/oidc.",

@@ -1,0 +1,118 @@
+// The model's actions and views as HTTP calls, for a simulated or a real cluster.
+
+import { isOneOff, settings, type Subject } from "./model.ts";
+import type { MoveName } from "./moves.ts";
+import type { Views } from "./views.ts";
+
+type Body = Record<string, string | undefined>;
+/** Sends a request to a path under /api/v1, and returns the response's body, which may be a problem document. */
+export type Send = <T = Body>(method: string, path: string, body?: object) => Promise<T>;
+export type JobNames = { readonly jobId: string; readonly type: string; readonly node: string };
+
+/** The ids and label that the library gives a group with the key "key". */
+export const UPSTREAM = "default:noop:key:0";
+export const groupLabels = { "pawl-group": "list" };
+
+const iso = (ms: number): string => `PT${ms / 1_000}S`;
+const isProblem = (body: Body): boolean => typeof body["status"] === "number";
+const sequenceOf = (run: Body): number => Number.parseInt(String(run["execution_id"]?.split("-")[1]), 36);
+
+export class JobApi {
+  private readonly send: Send;
+  private readonly subject: Subject;
+  private readonly names: JobNames;
+  /** The job that has the runs, which for an every-node job is its copy. */
+  private readonly runningId: string;
+  /** Releases up to 0.4 don't list a job's actions. */
+  private readonly hasActions = process.env["PAWL_TEST_CHECKOUT"] === undefined;
+
+  constructor(send: Send, subject: Subject, names: JobNames) {
+    this.send = send;
+    this.subject = subject;
+    this.names = names;
+    this.runningId = subject.kind === "copy" ? `${names.jobId}@${names.node}` : names.jobId;
+  }
+
+  definition(payload: number, atMs: number): object {
+    const { kind, isAtMostOnce } = this.subject;
+    const schedule = { cron: "0 * * * *" };
+    const when = isOneOff(this.subject)
+      ? { schedule_time: new Date(atMs) }
+      : kind === "recurring"
+        ? { schedule }
+        : kind === "copy"
+          ? { schedule, every_node: true }
+          : { depends_on: [{ job_id: UPSTREAM, on: "completion" }] };
+    const retry = { max_attempts: settings.attempts, backoff: "fixed", initial_delay: iso(settings.backoffMs), jitter: 0 };
+    const { jobId, type } = this.names;
+    const policies = { timeout: iso(settings.timeoutMs), ...(isAtMostOnce ? { delivery: "at_most_once" } : { retry }) };
+    return {
+      job_id: jobId,
+      job_type: type,
+      queue: type,
+      labels: kind === "group item" || kind === "summary" ? groupLabels : {},
+      payload,
+      keep_result: true,
+      placement: { tags: ["worker"] },
+      ...when,
+      ...policies,
+    };
+  }
+
+  /** Returns the reply's status, or "refused". */
+  async act(name: MoveName, payload: number, nowMs: number): Promise<string | undefined> {
+    const { jobId, type } = this.names;
+    const [job, letter] = [`/jobs/${this.runningId}`, `/dead-letters/${this.runningId}`];
+    const oldest = name === "stop the run" ? (await this.unfinishedRuns())[0] : undefined;
+    const requests: Partial<Record<MoveName, Parameters<Send>>> = {
+      "enqueue again": ["POST", "/jobs?if_exists=keep", this.definition(payload, nowMs)],
+      set: ["POST", "/jobs?if_exists=replace", this.definition(payload, nowMs)],
+      "set for later": ["POST", "/jobs?if_exists=replace", this.definition(payload, nowMs + settings.delayMs)],
+      update: ["PUT", `/jobs/${jobId}`, { payload }],
+      cancel: ["DELETE", `/jobs/${jobId}?finished=leave`],
+      "delete and stop": ["DELETE", `/jobs/${jobId}?running=cancel&dependants=cancel`],
+      "stop the run": ["POST", `/executions/${oldest?.["execution_id"]}/cancel`],
+      pause: ["POST", `${job}/pause`],
+      resume: ["POST", `${job}/resume`],
+      "pause the queue": ["POST", `/queues/${type}/pause`, {}],
+      "resume the queue": ["POST", `/queues/${type}/resume`],
+      "pause the cluster": ["POST", "/cluster/pause", {}],
+      "resume the cluster": ["POST", "/cluster/resume"],
+      trigger: ["POST", `${job}/trigger`],
+      wake: ["POST", `${job}/wake`],
+      redrive: ["POST", `${letter}/redrive`],
+      "redrive and resume": ["POST", `${letter}/redrive`, { steps: "resume" }],
+      "redrive afresh": ["POST", `${letter}/redrive`, { steps: "fresh" }],
+      summarize: ["POST", "/job-groups/summarize", { job_type: "noop", key: "key", summary_type: type }],
+      "set aside": ["DELETE", letter],
+    };
+    const request = requests[name];
+    const reply = request && (await this.send(...request));
+    return reply && (isProblem(reply) ? "refused" : reply["status"]);
+  }
+
+  /** Oldest first. */
+  async unfinishedRuns(): Promise<Body[]> {
+    const runs = await this.send<Body[]>("GET", `/executions?job_type=${this.names.type}`);
+    return runs.filter(({ status }) => status === "queued" || status === "running").sort((a, b) => sequenceOf(a) - sequenceOf(b));
+  }
+
+  async executingRun(): Promise<string | undefined> {
+    return (await this.unfinishedRuns()).find(({ status }) => status === "running")?.["execution_id"];
+  }
+
+  async views(): Promise<Views> {
+    const get = (view: string): Promise<Body> => this.send("GET", `/jobs/${this.runningId}${view}`);
+    const [job, result, why] = [await get(this.hasActions ? "?actions=true" : ""), await get("/result"), await get("/why")];
+    const [letter] = await this.send<Body[]>("GET", `/dead-letters?job_type=${this.names.type}`);
+    const runs = await this.unfinishedRuns();
+    return {
+      runs: runs.map(({ status, detail }) => (status === "running" ? status : (detail ?? status))).join(),
+      deadLetter: letter === undefined ? "none" : letter["steps"] ? "with steps" : "plain",
+      status: job["code"] ?? job["detail"]?.match(/^unknown$/)?.[0] ?? job["status"],
+      result: result["code"] ?? (result["done"] ? (result["result"] ?? result["status"]) : "pending"),
+      ...(job["actions"] && { actions: [job["actions"]].flat().sort().join() }),
+      why: why["code"],
+    };
+  }
+}

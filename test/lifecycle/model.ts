@@ -1,0 +1,204 @@
+// What each action does to one job in each of its states. This is written from the manual, and imports nothing from Pawl.
+
+export const kinds = ["one-off", "recurring", "group item", "summary", "chained", "copy"] as const;
+export type Subject = { readonly kind: (typeof kinds)[number]; readonly isAtMostOnce: boolean };
+
+const MINUTE_MS = 60_000;
+/** The job's settings. `delayMs` is also the interval of its schedule, or of its upstream job's. */
+export const settings = {
+  attempts: 2,
+  delayMs: 60 * MINUTE_MS,
+  timeoutMs: 77 * MINUTE_MS,
+  backoffMs: 89 * MINUTE_MS,
+  sleepMs: 101 * MINUTE_MS,
+};
+const OVERRUN_MS = 30_000;
+const FAILURES_REPORTED = Math.max(3, settings.attempts);
+
+export type Ending = "completed" | "failed" | "unknown" | "cancelled";
+
+export type Run = {
+  /** Counts the jobs that have had this id. */
+  readonly generation: number;
+  /** A triggered run, or the redrive of one. */
+  readonly isExtra: boolean;
+  payload: number;
+  phase: "queued" | "running" | "overrunning" | "retrying" | "sleeping";
+  /** When the phase ends by itself. Infinity if the run could start now. */
+  untilMs: number;
+  attempts: number;
+  failures: number;
+  losses: number;
+  hasSteps: boolean;
+  /** Why the current attempt is the last. */
+  lastBecause?: "replaced" | "deleted";
+  wasDeleted?: boolean;
+  /** The run was stopped, but its handler goes on. */
+  isStopping?: boolean;
+};
+
+export type Job = {
+  readonly generation: number;
+  payload: number;
+  /** The next scheduled time, or when the upstream job next ends. */
+  nextMs: number;
+  /** Its time has come, but it has no run for that yet. */
+  isDue: boolean;
+  isPaused: boolean;
+  isDeleted: boolean;
+  /** The status that a one-off job has once it is finished. */
+  ending?: Ending;
+  wasSet?: boolean;
+  /** Counted once a failing run has been replaced. */
+  failuresInRow?: number | undefined;
+  deadLetter?: Pick<Run, "payload" | "hasSteps" | "isExtra"> | undefined;
+  /** How the run for a one-off job's current time ended. */
+  outcome?: { readonly ending: Ending; readonly payload: number } | undefined;
+};
+
+export type Model = Subject & {
+  nowMs: number;
+  /** Each write has a payload of its own, which is this counter. */
+  writes: number;
+  job: Job | undefined;
+  /** Unfinished runs, oldest first. */
+  runs: Run[];
+  isQueuePaused: boolean;
+  isClusterPaused: boolean;
+  hasWorker: boolean;
+  /** The handler's calls during the last move. */
+  calls: string[];
+  /** How many failures an alert must report, and how many of them it has had time to. */
+  alerts: number;
+  alertsSent: number;
+  /** Two runs could take the one free place, and the manual doesn't say which does. */
+  isUndecided?: boolean;
+};
+
+export function newModel(subject: Subject): Model {
+  const holds = { isQueuePaused: false, isClusterPaused: false, hasWorker: true };
+  const model: Model = { ...subject, ...holds, nowMs: 0, writes: 1, job: undefined, runs: [], calls: [], alerts: 0, alertsSent: 0 };
+  create(model, settings.delayMs);
+  return model;
+}
+
+export function copyOf(model: Model): Model {
+  return { ...model, job: model.job && { ...model.job }, runs: model.runs.map((run) => ({ ...run })), calls: [] };
+}
+
+export const isOneOff = ({ kind }: Subject): boolean => kind === "one-off" || kind === "group item";
+export const runsOnce = (subject: Subject): boolean => isOneOff(subject) || subject.kind === "summary";
+export const hasUpstream = ({ kind }: Subject): boolean => kind === "summary" || kind === "chained";
+export const hasSchedule = ({ kind }: Subject): boolean => kind === "recurring" || kind === "copy";
+export const isExecuting = ({ phase }: Run): boolean => phase === "running" || phase === "overrunning";
+export const isHeld = (model: Model): boolean => model.isQueuePaused || model.isClusterPaused || !model.hasWorker;
+export const ownRuns = ({ runs, job }: Model): Run[] => runs.filter((run) => run.generation === job?.generation);
+
+export function isFinished(model: Model): boolean {
+  return model.job?.nextMs === Infinity && !model.job.isDue && !model.job.isPaused && ownRuns(model).length === 0;
+}
+
+/** Whether the id is free for a new job. */
+export function isGone(model: Model): boolean {
+  return model.job === undefined || model.job.isDeleted || (isFinished(model) && model.job.ending === "cancelled");
+}
+
+export function create(model: Model, nextMs: number): void {
+  model.job = { generation: model.writes, payload: model.writes, nextMs, isDue: false, isPaused: false, isDeleted: false };
+}
+
+export function addRun(model: Model, { generation, payload }: Job, fields: Partial<Run> = {}): void {
+  const counts = { attempts: 0, failures: 0, losses: 0 };
+  model.runs.push({ generation, payload, isExtra: false, phase: "queued", untilMs: Infinity, hasSteps: false, ...counts, ...fields });
+}
+
+export function endRun(model: Model, run: Run, ending: Ending): void {
+  const { job } = model;
+  model.runs = model.runs.filter((each) => each !== run);
+  if (job?.generation !== run.generation) return;
+  if (!run.isExtra && run.lastBecause !== "replaced") job.outcome = { ending, payload: run.payload };
+  if (!run.isExtra || ending !== "cancelled") job.ending = ending;
+  if (ending === "cancelled" && runsOnce(model) && !run.isExtra && run.lastBecause !== "replaced") job.deadLetter = undefined;
+  if (job.isDeleted || ending === "cancelled") return;
+  job.deadLetter = ending === "completed" ? undefined : { payload: run.payload, hasSteps: run.hasSteps, isExtra: run.isExtra };
+  job.failuresInRow = undefined;
+  if (ending !== "completed") model.alerts++;
+}
+
+/** Makes the run wait for another attempt, unless the one that has just ended was its last. */
+export function suspend(model: Model, run: Run, phase: Run["phase"], forMs = Infinity): void {
+  if (run.lastBecause !== undefined) return endRun(model, run, "cancelled");
+  run.phase = phase;
+  run.untilMs = model.nowMs + forMs;
+}
+
+export function failAttempt(model: Model, run: Run, ending: Ending = "failed"): void {
+  const { job } = model;
+  const isFinal = ++run.failures >= settings.attempts || model.isAtMostOnce;
+  if (run.isStopping) return endRun(model, run, "cancelled");
+  if (isFinal && (run.lastBecause ?? "deleted") === "deleted") return endRun(model, run, ending);
+  if (job !== undefined && !run.wasDeleted && (job.failuresInRow !== undefined || run.lastBecause === "replaced")) {
+    job.failuresInRow = (job.failuresInRow ?? 0) + 1;
+    if (job.failuresInRow === FAILURES_REPORTED) model.alerts++;
+  }
+  suspend(model, run, "retrying", settings.backoffMs);
+}
+
+/** Nobody knows how far an attempt got before it timed out, which matters if there can't be another. */
+export function timeOut(model: Model, run: Run): void {
+  failAttempt(model, run, model.isAtMostOnce ? "unknown" : "failed");
+}
+
+export function nextTimerMs({ job, runs }: Model): number {
+  return Math.min(job?.nextMs ?? Infinity, ...runs.map((run) => run.untilMs));
+}
+
+/** Lets time pass. With `isDeaf`, handlers ignore their timeout. */
+export function passTo(model: Model, toMs: number, isDeaf = false): void {
+  startRuns(model);
+  while (nextTimerMs(model) <= toMs) {
+    model.nowMs = Math.max(model.nowMs, nextTimerMs(model));
+    const run = model.runs.find((each) => each.untilMs <= model.nowMs);
+    if (run === undefined) becomeDue(model, model.job as Job);
+    else if (run.phase === "running" && isDeaf) Object.assign(run, { phase: "overrunning", untilMs: model.nowMs + OVERRUN_MS });
+    else if (isExecuting(run)) timeOut(model, run);
+    else run.untilMs = Infinity;
+    startRuns(model);
+  }
+  model.nowMs = toMs;
+}
+
+/** Whether scheduled times pass without getting a run, as in an outage. */
+export function isInBreak(model: Model): boolean {
+  return model.isQueuePaused || model.isClusterPaused || (model.kind === "copy" && !model.hasWorker);
+}
+
+function becomeDue(model: Model, job: Job): void {
+  job.nextMs = runsOnce(model) ? Infinity : job.nextMs + settings.delayMs;
+  const isDropped = hasSchedule(model) && (job.isPaused || (!isInBreak(model) && ownRuns(model).length > 0));
+  if (!isDropped) job.isDue = true;
+}
+
+/** Gives a job that is due its run, which keeps the job's present payload. */
+export function queueIfDue(model: Model, job: Job): void {
+  if (!job.isDue || job.isPaused || isInBreak(model)) return;
+  job.isDue = false;
+  addRun(model, job);
+}
+
+function mustWait(model: Model, run: Run): boolean {
+  const others = model.runs.filter((other) => other !== run && other.generation === run.generation);
+  if (others.some((other) => other.lastBecause === "replaced")) return true;
+  const ahead = others.filter((other) => isExecuting(other) || (other.hasSteps && !run.hasSteps));
+  return hasUpstream(model) ? ahead.length > 0 : hasSchedule(model) && !run.isExtra && ahead.some((other) => !other.isExtra);
+}
+
+function startRuns(model: Model): void {
+  const isBusy = ownRuns(model).some((run) => !isOneOff(model) || run.lastBecause === "replaced");
+  if (model.job !== undefined && !isBusy) queueIfDue(model, model.job);
+  for (const run of model.runs.filter((each) => each.untilMs === Infinity && !isHeld(model) && !mustWait(model, each))) {
+    model.isUndecided ||= mustWait(model, run);
+    Object.assign(run, { phase: "running", untilMs: model.nowMs + settings.timeoutMs, attempts: run.attempts + 1 });
+    model.calls.push(`payload ${run.payload}, attempt ${run.attempts}`);
+  }
+}

@@ -1,0 +1,256 @@
+// The model's moves: actions that a caller takes, and events that happen to a job.
+
+import {
+  addRun,
+  create,
+  endRun,
+  failAttempt,
+  hasSchedule,
+  hasUpstream,
+  queueIfDue,
+  isExecuting,
+  isFinished,
+  isGone,
+  isHeld,
+  isOneOff,
+  nextTimerMs,
+  ownRuns,
+  passTo,
+  runsOnce,
+  settings,
+  suspend,
+  timeOut,
+  type Job,
+  type Model,
+  type Run,
+} from "./model.ts";
+
+/** How long a move takes: more than the time between two alerts, and never the same, so that no two timers coincide. */
+export const moveMs = (writes: number): number => 10_007 + 13 * writes;
+/** Long enough for the leader to notice that a worker is gone. */
+const LOSS_MS = 40_000;
+const LOSSES_MAX = 10;
+/** Longer than any history is kept. */
+const RETENTION_MS = 4_000 * 86_400_000;
+
+type Move = {
+  /** Whether the move makes sense here. An action that Pawl must refuse does. */
+  readonly when?: (model: Model) => boolean;
+  /** Changes the model. An action returns its reply's status, or "refused". */
+  readonly apply: (model: Model) => string | void;
+};
+
+const executing = (model: Model): Run | undefined => model.runs.find(isExecuting);
+const isQuietFor = (model: Model, ms: number): boolean => nextTimerMs(model) > model.nowMs + ms + moveMs(model.writes + 1);
+
+function onUnfinished(act: (job: Job, model: Model) => string): Move {
+  return { apply: (model) => (model.job === undefined || model.job.isDeleted || isFinished(model) ? "refused" : act(model.job, model)) };
+}
+
+function onAttempt(end: (model: Model, run: Run) => void): Move {
+  return {
+    when: (model) => executing(model) !== undefined,
+    apply(model) {
+      const run = executing(model) as Run;
+      return run.phase === "overrunning" ? timeOut(model, run) : end(model, run);
+    },
+  };
+}
+
+function toggle(hold: "isQueuePaused" | "isClusterPaused" | "hasWorker", value: boolean): Move {
+  return { when: (model) => model[hold] !== value, apply: (model) => void (model[hold] = value) };
+}
+
+/** Ends the waiting runs, and lets each attempt in progress be its run's last. */
+function retire(model: Model, because: "replaced" | "deleted"): void {
+  for (const run of ownRuns(model).toReversed()) {
+    run.wasDeleted ||= because === "deleted";
+    if (!run.wasDeleted && run.failures + run.losses > 0) (model.job as Job).failuresInRow ??= run.failures;
+    if (run.lastBecause !== "replaced") run.lastBecause = because;
+    if (!isExecuting(run)) endRun(model, run, "cancelled");
+  }
+}
+
+function stop(model: Model, run: Run): void {
+  if (run.phase === "overrunning") run.isStopping = true;
+  else endRun(model, run, "cancelled");
+}
+
+function cancel(job: Job, model: Model): string {
+  Object.assign(job, { isDeleted: true, nextMs: Infinity, isDue: false, deadLetter: undefined, failuresInRow: undefined });
+  retire(model, "deleted");
+  return "cancelled";
+}
+
+function nextHourMs({ nowMs }: Model): number {
+  return (Math.floor(nowMs / settings.delayMs) + 1) * settings.delayMs;
+}
+
+function update(job: Job, model: Model): string {
+  queueIfDue(model, job);
+  job.payload = model.writes;
+  return "updated";
+}
+
+function set(model: Model, inMs: number): string {
+  const { job } = model;
+  const nextMs = isOneOff(model) ? model.nowMs + inMs : nextHourMs(model);
+  if (job === undefined || (isGone(model) && ownRuns(model).length === 0)) {
+    create(model, nextMs);
+    return "submitted";
+  }
+  if (!isOneOff(model) && model.kind !== "recurring") return "refused";
+  const reply = job.isDeleted ? "submitted" : "replaced";
+  if (job.isDeleted || isFinished(model)) job.isPaused = false;
+  if (isOneOff(model) || job.isDeleted) {
+    retire(model, "replaced");
+    Object.assign(job, { isDeleted: false, wasSet: true, nextMs, isDue: false, outcome: undefined });
+  }
+  update(job, model);
+  return reply;
+}
+
+function redrive(model: Model, steps?: "resume" | "fresh"): string {
+  const { job } = model;
+  const letter = job?.deadLetter;
+  if (job === undefined || letter === undefined || (letter.hasSteps && steps === undefined)) return "refused";
+  if (steps === "resume" && letter.payload !== job.payload) return "refused";
+  if (isOneOff(model) && job.wasSet && (job.outcome === undefined || ownRuns(model).length > 0)) return "refused";
+  job.deadLetter = undefined;
+  if (!letter.isExtra) job.outcome = undefined;
+  addRun(model, job, { isExtra: letter.isExtra || !runsOnce(model), hasSteps: letter.hasSteps && steps === "resume" });
+  return "redriven";
+}
+
+/** Only these kinds come back under their id in the way that they were first created. */
+const isWritable = (model: Model): boolean => ["one-off", "recurring"].includes(model.kind) || !isGone(model);
+
+export const moves = {
+  "enqueue again": {
+    when: isWritable,
+    apply(model) {
+      if (!isGone(model)) return "kept";
+      create(model, isOneOff(model) ? model.nowMs : nextHourMs(model));
+      return "submitted";
+    },
+  },
+  set: { when: isWritable, apply: (model) => set(model, 0) },
+  "set for later": { when: (model) => isOneOff(model) && isWritable(model), apply: (model) => set(model, settings.delayMs) },
+  update: onUnfinished(update),
+  cancel: onUnfinished(cancel),
+  "delete and stop": {
+    apply(model) {
+      const { job } = model;
+      if (job === undefined || (isGone(model) && ownRuns(model).length === 0)) return "refused";
+      cancel(job, model);
+      for (const run of ownRuns(model)) stop(model, run);
+      return "cancelled";
+    },
+  },
+  "stop the run": { when: ({ runs }) => runs.length > 0, apply: (model) => stop(model, model.runs[0] as Run) },
+  pause: onUnfinished((job, model) => {
+    job.isPaused = true;
+    if (hasSchedule(model)) job.isDue = false;
+    return "paused";
+  }),
+  resume: onUnfinished((job) => {
+    job.isPaused = false;
+    return "resumed";
+  }),
+  "pause the queue": toggle("isQueuePaused", true),
+  "resume the queue": toggle("isQueuePaused", false),
+  "pause the cluster": toggle("isClusterPaused", true),
+  "resume the cluster": toggle("isClusterPaused", false),
+  trigger: {
+    when: ({ runs }) => runs.length < 3,
+    ...onUnfinished((job, model) => {
+      queueIfDue(model, job);
+      addRun(model, job, { isExtra: true });
+      return "triggered";
+    }),
+  },
+  wake: onUnfinished((job, model) => {
+    const waiting = ownRuns(model).filter((run) => !isExecuting(run) && run.untilMs < Infinity);
+    for (const run of waiting) run.untilMs = Infinity;
+    if (waiting.length > 0) return "woken";
+    if (!isOneOff(model) || job.nextMs === Infinity || job.isPaused || ownRuns(model).some((run) => run.lastBecause !== "replaced"))
+      return "refused";
+    job.nextMs = model.nowMs;
+    return "woken";
+  }),
+  redrive: { apply: (model) => redrive(model) },
+  "redrive and resume": { when: ({ job }) => job?.deadLetter?.hasSteps === true, apply: (model) => redrive(model, "resume") },
+  "redrive afresh": { when: ({ job }) => job?.deadLetter?.hasSteps === true, apply: (model) => redrive(model, "fresh") },
+  "set aside": {
+    apply({ job }) {
+      if (job?.deadLetter === undefined) return "refused";
+      job.deadLetter = undefined;
+      return "put_aside";
+    },
+  },
+  summarize: {
+    when: ({ kind }) => kind === "summary",
+    apply(model) {
+      const { job } = model;
+      if (job === undefined || isGone(model) || ownRuns(model).length > 0) return "refused";
+      job.isDue = job.nextMs === Infinity;
+      return "summarizing";
+    },
+  },
+
+  succeed: onAttempt((model, run) => endRun(model, run, "completed")),
+  throw: onAttempt(failAttempt),
+  "step and sleep": {
+    ...onAttempt((model, run) => suspend(model, Object.assign(run, { hasSteps: true, failures: 0 }), "sleeping", settings.sleepMs)),
+    when: (model) => executing(model)?.phase === "running",
+  },
+  wait: { when: (model) => nextTimerMs(model) < Infinity, apply: (model) => passTo(model, nextTimerMs(model)) },
+  "wait at a full table": {
+    when: (model) => runsOnce(model) && !hasUpstream(model) && !isHeld(model) && model.runs.length === 0 && nextTimerMs(model) < Infinity,
+    apply: (model) => passTo(model, nextTimerMs(model)),
+  },
+  "ignore the timeout": {
+    when: (model) => model.runs.some((run) => run.phase === "running" && run.untilMs === nextTimerMs(model)),
+    apply: (model) => passTo(model, nextTimerMs(model), true),
+  },
+  expire: {
+    when: (model) =>
+      model.kind === "one-off" && (isFinished(model) || model.job?.isDeleted === true) && model.runs.length === 0 && !model.isClusterPaused,
+    apply(model) {
+      model.job = undefined;
+      passTo(model, model.nowMs + RETENTION_MS);
+    },
+  },
+  "lose the worker": {
+    when: (model) => model.hasWorker && isQuietFor(model, LOSS_MS) && model.runs.every((run) => run.losses < LOSSES_MAX - 1),
+    apply(model) {
+      model.hasWorker = false;
+      for (const run of model.runs.filter(isExecuting)) {
+        run.losses++;
+        if (model.isAtMostOnce) failAttempt(model, run, "unknown");
+        else suspend(model, run, run.losses > 1 ? "retrying" : "queued");
+      }
+      passTo(model, model.nowMs + LOSS_MS);
+    },
+  },
+  "start the worker": toggle("hasWorker", true),
+} satisfies Record<string, Move>;
+
+export type MoveName = keyof typeof moves;
+export const attemptEnds: readonly MoveName[] = ["succeed", "throw", "step and sleep"];
+const names = Object.keys(moves) as MoveName[];
+
+export function movesFrom(model: Model): MoveName[] {
+  return names.filter((name) => (moves[name] as Move).when?.(model) ?? true);
+}
+
+/** Makes a move, and lets everything happen that follows at once. Returns the reply that the model expects. */
+export function play(model: Model, name: MoveName): string | undefined {
+  model.calls = [];
+  model.writes++;
+  const { alerts } = model;
+  const reply = moves[name].apply(model) ?? undefined;
+  if (!model.isClusterPaused) model.alertsSent = alerts;
+  passTo(model, model.nowMs + moveMs(model.writes));
+  return reply;
+}

@@ -1,0 +1,58 @@
+"""The Python twin of application.ts."""
+
+import asyncio
+import json
+import sys
+
+import pawl
+
+TYPE, KEY = sys.argv[1], "key"
+policy = {"delivery": "at_most_once"} if TYPE.endswith("once") else {"retry": {"attempts": 2, "delay": "1h"}}
+handlers = {}
+
+
+@pawl.define_job(TYPE, queue=TYPE, **policy)
+async def job(payload: int, attempt: pawl.Attempt) -> str:
+    print(json.dumps({"call": f"payload {payload}, attempt {attempt.attempt}"}))
+    handlers[attempt.execution_id] = asyncio.get_running_loop().create_future()
+    how = await handlers[attempt.execution_id]
+    if how == "throw":
+        raise RuntimeError("broken")
+    if how == "step and sleep":
+        await attempt.step_async(f"step {attempt.execution_id} {attempt.attempt}", lambda: attempt.attempt)
+        await attempt.sleep_async(f"sleep {attempt.execution_id} {attempt.attempt}", "1h")
+    return f"payload {payload}"
+
+
+def result(_):
+    snapshot = jobs.status(jobs.id_of(job, KEY))
+    return (snapshot.result or snapshot.status) if snapshot.done else "pending"
+
+
+jobs = pawl.connect()
+calls = {
+    "id": lambda _: jobs.id_of(job, KEY),
+    "enqueue again": lambda payload: jobs.enqueue(job, payload, key=KEY).status,
+    "set": lambda payload: jobs.set(job, payload, key=KEY).status,
+    "set for later": lambda payload: jobs.set(job, payload, key=KEY, in_="1h").status,
+    "cancel": lambda _: "cancelled" if jobs.cancel(job, KEY) else "refused",
+    "wake": lambda _: "woken" if jobs.wake(job, KEY) else "refused",
+    "result": result,
+}
+
+
+async def main():
+    worker = jobs.worker([job], grace=0)
+    working = asyncio.create_task(worker.run_async())
+    while line := await asyncio.to_thread(sys.stdin.readline):
+        order = json.loads(line)
+        if "run" in order:
+            handlers[order["run"]].set_result(order["name"])
+            print("{}")
+        else:
+            print(json.dumps({"reply": await asyncio.to_thread(calls[order["name"]], order["payload"])}))
+    worker.stop()
+    await working
+
+
+asyncio.run(main())

@@ -1,0 +1,49 @@
+// An application for test/process/lifecycle.test.ts. It reads one order per line, and prints its calls' replies and its handler's calls.
+
+import { createInterface } from "node:readline";
+import { connect, defineJob } from "../../../src/library/index.ts";
+
+const type = String(process.argv[2]);
+const print = (fields: object): void => console.log(JSON.stringify(fields));
+const handlers = new Map<string, (how: string) => void>();
+
+const job = defineJob(type, {
+  queue: type,
+  ...(type.endsWith("once") ? { delivery: "at_most_once" } : { retry: { attempts: 2, delay: "1h" } }),
+  async run(payload: number, { executionId, attempt, signal, step, sleep }) {
+    print({ call: `payload ${payload}, attempt ${attempt}` });
+    const how = await new Promise<string>((resolve) => {
+      handlers.set(executionId, resolve);
+      signal.addEventListener("abort", () => resolve("throw"));
+    });
+    if (how === "throw") throw new Error("broken");
+    if (how === "step and sleep") {
+      await step(`step ${executionId} ${attempt}`, () => attempt);
+      await sleep(`sleep ${executionId} ${attempt}`, "1h");
+    }
+    return `payload ${payload}`;
+  },
+});
+
+const pawl = connect();
+const key = "key";
+const calls: Record<string, (payload: number) => Promise<string>> = {
+  id: () => pawl.idOf(job, key),
+  "enqueue again": async (payload) => (await pawl.enqueue(job, payload, { key })).status,
+  set: async (payload) => (await pawl.set(job, payload, { key })).status,
+  "set for later": async (payload) => (await pawl.set(job, payload, { key, in: "1h" })).status,
+  cancel: async () => ((await pawl.cancel(job, key)) ? "cancelled" : "refused"),
+  wake: async () => ((await pawl.wake(job, key)) ? "woken" : "refused"),
+  async result() {
+    const { done, status, result } = await pawl.status(await pawl.idOf(job, key));
+    return done ? String(result ?? status) : "pending";
+  },
+};
+
+const worker = pawl.work([job], { grace: 0 });
+for await (const line of createInterface(process.stdin)) {
+  const { name, payload, run } = JSON.parse(line) as { name: string; payload: number; run?: string };
+  if (run !== undefined) handlers.get(run)?.(name);
+  print({ reply: await calls[name]?.(payload) });
+}
+await Promise.all([pawl.close(), worker]);

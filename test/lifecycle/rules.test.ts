@@ -1,0 +1,53 @@
+// The shortest sequences on which a release and the model have differed, and the manual's table.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { assertAgreement } from "./compare.ts";
+import { copyOf, type Model, type Subject } from "./model.ts";
+import { play, type MoveName } from "./moves.ts";
+import { pathsOf } from "./sequences.ts";
+import { stateOf } from "./views.ts";
+
+const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
+  ["a full table makes a one-off job wait", "one-off", "wait at a full table"],
+  ["a cancelled job isn't retried", "one-off", "wait", "cancel", "throw"],
+  ["a cancelled job isn't repeated elsewhere", "recurring", "wait", "cancel", "lose the worker"],
+  ["a debounced job that keeps failing is reported", "one-off", "set", "throw", "set", "throw", "set", "throw", "set"],
+  ["a job that is paused in a paused queue doesn't run", "recurring", "pause the queue", "wait", "pause", "resume the queue"],
+  ["an update in a paused queue leaves the job due", "chained", "pause the queue", "wait", "update", "pause", "resume the queue"],
+  ["a needless resume leaves the job due", "one-off", "pause the queue", "wait", "resume", "pause", "resume the queue"],
+  ["a new run waits for a handler that ignores its timeout", "one-off", "wait", "set", "ignore the timeout", "succeed"],
+  ["a run that is stopped after its timeout is cancelled", "one-off", "wait", "ignore the timeout", "stop the run", "throw"],
+  ["a cancelled run leaves the dead letter", "recurring", "trigger", "throw", "wait", "wait", "throw", "trigger", "stop the run"],
+  ["a cancelled extra run doesn't free the key", "one-off", "wait", "trigger", "succeed", "stop the run", "enqueue again"],
+  ["a summary whose run was stopped wasn't deleted", "summary", "wait", "stop the run"],
+  ["a group's item can be cancelled", "group item", "cancel"],
+];
+
+for (const [name, kind, ...sequence] of cases) test(name, () => assertAgreement({ kind, isAtMostOnce: false }, sequence));
+
+/** What a move does, in the words of the manual's table. */
+function effectOf(before: Model, name: MoveName): string {
+  const model = copyOf(before);
+  const reply = play(model, name);
+  if (reply === "refused") return "–";
+  if (reply === "kept") return "kept";
+  if (name === "trigger") return "extra run";
+  if (name === "pause") return model.runs.length > 0 ? "run goes on" : "held";
+  if (model.calls.length > 0) return "runs now";
+  if (model.runs[0]?.lastBecause === undefined) return stateOf(model);
+  return model.job?.isDue ? "runs afterward" : "last attempt";
+}
+
+test("the manual's table for a one-off job is the model's", () => {
+  const states = ["scheduled", "held", "running", "retrying", "sleeping", "dead letter", "completed", "cancelled", "expired"];
+  const columns: MoveName[] = ["enqueue again", "set", "cancel", "pause", "wake", "trigger", "redrive"];
+  const models = pathsOf({ kind: "one-off", isAtMostOnce: false }).map(({ model }) => model);
+  const rows = states.map((state) => {
+    const model = models.find((each) => stateOf(each) === state) as Model;
+    return `| ${[state, ...columns.map((name) => effectOf(model, name))].join(" | ")} |`;
+  });
+  const page = readFileSync(new URL("../../docs/changing-jobs.md", import.meta.url), "utf8");
+  assert.ok(page.includes(rows.join("\n")), rows.join("\n"));
+});

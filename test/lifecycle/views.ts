@@ -1,0 +1,99 @@
+// What the model expects each of Pawl's views to show. A list has all the values that the manual allows.
+
+import { copyOf, hasUpstream, isExecuting, isFinished, isOneOff, ownRuns, runsOnce, type Model, type Run } from "./model.ts";
+import { moves, type MoveName } from "./moves.ts";
+
+export type Views = Record<string, string | undefined>;
+export type ExpectedViews = Record<string, string | readonly string[] | undefined>;
+
+/** The state's name in the manual. */
+export function stateOf(model: Model): string {
+  const { job } = model;
+  const [run] = ownRuns(model);
+  if (job === undefined) return "expired";
+  if (run !== undefined) return run.phase;
+  if (job.isDeleted) return "cancelled";
+  if (job.isDue) return "held";
+  if (job.deadLetter !== undefined) return "dead letter";
+  return isFinished(model) ? (job.outcome?.ending ?? "completed") : "scheduled";
+}
+
+const statusOfRun = (run: Run): string => (isExecuting(run) ? "running" : "queued");
+
+function status(model: Model): string | string[] {
+  const { job } = model;
+  if (job === undefined) return "not_found";
+  if (job.isDeleted) return "cancelled";
+  if (isFinished(model)) return job.ending ?? "completed";
+  const idle = job.isPaused ? ["paused"] : hasUpstream(model) ? ["waiting", "scheduled"] : ["scheduled"];
+  if (!runsOnce(model)) return idle;
+  const isToCome = job.nextMs < Infinity || job.isDue;
+  return [...ownRuns(model).map(statusOfRun), ...(isToCome || job.isPaused ? idle : [])];
+}
+
+function result(model: Model): string | undefined {
+  const { job } = model;
+  if (job === undefined) return "not_found";
+  if (!isOneOff(model)) return undefined;
+  if (job.outcome !== undefined) return job.outcome.ending === "completed" ? `payload ${job.outcome.payload}` : job.outcome.ending;
+  const hasRun = ownRuns(model).some((run) => !run.isExtra && run.lastBecause !== "replaced");
+  return job.isDeleted && !hasRun ? "cancelled" : "pending";
+}
+
+function why(model: Model): string | string[] {
+  const { job } = model;
+  if (job === undefined) return "not_found";
+  const codes: string[] = ownRuns(model).map((run) =>
+    isExecuting(run) ? "running" : run.phase === "sleeping" && run.untilMs < Infinity ? "sleeping" : "waiting",
+  );
+  if (job.isDeleted) return ["deleted", ...codes];
+  if (isFinished(model)) return job.ending === "cancelled" ? ["ended", "cancelled"] : "ended";
+  if (job.isPaused) return ["paused", ...codes];
+  if (job.isDue) return ["waiting", ...codes];
+  return codes.length > 0 ? codes : hasUpstream(model) ? "waiting" : "not_due";
+}
+
+/** The API offers the actions that the job accepts, and that would change something. */
+function actions(model: Model): string {
+  const accepts = (name: MoveName): boolean => moves[name].apply(copyOf(model)) !== "refused";
+  const isCopy = model.kind === "copy";
+  const offers = {
+    cancel: accepts("cancel") && !isCopy,
+    cancel_run: ownRuns(model).some((run) => !run.isStopping),
+    pause: accepts("pause") && !model.job?.isPaused,
+    put_aside: accepts("set aside"),
+    redrive: accepts("redrive afresh"),
+    resume: accepts("resume") && model.job?.isPaused,
+    summarize: model.kind === "summary" && accepts("summarize"),
+    trigger: accepts("trigger"),
+    update: accepts("update") && !isCopy,
+    wake: accepts("wake"),
+  };
+  return Object.entries(offers)
+    .flatMap(([name, isOffered]) => (isOffered ? name : []))
+    .join();
+}
+
+export function expectedViews(model: Model): ExpectedViews {
+  const hasJustWoken = model.runs.some((run) => run.phase !== "queued" && run.untilMs === Infinity);
+  const letter = model.job?.deadLetter;
+  return {
+    calls: model.calls.toSorted().join("; "),
+    runs: model.runs.map((run) => (isExecuting(run) ? "running" : run.phase)).join(),
+    deadLetter: letter === undefined ? "none" : letter.hasSteps ? "with steps" : "plain",
+    status: status(model),
+    result: result(model),
+    why: why(model),
+    // A view goes by the clock of the newest log entry, which may be from before the wait ended.
+    actions: hasJustWoken ? [actions(model), `${actions(model)},wake`] : actions(model),
+    alerts: Array.from({ length: model.alerts - model.alertsSent + 1 }, (_, more) => String(model.alertsSent + more)),
+  };
+}
+
+export function differences(expected: ExpectedViews, seen: Views): string[] {
+  return Object.entries(expected).flatMap(([view, values]) => {
+    const allowed = [values].flat();
+    if (values === undefined || !(view in seen) || allowed.includes(seen[view])) return [];
+    return `${view} is "${seen[view]}", not "${allowed.join('" or "')}"`;
+  });
+}
