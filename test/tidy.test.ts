@@ -6,7 +6,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { manualPages } from "./docs/pages.ts";
+import { tablePages } from "./docs/pages.ts";
 import { tableNames, tablesIn, withTables } from "./docs/tables.ts";
 import { examples } from "./tidy/examples.ts";
 import { readTree, sourceFile } from "./tidy/files.ts";
@@ -30,7 +30,7 @@ describe("the house rules hold", () => {
 });
 
 test("the tables of the manual that are made of the code are as they must be, and each is somewhere", () => {
-  const pages = manualPages();
+  const pages = tablePages();
   for (const page of pages) assert.ok(page.text === withTables(page), `${page.path} is behind the code: run \`npm run docs\``);
   assert.deepEqual(pages.flatMap(tablesIn).sort(), tableNames.toSorted());
 });

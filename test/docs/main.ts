@@ -7,10 +7,10 @@ import { rulesText } from "../../src/cli/monitoring/rules.ts";
 import { openApiDocument, pythonFiles } from "../python/generator.ts";
 import { isManifestCurrent, manifestFile, renderManifest, rulesFile } from "./chart.ts";
 import { installed } from "./installed.ts";
-import { manualPages, root } from "./pages.ts";
+import { root, tablePages } from "./pages.ts";
 import { withTables } from "./tables.ts";
 
-for (const page of manualPages()) {
+for (const page of tablePages()) {
   const text = withTables(page);
   if (text === page.text) continue;
   writeFileSync(join(root, page.path), text);

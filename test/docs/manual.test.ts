@@ -16,7 +16,7 @@ import { ranWith } from "../cli/helpers.ts";
 import { families } from "../support/exposition.ts";
 import { toldMetrics } from "../support/told.ts";
 import { bounds } from "./limits.ts";
-import { blocksOf, codePieces, firstCells, linksOf, manualPages, pageAt, root } from "./pages.ts";
+import { blocksOf, codePieces, firstCells, linksOf, manualPages, pageAt, root, tablePages } from "./pages.ts";
 
 const pages = manualPages();
 const README_LINES_MAX = 120;
@@ -183,7 +183,7 @@ test("every setting, variable and code that the manual names exists", () => {
 test("every file that the manual names exists", () => {
   const made = /^(cluster\.toml|node-\w\.toml|admin\.token|certs\/|new\/|pawl-cluster\/|tls\/|dist\/|damaged-)/;
   const isFile = (piece: string): boolean => /^[\w.-][\w./-]*(\.(ts|md|toml)|\/)$/.test(piece) && !made.test(piece);
-  const files = pages.flatMap(codePieces).filter(isFile);
+  const files = tablePages().flatMap(codePieces).filter(isFile);
   assert.ok(files.length > 15, `only ${files.length} files were found`);
   for (const file of files) assert.ok(existsSync(join(root, file)), file);
 });

@@ -22,6 +22,11 @@ export function manualPages(): Page[] {
   return [readme, ...names.toSorted((a, b) => placeOf(a) - placeOf(b)).map((name) => pageAt(`docs/${name}`))];
 }
 
+/** The pages that `npm run docs` writes tables into. */
+export function tablePages(): Page[] {
+  return [...manualPages(), pageAt("test/mutants/README.md")];
+}
+
 /** Cells of the first column of the tables, without backticks; of a part of the page, if its heading is given. */
 export function firstCells({ text, path }: Page, heading?: string): string[] {
   const part = heading === undefined ? text : text.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0];

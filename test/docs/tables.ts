@@ -47,8 +47,6 @@ function mistakes(rule: string): string {
   return table(["Rule", "Bug", "Inserted in", "Caught by"], rows);
 }
 
-const ofRules = [...new Set(timelines.map(ruleOf))].map((rule) => [`mistakes against ${rule}`, () => mistakes(rule)] as const);
-
 /** Beside each histogram is a gauge of its longest, which the page says once for all. */
 function metrics(): string {
   const rows = [...told].filter(([name]) => !name.startsWith("pawl_longest_")).map(([name, { type, help, samples }]) => {
@@ -78,7 +76,7 @@ function valuesOf({ kind, words, schema = {}, minMs = 0, maxMs = limits.timeoutM
 }
 
 const tables: Readonly<Record<string, () => string>> = {
-  ...Object.fromEntries(ofRules),
+  mutants: () => [...new Set(timelines.map(ruleOf))].map((rule) => `## ${rule}\n\n${mistakes(rule)}`).join("\n\n"),
   settings: () => {
     const rows = allKeys.map(({ path, describe }) => [code(path), code(flagOf(path)), code(variableOf(path)), describe]);
     return table(["Setting", "Flag", "Environment variable", "Description"], rows);
