@@ -13,7 +13,8 @@ export type BulkAction = NewOperation["action"];
 export type JobSelection = Input<
   Override<Shape<typeof schemas.newOperation>["select"], { last_status?: ExecutionStatus; status?: JobStatus }>
 >;
-export type NewOperation = Override<Input<Shape<typeof schemas.newOperation>>, { select: JobSelection }>;
+type NewSelection = Omit<JobSelection, "status"> & { status?: JobStatus | "retrying" | "sleeping" | undefined };
+export type NewOperation = Override<Input<Shape<typeof schemas.newOperation>>, { select: NewSelection }>;
 export type Operation = Override<Shape<typeof answers.operation>, { select: JobSelection }>;
 
 export type Backfill = Input<Shape<typeof schemas.backfill>>;

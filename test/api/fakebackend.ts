@@ -123,7 +123,8 @@ export class FakeBackend implements Backend {
     if (change.kind === "create_many") return this.applyMany(change.batch);
     if (change.kind === "cancel_execution") return { status: "cancelling", executionId: change.executionId, index };
     if (change.kind === "release") return { status: "changed", index };
-    if (change.kind === "wake") return { status: "woken", index };
+    if (change.kind === "wake" || change.kind === "wake_job") return { status: "woken", index };
+    if (change.kind === "summarize") return { status: "summarizing", index };
     if (change.kind === "save" || change.kind === "store_steps" || change.kind === "pod") return { status: "saved", index };
     if (change.kind === "lower_clock") return { status: "lowered", index };
     if (change.kind === "manage_begin" || change.kind === "manage_step") return { status: "changed", index };
@@ -287,6 +288,7 @@ export class FakeBackend implements Backend {
     if (query.kind === "stop_waiting") return { kind: "stop_waiting" };
     if (query.kind === "ended_tokens") return { kind: "ended_tokens", idSpace: "c", ended: [] };
     if (query.kind === "audit") return { kind: "audit", page: { items: [] } };
+    if (query.kind === "type_names") return { kind: "type_names", names: [] };
     if (query.kind === "job_types") return { kind: "job_types", types: [] };
     if (query.kind === "backups") return { kind: "backups", status: undefined };
     if (query.kind === "alerts") return { kind: "alerts", alerts: this.alerts };

@@ -50,7 +50,7 @@ test("retry now, redrive, set aside, and act on groups, each with one command", 
 
   assert.equal(await pawl("job rm shop:resize:b:0"), "deleted shop:resize:b:0\n");
   assert.match(await pawl("job trigger shop:resize:b:1"), /an extra run of a one-off job/);
-  await node.kill();
+  await node.kill("SIGKILL");
   node.start();
   await node.ready();
   for (const verb of ["cancel", "summarize"]) {
