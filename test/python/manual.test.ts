@@ -1,4 +1,4 @@
-// Runs the examples of docs/python.md against a real node.
+// Runs the examples of docs/python.md and docs/python-reference.md against a real node.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -14,7 +14,8 @@ import { needsPython, python, pythonEnv, runPython } from "./python.ts";
 type Fixture = { readonly client: Client; readonly folder: string; readonly env: Readonly<Record<string, string>> };
 
 const page = pageAt("docs/python.md");
-const examples = new Map(blocksOf(page, "python").map((text) => [/^# (\w+\.py)\n/.exec(text)?.[1] ?? "", text]));
+const blocks = [page, pageAt("docs/python-reference.md")].flatMap((each) => blocksOf(each, "python"));
+const examples = new Map(blocks.map((text) => [/^# (\w+\.py)\n/.exec(text)?.[1] ?? "", text]));
 
 async function setUp(t: TestContext): Promise<Fixture> {
   const { nodes, folder, client } = await layOut(t, ["a"]);
@@ -60,7 +61,7 @@ async function assertOutput({ env, folder }: Fixture, file: string): Promise<voi
 await test("the examples of the Python page work", needsPython(), async (t) => {
   assert.deepEqual(
     [...examples.keys()],
-    ["tasks.py", "enqueue.py", "orders.py", "test_tasks.py", "traces.py", "errors.py", "long_jobs.py", "django_worker.py", "routes.py"],
+    ["tasks.py", "enqueue.py", "orders.py", "test_tasks.py", "traces.py", "django_worker.py", "errors.py", "long_jobs.py", "routes.py"],
   );
   const fixture = await setUp(t);
   const { client } = fixture;

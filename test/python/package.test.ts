@@ -33,7 +33,8 @@ await test("pip installs the Python package from its folder and from a git URL",
 
 await test("the Python package and the manual's examples pass mypy --strict", needsPython("mypy"), async (t) => {
   const folder = temporaryFolder(t);
-  for (const text of blocksOf(pageAt("docs/python.md"), "python")) writeFileSync(join(folder, text.slice(2, text.indexOf("\n"))), text);
+  const examples = ["docs/python.md", "docs/python-reference.md"].flatMap((path) => blocksOf(pageAt(path), "python"));
+  for (const text of examples) writeFileSync(join(folder, text.slice(2, text.indexOf("\n"))), text);
   assert.match(
     await runPython(["-m", "mypy", "--strict", "--cache-dir", "/dev/null", "src", "backend", "tests/check_types.py", folder]),
     /^Success/,

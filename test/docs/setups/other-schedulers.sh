@@ -36,9 +36,16 @@ END
   await test -S /tmp/engine.sock
 }
 
+# `curl` stands in for a Dkron server with one job.
+dkron() {
+  echo '[{"name": "report", "schedule": "0 0 4 * * *", "executor": "shell", "executor_config": {"command": "date"}}]' > /tmp/jobs.json
+  stand_in curl 'if [[ $* == *toggle ]]; then jq ".[0] | .disabled = true" /tmp/jobs.json; else cat /tmp/jobs.json; fi'
+}
+
 set_up() {
   engine
-  one_node --container-enabled true --container-socket /tmp/engine.sock
+  dkron
+  one_node --worker-tags dkron --container-enabled true --container-socket /tmp/engine.sock
   { cron_jobs; cron_job sync 'args: [--all]}, {name: proxy, image: envoy'; } > /tmp/in-kubernetes.yaml
   stand_in kubectl 'case $1 in
     get) cat /tmp/in-kubernetes.yaml;;

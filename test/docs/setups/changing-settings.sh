@@ -1,1 +1,0 @@
-set_up() { three_machines; }

@@ -1,1 +1,0 @@
-set_up() { one_node; pawl job add --id backup --cron @daily -- true; }
