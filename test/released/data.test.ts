@@ -1,7 +1,8 @@
-// Tests that the current code can open data written by each release. There are three cases:
+// Tests that the current code can open data written by each release. There are four cases:
 // - a single node that was killed while it was working
 // - the same node, opened years later
 // - the only surviving member of a three-node cluster
+// - a scheduled backup
 // The responses must match what the release itself returned for that data (see make.ts).
 
 import assert from "node:assert/strict";
@@ -16,6 +17,7 @@ import { ids, openAlone, openLater, openMember, unpack } from "./opened.ts";
 import type { Row, Rows, ApiSnapshot } from "./seen.ts";
 import { readRecords, resume } from "./seen2.ts";
 import { readV3 } from "./seen3.ts";
+import { readV4, restoreV4 } from "./seen4.ts";
 import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
@@ -26,6 +28,7 @@ const definition = [
 /** Fields added in version 2. Responses may gain fields, but these must not appear on a job that didn't set them. */
 const addedInV2 = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert"];
 const addedInV3 = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
+const addedInV4 = ["traceparent"];
 
 type Recorded = {
   readonly alone: ApiSnapshot & {
@@ -40,6 +43,9 @@ type Recorded = {
   readonly resumed?: unknown;
   /** The expected result of `readV3`. Recorded only for version 3 and later. */
   readonly third?: unknown;
+  /** The expected results of `readV4` and `restoreV4`. Recorded only for version 4 and later. */
+  readonly fourth?: unknown;
+  readonly restored?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
@@ -61,8 +67,10 @@ function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows 
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
 function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): object {
-  const fields = [definition, addedInV2, addedInV3].slice(0, number).flat();
-  const defined = filterMapRows(jobs, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
+  const fields = [definition, addedInV2, addedInV3, addedInV4].slice(0, number).flat();
+  // `readV4` sets the debounced jobs again.
+  const untouched = filterMapRows(jobs, (row) => (String(row["job_id"]).endsWith(":debounced") ? undefined : row));
+  const defined = filterMapRows(untouched, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: filterMapRows(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
 
@@ -77,7 +85,7 @@ test("the README names the commit of each version", () => {
 });
 
 for (const version of versions) {
-  const { alone, member, credentials, records, resumed, third } = recorded(version, "data") as Recorded;
+  const { alone, member, credentials, records, resumed, third, fourth, restored } = recorded(version, "data") as Recorded;
 
   test(`data of ${version.commit} open whole, and what ran goes on`, async (t) => {
     const node = await nodeOn(t, version, ids.alone);
@@ -91,12 +99,19 @@ for (const version of versions) {
       assertCompatible(version, "data of a node, resumed", resumed, await resume(node, credentials));
     }
     if (third !== undefined) assertCompatible(version, "data of a node, what version 3 added", third, await readV3(node));
+    if (fourth !== undefined) assertCompatible(version, "data of a node, what version 4 added", fourth, await readV4(node));
 
     await node.end("SIGKILL");
     const later = await openLater(node);
     const stillThere = { ...timeless(version, later.seen), next: later.next };
     assertCompatible(version, "data of a node, years later", { ...timeless(version, alone), next }, stillThere);
   });
+
+  if (restored !== undefined) {
+    test(`a scheduled backup of ${version.commit} is restored, and its runs finish`, async (t) => {
+      assertCompatible(version, "data of a backup", restored, await restoreV4(await nodeOn(t, version, "restored")));
+    });
+  }
 
   test(`what a member of three has from ${version.commit} goes on by force`, async (t) => {
     const { told, seen, lasting } = await openMember(await nodeOn(t, version, ids.member), root);

@@ -31,7 +31,8 @@ export class DatedNode {
   readonly api: string;
   readonly dataDir: string;
   readonly configFile: string;
-  private build: string;
+  /** The folder of the program. */
+  build: string;
   private process: Pawl | undefined;
 
   private constructor(build: string, folder: string, { id, peer, api }: Member) {

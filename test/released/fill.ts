@@ -6,6 +6,7 @@ import { until } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
 import { fillAge, type Age, type Credentials } from "./fill2.ts";
 import { fillV3 } from "./fill3.ts";
+import { fillV4 } from "./fill4.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
@@ -117,10 +118,11 @@ export type Filled<T> = { readonly seen: T; readonly credentials: Partial<Record
 export async function fillSingleNode<T>(node: DatedNode, version: Version, inspect: (node: DatedNode) => Promise<T>): Promise<Filled<T>> {
   const filler = new Filler(node);
   const credentials: Partial<Record<Age, Credentials>> = {};
-  await node.start(on("00:29:40"));
+  await node.start(on("00:29:10"));
   await firstRun(filler);
   if (version.number > 1) credentials.early = await fillAge(filler, "early");
   if (version.number > 2) await fillV3(filler, "early");
+  if (version.number > 3) await fillV4(filler, "early");
   await node.end("SIGKILL");
   await node.start(on("01:15:00"));
   await secondRun(filler);
@@ -129,6 +131,7 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   await filler.see({ full: "completed 3" });
   if (version.number > 1) credentials.late = await fillAge(filler, "late");
   if (version.number > 2) await fillV3(filler, "late");
+  if (version.number > 3) await fillV4(filler, "late");
   await thirdRun(filler);
   const seen = await inspect(node);
   await node.end("SIGKILL");

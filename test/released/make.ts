@@ -1,47 +1,38 @@
 // Records the test fixtures for a release: its data directories and its responses. For version 2, job definitions are recorded too.
 // Existing files aren't overwritten.
 // Usage: node test/released/make.ts NUMBER [CHECKOUT]
-// NUMBER is a version from versions.ts. CHECKOUT is a built checkout of that version. If you omit CHECKOUT, the script builds a temporary
-// checkout.
+// NUMBER is a version from versions.ts. CHECKOUT is a built checkout of that version. If you omit CHECKOUT, the script builds one.
 
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { root } from "../support/processes.ts";
 import { play } from "./calls/play.ts";
 import { releasedBuild } from "./calls/builds.ts";
+import { builtRelease } from "./compat/builds.ts";
 import { DatedNode } from "./dated.ts";
 import { definitionsOf } from "./definitions.ts";
 import { fillSingleNode, fillCluster } from "./fill.ts";
+import { BACKUPS } from "./fill4.ts";
 import { assertCompatible } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts";
 import { takeSnapshot } from "./seen.ts";
 import { readRecords, resume } from "./seen2.ts";
 import { readV3 } from "./seen3.ts";
+import { readV4, restoreV4 } from "./seen4.ts";
 import { folderOf, versions, type Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
 
-function run(command: string, args: readonly string[], cwd: string): void {
-  assert.equal(spawnSync(command, args, { cwd, stdio: ["ignore", "inherit", "inherit"] }).status, 0, `${command} ${args.join(" ")}`);
-}
-
-function checkOut({ commit }: Version, folder: string): string {
-  const build = join(folder, "build");
-  run("git", ["worktree", "add", "--detach", build, commit], root);
-  run(process.execPath, ["bin/prepare.mjs", "--dev"], build);
-  return build;
-}
-
 async function makeData(version: Version, build: string, folder: string, target: string): Promise<void> {
-  const [alone] = (await DatedNode.cluster(build, folder, [ids.alone], LOOPBACK)) as [DatedNode];
+  const isV4 = version.number > 3;
+  const backups = isV4 ? `[backup]\nfolders = [${JSON.stringify(join(folder, BACKUPS))}]\n` : "";
+  const [alone] = (await DatedNode.cluster(build, folder, [ids.alone], LOOPBACK + backups)) as [DatedNode];
   const { seen: before, credentials } = await fillSingleNode(alone, version, takeSnapshot);
   const together = await DatedNode.cluster(build, folder, [ids.member, "b", "c"]);
   await fillCluster(together, takeSnapshot);
   const file = join(target, "data.tar.gz");
-  pack(folder, file);
+  pack(folder, file, isV4 ? [BACKUPS] : []);
   const again = join(folder, "again");
   mkdirSync(again);
   unpack(file, again);
@@ -49,6 +40,9 @@ async function makeData(version: Version, build: string, folder: string, target:
   const opened = await openAlone(first);
   const second = version.number > 1 ? { credentials, records: await readRecords(first), resumed: await resume(first, credentials) } : {};
   const third = version.number > 2 ? { third: await readV3(first) } : {};
+  const [restored] = (await DatedNode.cluster(build, again, ["restored"])) as [DatedNode];
+  const fourth = isV4 ? { fourth: await readV4(first), restored: await restoreV4(restored) } : {};
+  await restored.end("SIGKILL");
   await first.end("SIGKILL");
   const { next } = await openLater(first);
   await first.end("SIGKILL");
@@ -57,7 +51,7 @@ async function makeData(version: Version, build: string, folder: string, target:
   await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
   const singleNode = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  write(target, "data", { alone: singleNode, ...second, ...third, member: { told: recovered.told, ...recovered.lasting } });
+  write(target, "data", { alone: singleNode, ...second, ...third, ...fourth, member: { told: recovered.told, ...recovered.lasting } });
 }
 
 /** Runs the calls twice. Anything that differs between the runs must be masked in calls/normal.ts. */
@@ -96,11 +90,10 @@ assert.ok(missing.length > 0, `${target} is whole, and what was released is not 
 const folder = mkdtempSync(join(tmpdir(), "pawl-released-"));
 try {
   mkdirSync(target, { recursive: true });
-  const build = given ?? checkOut(version, folder);
+  const build = given ?? builtRelease(version.commit);
   if (missing.includes("definitions")) await makeDefinitions(build, target);
   if (missing.includes("data")) await makeData(version, build, folder, target);
   if (missing.includes("answers")) await recordResponses(version, build, folder, target);
 } finally {
   rmSync(folder, { recursive: true, force: true });
-  if (given === undefined) run("git", ["worktree", "prune"], root);
 }

@@ -28,7 +28,9 @@ function nameOf({ execution_id: id, job_id: job, scheduled_at: at, status }: Row
 export async function takeSnapshot(node: DatedNode): Promise<ApiSnapshot> {
   const one = async (path: string): Promise<Row> => (await node.ask({ method: "GET", path: `/api/v1/${path}` })).body as Row;
   const ids = (await fetchRows(node, "/api/v1/jobs?limit=1000")).map((job) => String(job["job_id"])).sort();
-  const jobs = await Promise.all(ids.map(async (id) => [id, await one(`jobs/${id}`)] as const));
+  // One at a time, because a busy node takes hundreds of new connections for a flood.
+  const jobs: [string, Row][] = [];
+  for (const id of ids) jobs.push([id, await one(`jobs/${id}`)]);
   const executions = (await fetchRows(node, "/api/v1/executions?limit=1000")).map((row) => [nameOf(row), row] as const);
   return { jobs: Object.fromEntries(jobs), executions: Object.fromEntries(executions), cluster: await one("cluster") };
 }

@@ -10,6 +10,7 @@ export const versions: readonly Version[] = [
   { number: 1, commit: "a6a5e51" },
   { number: 2, commit: "c831a5e" },
   { number: 3, commit: "4ac0644d" },
+  { number: 4, commit: "5a88416f" },
 ];
 
 export function folderOf({ number }: Version): string {

@@ -142,6 +142,29 @@ const cluster: readonly Row[] = [
   "uninstall --no-such-flag", "worker install --no-such-flag", "worker check --only nothing -- true",
 ];
 
-export const script: readonly Call[] = [...emptyCluster, ...missing, ...jobs, ...imports, ...resources, ...access, ...cluster].map((row) =>
-  typeof row === "string" ? { line: row } : row,
-);
+// oxfmt-ignore
+const sinceVersion4: readonly Row[] = [
+  "job wait hello", "job wait fails-1", "job wait nobody", { line: "job types", compare: "code" },
+  ...["keep", "keep", "replace", "replace"]
+    .map((mode) => `job add --id upserted ${NIGHTLY} --type noop --owner ${mode} --if-exists ${mode}`),
+  "job wait upserted --timeout 1ms", "job ls --prefix managed --count", "job ls --prefix managed --sort name",
+  "execution ls --job hello --count", "execution wake {execution:hello}", "execution wake aaaaaaaa-1",
+  "dead-letter redrive nobody --resume", "job trigger --prefix oth --skip-paused --dry-run", "namespace set shop --step-runs 5",
+  { line: "node settings node-a", compare: "code" }, "node settings nobody",
+  "backup schedule", "backup schedule --now", "backup schedule --off", "backup ls", "backup ls {folder}/made",
+  `cluster prepare ${CONFIG} --ca {folder}/made/ca --out {folder}/made/prepared`,
+  { line: "kubernetes copy {folder}/made/table.csv -", compare: "text" },
+  // These commands would reach other machines, so they are only called with invalid arguments.
+  "cluster deploy --no-such-flag", "worker remove-pods --no-such-flag",
+];
+
+export const script: readonly Call[] = [
+  ...emptyCluster,
+  ...missing,
+  ...jobs,
+  ...imports,
+  ...resources,
+  ...access,
+  ...cluster,
+  ...sinceVersion4,
+].map((row) => (typeof row === "string" ? { line: row } : row));
