@@ -96,7 +96,7 @@ export const adoption: readonly Mutant[] = [
   mutant("H31e", "a restored cluster stops sweeping in every pause", state, {
     file: "src/jobs/lineage.ts", find: "if (hasRun &&", put: "if (false &&",
   }),
-  mutant("H12", "a waiting run goes to its job's new pod template", state, {
+  mutant("H12a", "a waiting run goes to its job's new pod template", state, {
     file: "src/jobs/apply/admission.ts", find: "return hasOtherTemplate &&", put: "return false &&",
   }),
   mutant("H26c", "the misfire policy ignores an outage of a member's engine", "test/jobs/everynode.test.ts", {

@@ -6,27 +6,27 @@ import type { Mutant } from "./mutant.ts";
 const jobsBulk = "test/jobs/bulk.test.ts";
 
 export const bulk: readonly Mutant[] = [
-  mutant("H12", "a block of definitions is deleted with its first job", jobsBulk, {
+  mutant("H12a", "a block of definitions is deleted with its first job", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "  for (let other = first; other < first + BLOCK_JOBS; other++) if (jobs.has(other, jobFlags.inBlock)) return;\n",
     put: "",
   }),
-  mutant("H12", "a block of definitions stays when none of its jobs needs it", jobsBulk, {
+  mutant("H12a", "a block of definitions stays when none of its jobs needs it", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "  cold.del(coldKeys.definitionBlock(blockOf(job)));",
     put: "  if (first < 0) cold.del(coldKeys.definitionBlock(blockOf(job)));",
   }),
-  mutant("H12", "a later version of a definition is looked for in the block", jobsBulk, {
+  mutant("H12a", "a later version of a definition is looked for in the block", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "  if (version !== FIRST_VERSION || !state.jobs.has(job, jobFlags.inBlock)) {",
     put: "  if (!state.jobs.has(job, jobFlags.inBlock)) {",
   }),
-  mutant("H12", "a neighbor's definition is read from a block", jobsBulk, {
+  mutant("H12a", "a neighbor's definition is read from a block", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "this.begins[place] = input.at;",
     put: "this.begins[Math.min(place + 1, BLOCK_JOBS - 1)] = input.at;",
   }),
-  mutant("H12", "a deleted block of definitions stays cached", jobsBulk, {
+  mutant("H12a", "a deleted block of definitions stays cached", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
     find: "  state.blocks.forget(blockOf(job));\n",
     put: "",
@@ -81,7 +81,7 @@ export const bulk: readonly Mutant[] = [
     find: "  const memberships = list.map(({ membership }) => membership);",
     put: "  const memberships = list.slice(-1).map(({ membership }) => membership);",
   }),
-  mutant("H9", "a batch keeps first runs that were computed too early", "test/planner/bulk.test.ts", {
+  mutant("H9a", "a batch keeps first runs that were computed too early", "test/planner/bulk.test.ts", {
     file: "src/planner/changes.ts",
     find: lines("    bulk.setDueMs(i, isUndated ? 0 : due);"),
     put: lines("    if (bulk.dueMs(i) === 0) bulk.setDueMs(i, isUndated ? 0 : due);"),

@@ -68,7 +68,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26j", "a change queues runs for an absent node", promises, {
     file: "src/planner/changes.ts", find: "if (isMissed)", put: "if (false)",
   }),
-  mutant("H9", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
+  mutant("H9a", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
     file: "src/jobs/breaks.ts", find: "!(isAway || isInPausedQueue(state, job))", put: "!isAway",
   }),
   mutant("H26k", "a copy counts its runs from zero", "test/sim/conversions.test.ts", editJob("carryRuns(state, copy, runCount);", "")),

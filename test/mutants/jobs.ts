@@ -283,7 +283,7 @@ export const jobs: readonly Mutant[] = [
     find: '  if (key && reply.kind === "done" && !reply.isVoid) rememberKey(state, key, reply);\n',
     put: "",
   }),
-  mutant("H12", "a definition is deleted while an execution needs it", jobsTimelines, {
+  mutant("H12a", "a definition is deleted while an execution needs it", jobsTimelines, {
     file: "src/jobs/apply/executions.ts",
     find: "    if (state.live.version[slot] === version) return;\n",
     put: "",

@@ -174,12 +174,12 @@ export const leading: readonly Mutant[] = [
     find: "isNewLeader || ",
     put: "",
   }),
-  mutant("H9", "every late run is a misfire", plannerPlanner, {
+  mutant("H9a", "every late run is a misfire", plannerPlanner, {
     file: "src/planner/misfire.ts",
     find: "return judgedAtMs - dueMs > misfire.withinMs",
     put: "return judgedAtMs > dueMs",
   }),
-  mutant("H9", "missed runs leave no record", plannerPlanner, {
+  mutant("H9a", "missed runs leave no record", plannerPlanner, {
     file: "src/planner/misfire.ts",
     find: "    writer.range(job, generation, revision, dueMs, missed.beforeLastMs, missed.count - 1, missed.lastMs);\n",
     put: "",
@@ -224,12 +224,12 @@ export const leading: readonly Mutant[] = [
     find: "return firstDue(withDays(state, spec.schedule), Math.max(nowMs, lastMs), idHash);",
     put: "return firstDue(withDays(state, spec.schedule), nowMs, idHash);",
   }),
-  mutant("H9", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
+  mutant("H9a", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
     find: "    if (session === 0 && !isFullSkip) this.countQueueing(line);\n",
     put: "",
   }),
-  mutant("H9", "a run is queued although a slot is free, and loses its place", "test/planner/burst.test.ts", {
+  mutant("H9a", "a run is queued although a slot is free, and loses its place", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
     find: "this.pools.free > 0 && line.flow.isBehindQueueing",
     put: "false",
@@ -279,32 +279,32 @@ export const leading: readonly Mutant[] = [
     find: "    if (startsFirst && out.commands === 0) return this.draft(nowMs, hasDue);\n",
     put: "",
   }),
-  mutant("H9", "a long wait for a slot counts as missed", "test/planner/burst.test.ts", {
+  mutant("H9a", "a long wait for a slot counts as missed", "test/planner/burst.test.ts", {
     file: "src/planner/planner.ts",
     find: "Math.min(nowMs, this.servedSinceMs(line.shared, job))",
     put: "nowMs",
   }),
-  mutant("H9", "an outage counts as waiting for a slot", "test/cluster/clock.test.ts", {
+  mutant("H9a", "an outage counts as waiting for a slot", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",
     find: "clockMs < sinceMs || clockMs - untilMs > limits.servedGapMs",
     put: "clockMs < sinceMs || untilMs < 0",
   }),
-  mutant("H9", "idle time counts as a break", "test/cluster/leadership.test.ts", {
+  mutant("H9a", "idle time counts as a break", "test/cluster/leadership.test.ts", {
     file: "src/cluster/leading/leadership.ts",
     find: "    if (!hasDue && this.proposals.entriesInFlight === 0 && this.copyKeeper.isIdle) this.clock.rests();\n",
     put: "",
   }),
-  mutant("H9", "a break is forgotten while copies lack their scheduled time", "test/cluster/leadership.test.ts", {
+  mutant("H9a", "a break is forgotten while copies lack their scheduled time", "test/cluster/leadership.test.ts", {
     file: "src/cluster/leading/copykeeper.ts",
     find: "everyNode.isEmpty || (this.foundNothing",
     put: "everyNode.isEmpty || true || (this.foundNothing",
   }),
-  mutant("H9", "a leader that logged nothing hides a break", "test/cluster/clock.test.ts", {
+  mutant("H9a", "a leader that logged nothing hides a break", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",
     find: "    this.planned = withEntry(this.onItsWay, clockMs);\n",
     put: "    this.planned = this.onItsWay = withEntry(this.onItsWay, clockMs);\n",
   }),
-  mutant("H9", "a leader counts its lost entries from an earlier term", "test/cluster/clock.test.ts", {
+  mutant("H9a", "a leader counts its lost entries from an earlier term", "test/cluster/clock.test.ts", {
     file: "src/cluster/time/clock.ts",
     find: "  leads(): void {\n    this.planned = this.onItsWay = this.inLog;\n",
     put: "  leads(): void {\n",

@@ -37,7 +37,8 @@ process.once("exit", () => {
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 
 function has({ rules, name, edits }: Mutant, text: string): boolean {
-  return rules.includes(text) || name.includes(text) || edits.some(({ file }) => file.includes(text));
+  const hasRule = rules.some((rule) => rule === text || rule.replace(/[a-z]$/, "") === text);
+  return hasRule || name.includes(text) || edits.some(({ file }) => file.includes(text));
 }
 
 /** Every nth mutant, starting at the number of commits, so that consecutive commits cover all of them. */

@@ -75,12 +75,12 @@ export const limiting: readonly Mutant[] = [
     find: "  state.groups.keepRates(state.clockMs);\n",
     put: "",
   }),
-  mutant("H9", "resuming a queue that isn't paused counts as a break", sharing, {
+  mutant("H9a", "resuming a queue that isn't paused counts as a break", sharing, {
     file: "src/jobs/tables/settings.ts",
     find: 'if (text !== "" && resumedIn(JSON.parse(text)) === 0) this',
     put: 'if (text !== "") this',
   }),
-  mutant("H9", "changing a job runs everything that was due during a pause", sharing, {
+  mutant("H9a", "changing a job runs everything that was due during a pause", sharing, {
     file: "src/planner/misfire.ts",
     find: "if (settings.halt !== undefined || halt !== undefined) return Number.POSITIVE_INFINITY;",
     put: "if (settings.halt !== undefined && halt !== undefined) return Number.POSITIVE_INFINITY;",

@@ -150,7 +150,7 @@ export const working: readonly Mutant[] = [
     find: "item.retryAtMs - item.endAtMs",
     put: "item.retryAtMs - this.state.clockMs",
   }),
-  mutant("H12", "an attempt runs the newest definition", workerSession, {
+  mutant("H12a", "an attempt runs the newest definition", workerSession, {
     file: "src/worker/session.ts",
     find: "  return findDefinition(state, live.job[slot] as number, live.version[slot] as number);",
     put: "  return findDefinition(state, live.job[slot] as number, state.jobs.revision[live.job[slot] as number] as number);",
