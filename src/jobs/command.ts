@@ -284,7 +284,6 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
   if (command.kind === "begin" || command.kind === "step" || command.kind === "finish") return encodeOperation(out, command);
   putKey(out, command.key);
   if (command.kind === "pod") return out.string(command.text);
-  if (command.kind === "wakeJob" || command.kind === "summarize") return out.string(command.jobId);
   if (command.kind === "storeSteps") {
     out.u32(command.session);
     return out.string(JSON.stringify(command.writes));
@@ -299,7 +298,7 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
     out.string(command.jobId);
   }
   if (command.kind === "triggerWith" || command.kind === "skip") out.string(command.text);
-  if (command.kind === "release") out.string(command.jobId);
+  if (command.kind === "release" || command.kind === "wakeJob" || command.kind === "summarize") out.string(command.jobId);
   if (command.kind === "resume") out.f64(command.nextDueMs);
   if (command.kind === "pause" || command.kind === "resume") out.bytes(command.specJson);
 }

@@ -93,8 +93,8 @@ export type Command =
   | { readonly kind: "triggerWith" | "skip"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly text: string }
   | { readonly kind: "cancelExecution"; readonly key: KeyUse | undefined; readonly sequence: number }
   | { readonly kind: "wake"; readonly key: KeyUse | undefined; readonly sequence: number }
-  | { readonly kind: "wakeJob"; readonly key: KeyUse | undefined; readonly jobId: string }
-  | { readonly kind: "summarize"; readonly key: KeyUse | undefined; readonly jobId: string }
+  | { readonly kind: "wakeJob"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly jobId: string }
+  | { readonly kind: "summarize"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly jobId: string }
   /**
    * Stores steps of running attempts. For an HTTP worker, it also records that the worker with this `session` supports steps. All other
    * callers pass 0 as `session`.

@@ -101,16 +101,14 @@ export function planChange(
     const sequence = parseExecutionId(state.idSpace, change.executionId) ?? 0;
     return { settle: undefined, command: { kind: change.kind === "wake" ? "wake" : "cancelExecution", key, sequence } };
   }
-  if (change.kind === "wake_job" || change.kind === "summarize") {
-    return { settle: undefined, command: { kind: change.kind === "wake_job" ? "wakeJob" : "summarize", key, jobId: change.jobId } };
-  }
   const job = jobOf(state, change);
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
   const updated = command.kind === "update" ? command.specJson : afterAction(state, command.kind);
   // A repeated request pauses nothing, so it must not make the job miss a run.
   if (updated === "paused" && key !== undefined && seenKey(state, key) !== undefined) return { settle: undefined, command };
-  const settle = job === 0 || change.kind === "release" ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
+  const staysDue = change.kind === "release" || change.kind === "wake_job" || change.kind === "summarize";
+  const settle = job === 0 || staysDue ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
   return { settle, command };
 }
 
@@ -123,7 +121,7 @@ function jobOf(state: State, change: JobChange): number {
 }
 
 type OtherKinds =
-  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod" | "wake_job" | "summarize"
+  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod"
   | "create" | "create_many" | "cancel_execution" | "confirm_clock" | "set" | "redrive" | "put_aside" | "principal" | "record"
   | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation" | "grow";
 type JobChange = Exclude<Plannable, { kind: OtherKinds }>;
@@ -149,7 +147,10 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
         cancelDependants: change.dependants === "cancel", leavesFinished: change.finished === "leave", hold: change.hold,
       };
     case "release":
-      return { kind: "release", key, ref, jobId: change.jobId };
+    case "summarize":
+      return { kind: change.kind, key, ref, jobId: change.jobId };
+    case "wake_job":
+      return { kind: "wakeJob", key, ref, jobId: change.jobId };
     case "replace":
       return { ...createCommand(state, change.jobId, change.spec, key, nowMs), kind: "replace", ref };
     case "mute":

@@ -108,3 +108,14 @@ test("until every member is upgraded, only a sleep can be ended", () => {
   for (const kind of ["wake_job", "summarize"] as const) assert.ok(upgradePending(version, { kind, jobId: "j" }));
   for (const action of ["wake", "put_aside"] as const) assert.ok(upgradePending(version, { kind: "operate", action, select: {} }));
 });
+
+test("waking doesn't reach a job that was created after the leader checked the caller's permissions", () => {
+  for (const isReused of [false, true]) {
+    const play = new Play();
+    if (isReused) play.add("j", later);
+    const commands = play.commands({ kind: "wake_job", jobId: "j" });
+    play.ask({ kind: "cancel", jobId: "j", running: "leave" });
+    play.add("j", spec(at(NOON + HOUR), { namespace: "other" }, { namespace: "other" }));
+    assert.deepEqual(play.machine.entry(commands), [{ kind: "stale" }]);
+  }
+});

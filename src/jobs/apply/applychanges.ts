@@ -65,6 +65,11 @@ export function findJob(state: State, jobId: string): number {
   return ids.find(hashText(jobId), (job) => pool.has(job) && definitionOf(state, job).jobId === jobId);
 }
 
+/** Whether the id still names the job, in any revision, for which the leader checked the caller's permissions. */
+export function isSameJob(state: State, jobId: string, { job, generation }: JobRef): boolean {
+  return findJob(state, jobId) === job && (job === 0 || state.jobs.generation[job] === generation);
+}
+
 export function applyCreate(state: State, body: ByteReader, index: number): Reply {
   const jobId = body.string();
   const nextDueMs = body.f64();

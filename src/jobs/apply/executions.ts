@@ -286,6 +286,8 @@ export function endExecution(
   }
   if (leaving) return leave(state, job, leaving);
   if (!jobs.has(job, jobFlags.followed)) return;
+  // A summary hears only of a deleted item's last run (H33c).
+  if (jobs.has(job, jobFlags.deleted) && supports(state, "groupActions")) return;
   if (isSuperseded || keptEnding !== undefined) return leaveIfDone(state, job);
   tellFollowers(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), from: span.from, to: span.to });
 }

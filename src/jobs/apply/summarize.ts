@@ -4,8 +4,9 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { countingEnds, type UpstreamSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
+import { takeRef } from "../command.ts";
 import { decodeDefinition, lastEndingOf, specOf, type Ended } from "../definition.ts";
-import { refused, type Reply } from "../reply.ts";
+import { refused, stale, type Reply } from "../reply.ts";
 import { unnumbered } from "../spans.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -13,7 +14,7 @@ import { findDeleted } from "../tables/deletedrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { noEnds, type Edge } from "../tables/linkrows.ts";
-import { findJob } from "./applychanges.ts";
+import { findJob, isSameJob } from "./applychanges.ts";
 import { isOver } from "./dependencies.ts";
 import { deletedEnd, itemsOf } from "./group-items.ts";
 import { follow, lastEnd } from "./linking.ts";
@@ -48,7 +49,9 @@ export function canSummarize(state: State, jobId: string): boolean {
 
 export function applySummarize(state: State, body: ByteReader, index: number): Reply {
   const { jobs, links } = state;
+  const ref = takeRef(body);
   const jobId = body.string();
+  if (!isSameJob(state, jobId, ref)) return stale;
   const summary = findSummary(state, jobId);
   if ("kind" in summary) return summary;
   const edges: Edge[] = [];

@@ -3,8 +3,9 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { classText, specBytes } from "../../definition/stored.ts";
+import { takeRef } from "../command.ts";
 import { specOf } from "../definition.ts";
-import { refused, type Reply } from "../reply.ts";
+import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -12,7 +13,7 @@ import { liveState } from "../tables/livetable.ts";
 import { managerOf } from "../tables/managedrows.ts";
 import type { Selection } from "../tables/operations.ts";
 import { endSleep } from "../tables/steplogs.ts";
-import { findJob, redefine } from "./applychanges.ts";
+import { isSameJob, redefine } from "./applychanges.ts";
 import { openLog } from "./steplife.ts";
 
 /** A wait, named after the status that shows it. */
@@ -38,8 +39,10 @@ export function applyWake(state: State, body: ByteReader, index: number): Reply 
 }
 
 export function applyWakeJob(state: State, body: ByteReader, index: number): Reply {
+  const ref = takeRef(body);
   const jobId = body.string();
-  const job = findJob(state, jobId);
+  if (!isSameJob(state, jobId, ref)) return stale;
+  const { job } = ref;
   if (job === 0) return refused("not_found", "no such job");
   if (!canWake(state, job)) return refused("conflict", `${jobId} ${delayObstacle(state, job)}`);
   for (const [each, kind] of waitsOf(state, job)) endWait(state, each, kind);

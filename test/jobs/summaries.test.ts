@@ -1,0 +1,34 @@
+// A group's summary hears of a deleted item once, when its last run has ended (H33).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { GROUP_LABEL } from "../../src/base/derived-ids.ts";
+import { at, NOON, spec } from "./machine.ts";
+import { RulePlay } from "./ruleplay.ts";
+import { batchOf } from "./upsertplay.ts";
+
+const item = spec(at(NOON));
+const summary = spec({ kind: "after", upstreams: [{ jobId: "item", on: "completion" }] }, {}, { labels: { [GROUP_LABEL]: "list" } });
+
+test("H33c: a summary waits for a deleted item's attempt, although the deletion cancels a second run", () => {
+  for (const second of [batchOf({ ifExists: "replace" }, ["item", item]), { kind: "trigger", jobId: "item" } as const]) {
+    const play = new RulePlay();
+    play.add("item", item);
+    play.add("summary", summary);
+    play.tick();
+    play.ask(second);
+    assert.equal(play.ask({ kind: "cancel", jobId: "item", running: "leave" }), "cancelled");
+    play.tick();
+    assert.deepEqual(play.machine.liveOf("summary"), []);
+    play.pass(0);
+    assert.deepEqual([play.records("summary"), play.restarted().state.jobs.pool.count], [["12 completed"], 0]);
+  }
+});
+
+test("summarizing doesn't reach a job that was created after the leader checked the caller's permissions", () => {
+  const play = new RulePlay();
+  play.add("item", item);
+  const commands = play.commands({ kind: "summarize", jobId: "summary" });
+  play.add("summary", summary);
+  assert.deepEqual(play.machine.entry(commands), [{ kind: "stale" }]);
+});
