@@ -132,7 +132,11 @@ class OutboxTest(unittest.TestCase):
 
     def test_a_result_waits_for_a_job_that_does_not_exist_yet(self):
         jobs = pawl.Pawl(client, namespace="default")
-        job_id = jobs.outbox(self.cursor).enqueue(pawl.define_job("remind", input=int), 1)
+        calls, remind = jobs.outbox(self.cursor), pawl.define_job("remind", input=int)
+        job_id = calls.enqueue(remind, 1, key="unsent")
+        self.assertIs(type(job_id), str)
+        self.assertRaises(TimeoutError, jobs.result, jobs.id_of(remind, "unsent"), receipt=calls.receipt, timeout=0)
+        self.assertRaisesRegex(pawl.Rejected, "not_found", jobs.result, jobs.id_of(remind, "unsent"), timeout=0)
         self.assertRaises(TimeoutError, jobs.result, job_id, timeout=0)
         self.assertRaisesRegex(pawl.Rejected, "not_found", jobs.status, job_id)
 

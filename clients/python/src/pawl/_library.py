@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections import OrderedDict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields as fields_of
 from datetime import datetime, timezone as zones, tzinfo
@@ -21,7 +22,7 @@ from ._job import Duration, to_timedelta
 from ._lanes import Lanes
 from ._lazy import LazyClient
 from ._options import ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, iso_duration, merge, setting_fields, time_fields
-from ._results import JobHandle, JobSnapshot, OnProgress, OutboxId, read_outcome, result_of, wait_for_outcome
+from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, result_of, wait_for_outcome
 from ._runner import log
 from ._settings import FilePath, find_devs, find_servers
 from ._worker import Worker
@@ -36,6 +37,11 @@ GROUP_ITEMS_MAX = 1000
 GROUP_LABEL = "pawl-group"
 # The roles and the permission that allow creating jobs.
 WRITERS = ("submitter", "operator", "admin", "jobs:write")
+OUTBOX_RECEIPTS_MAX = 10_000
+
+# The receipts of the newest outbox rows, by the identity of the id that was returned, since a job can have several rows. Each entry keeps
+# its id alive. A subclass of str could carry the receipt, but some database drivers and serializers refuse those.
+_outbox_receipts: OrderedDict[int, tuple[str, str | None]] = OrderedDict()
 
 
 def connect(
@@ -356,14 +362,14 @@ class JobOutbox:
     def __init__(self, pawl: Pawl, cursor: Any) -> None:
         self._pawl = pawl
         self._cursor = cursor
+        #: The receipt of the last `enqueue` or `set`. With it, `result` waits for that row's run from any process.
+        self.receipt: str | None = None
 
-    def enqueue(self, job: JobDefinition[P, Any], payload: P = UNSET, **options: Any) -> OutboxId:
+    def enqueue(self, job: JobDefinition[P, Any], payload: P = UNSET, **options: Any) -> str:
         """Like `Pawl.enqueue`. Returns the id that the job will have."""
         return self._write(self._pawl._build(job, payload, options), if_exists="keep", declare_type=True)
 
-    def set(
-        self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key, at_latest: Duration | None = None, **options: Any
-    ) -> OutboxId:
+    def set(self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key, at_latest: Duration | None = None, **options: Any) -> str:
         """Like `Pawl.set`. Returns the id that the job will have."""
         built = self._pawl._build(job, payload, {**options, "key": key})
         latest = _latest(built, at_latest) or UNSET
@@ -376,13 +382,17 @@ class JobOutbox:
     def _stamp(self) -> str:
         return f"outbox-{int(self._pawl._now().timestamp() * 1000)}"
 
-    def _write(self, job: dict[str, Any], **instructions: Any) -> OutboxId:
+    def _write(self, job: dict[str, Any], **instructions: Any) -> str:
         # `python3 -m pawl.outbox` would warn if the package had already imported that module.
         from .outbox import add
 
         receipt = instructions.get("idempotency_key") or self._stamp()
-        job_id = OutboxId(add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)})))
-        job_id.receipt = receipt
+        job_id = add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)}))
+        if "cancel" not in instructions:
+            self.receipt = receipt
+            _outbox_receipts[id(job_id)] = job_id, receipt
+            if len(_outbox_receipts) > OUTBOX_RECEIPTS_MAX:
+                _outbox_receipts.popitem(last=False)
         return job_id
 
 
@@ -395,8 +405,6 @@ def _latest(job: dict[str, Any], at_latest: Duration | None) -> str | None:
 def _reference(job: object, receipt: str | None) -> tuple[str, str | None]:
     if isinstance(job, JobHandle):
         return job.id, receipt or job.receipt
-    if isinstance(job, OutboxId):
-        return job, receipt or job.receipt
     if not isinstance(job, str):
         raise invalid("id", f"must be a job's id, as enqueue(), set() and id_of() give it; got {job!r}")
-    return job, receipt
+    return (job, receipt) if receipt is not None else _outbox_receipts.get(id(job), (job, None))

@@ -51,12 +51,6 @@ class JobHandle(Generic[R]):
         return self._wait(timeout=timeout, on_progress=on_progress)
 
 
-class OutboxId(str):
-    """The id that an outbox row's job will have. With it, or with its `receipt` in another process, `result` waits for that row's run."""
-
-    receipt: str | None = None
-
-
 def read_outcome(get: Callable[[Call], Any], job_id: str, receipt: str | None, wait: float = 0, seen: object = None) -> Any:
     path = f"{JOBS}/{segment(job_id)}"
     query = {"wait": f"{round(wait * 1000)}ms", "receipt": receipt, "seen": seen}
