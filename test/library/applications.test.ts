@@ -42,7 +42,7 @@ test("workers in one process get their own names, and a second one for a type is
 
 test("a signal stops workers and then senders, and is raised again only if the program can't have noticed it", async () => {
   const ignore = (): void => undefined;
-  const programs: [raised: boolean, (process: EventEmitter, work: Promise<void>) => unknown][] = [
+  const programs: [raised: boolean, program: (process: EventEmitter, work: Promise<void>) => unknown, isFaked?: true][] = [
     [true, ignore],
     [true, (_, work) => work.catch(ignore)],
     [true, (process) => process.on("SIGINT", ignore)],
@@ -51,8 +51,9 @@ test("a signal stops workers and then senders, and is raised again only if the p
     [false, (_, work) => work.finally(ignore)],
     [false, (process) => process.once("SIGTERM", ignore)],
     [false, (process) => process.prependOnceListener("SIGTERM", ignore)],
+    [false, (process) => process.prependOnceListener("SIGTERM", ignore), true],
   ];
-  for (const [raised, program] of programs) {
+  for (const [raised, program, isFaked] of programs) {
     const kills: unknown[] = [];
     const process = Object.assign(new EventEmitter(), {
       pid: 1,
@@ -72,7 +73,7 @@ test("a signal stops workers and then senders, and is raised again only if the p
     const { drained } = life;
     assert.equal(process.listenerCount("SIGTERM"), 1);
     program(process, first);
-    process.emit("SIGTERM", "SIGTERM");
+    process.emit("SIGTERM", isFaked ? undefined : "SIGTERM");
     await EventEmitter.once(drained, "abort");
     system.advance(4_999);
     assert.equal(kills.length, 0);

@@ -72,8 +72,9 @@ export class ProcessWorkers {
     queueMicrotask(() => this.justRemoved.delete(event));
   };
 
-  private readonly onSignal = (signal: string): void => {
-    const isHeard = this.justRemoved.has(signal) || this.process.listenerCount(signal) > 1;
+  /** `signal` is missing if the program itself called `process.emit("SIGINT")`, which would never have ended it. */
+  private readonly onSignal = (signal?: string): void => {
+    const isHeard = signal === undefined || this.justRemoved.has(signal) || this.process.listenerCount(signal) > 1;
     const targets = [...this.targets];
     // Only the first signal decides, because it uses up a `once` listener.
     if (!targets.some((each) => each.isSignalled)) this.swallowed = isHeard ? undefined : { signal, targets };
