@@ -4,6 +4,7 @@
 
 import { PawlError, messageOf } from "../base/errors.ts";
 import type { ErrorCode } from "../base/errors.ts";
+import { pause } from "../base/pause.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { failureOf } from "./failure.ts";
@@ -122,7 +123,7 @@ export class Caller {
       }
       // Calls that fail together must move on by one server, not by one each.
       this.turn = next.turn;
-      if (waitMs > 0) await this.sleep(waitMs, call.signal);
+      if (waitMs > 0) await pause(system, waitMs, call.signal);
       // Another server at once; when all had their turn, a little later.
       const round = tried - this.options.servers.length;
       if (round >= 0) await this.pause(untilMs === undefined ? round : Math.min(round, PATIENT_ROUND_MAX));
@@ -160,20 +161,6 @@ export class Caller {
     const { system } = this.options;
     const delayMs = Math.min(limits.clientRetryMaxMs, limits.clientRetryMinMs * 2 ** round) * (0.5 + system.random() / 2);
     await new Promise<void>((resolve) => void system.after(delayMs, resolve));
-  }
-
-  /** Resolves early if the signal aborts. */
-  sleep(forMs: number, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      if (signal?.aborted === true) return resolve();
-      const end = (): void => {
-        timer.cancel();
-        signal?.removeEventListener("abort", end);
-        resolve();
-      };
-      const timer = this.options.system.after(forMs, end);
-      signal?.addEventListener("abort", end);
-    });
   }
 
   /** Unique, not secret: a key only counts together with a principal. */

@@ -1,6 +1,7 @@
 // What all of the library's calls share: the caller, the namespace, and the fallback for older members.
 
 import { PawlError } from "../base/errors.ts";
+import { pause } from "../base/pause.ts";
 import { isObject } from "../base/values.ts";
 import { Caller, asUnknown, textOf, type CallerOptions, type ClientCall } from "../client/caller.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
@@ -89,7 +90,7 @@ export class ClusterLink {
 
   /** Resolves early if the signal aborts. */
   sleep(forMs: number, signal?: AbortSignal): Promise<void> {
-    return this.caller.sleep(forMs, signal);
+    return pause(this.system, forMs, signal);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import Type from "typebox";
 import type { Input, Shape } from "./derive.ts";
-import { count, input, text } from "./schema-parts.ts";
+import { consistency, count, input, text } from "./schema-parts.ts";
 
 const name = {
   job_type: Type.String({ minLength: 1, maxLength: 64, description: "The job type of the items" }),
@@ -14,7 +14,7 @@ const name = {
 };
 
 export const groupName = input(name);
-export const groupQuery = input({ ...name, consistency: Type.Optional(Type.Enum(["linearizable", "stale"])) });
+export const groupQuery = input({ ...name, consistency });
 export const groupCancellation = input({
   ...name,
   running: Type.Optional(Type.Enum(["leave", "cancel"], { description: "What happens to running executions" })),

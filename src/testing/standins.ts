@@ -2,6 +2,7 @@
 // stub validates the job and reports success without running it. A test therefore has no outside effects.
 
 import { messageOf } from "../base/errors.ts";
+import { pause } from "../base/pause.ts";
 import { parseDuration } from "../base/time.ts";
 import type { System } from "../system.ts";
 import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "../worker/executor.ts";
@@ -109,14 +110,5 @@ function callHandler(
 
 /** Waits in simulated time, and resolves early if the attempt is aborted. */
 export function delay(system: System, forMs: number, signal: AbortSignal): Promise<void> {
-  if (forMs <= 0 || signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = system.after(forMs, end);
-    signal.addEventListener("abort", end);
-  });
+  return forMs <= 0 ? Promise.resolve() : pause(system, forMs, signal);
 }

@@ -2,10 +2,10 @@
 // retry steps that can't succeed yet.
 
 import { PawlError, type ErrorCode } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
 import type { KubernetesCall } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
-import { pause } from "../bench/crew.ts";
 import type { Context } from "../context.ts";
 
 export const API_PORT = 7500;

@@ -2,6 +2,7 @@
 // safely be handed back to the cluster. The run is then dispatched with a new fencing token, and sweep.ts removes whatever was created for
 // the old token.
 
+import { pause } from "../../base/pause.ts";
 import type { PodRef } from "../../jobs/pods.ts";
 import { requestFailure, type KubernetesError } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +11,6 @@ import { parseContainerSpec } from "../container/payload.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
 import { missingSecret } from "../secrets/references.ts";
 import type { KubernetesApi } from "./api.ts";
-import { pause } from "./pause.ts";
 import { planPod, type PodPlan } from "./pod-spec.ts";
 import { marks } from "./pod.ts";
 import { templateFor, type PodTemplates } from "../../kubernetes/templates.ts";

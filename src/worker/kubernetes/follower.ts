@@ -3,6 +3,7 @@
 // An attempt ends only when its program has ended, can never start, or is lost. Concurrency limits rely on that.
 
 import { messageOf } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { PodRef } from "../../jobs/pods.ts";
 import { requestFailure } from "../../kubernetes/client.ts";
@@ -12,7 +13,6 @@ import { exitOutcome, keepingWarning } from "../exit-codes.ts";
 import { resultIn } from "../output/job-files.ts";
 import { handedBack } from "./create.ts";
 import { PodLog } from "./log.ts";
-import { pause } from "./pause.ts";
 import { isDeleted, mainContainer, type Pod } from "./pod.ts";
 import { isEnding, reasonInEvents, verdictOn, wasStoppedAt, type PodEnding, type PodProgress } from "./verdict.ts";
 import type { PodWatch, PodWatchOptions } from "./watch.ts";

@@ -4,11 +4,11 @@
 
 import { backoffMs } from "../../base/backoff.ts";
 import { forEachLimited } from "../../base/concurrency.ts";
+import { pause } from "../../base/pause.ts";
 import { requestFailure } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import type { ExecutorHost, Logger } from "../executor.ts";
 import type { KubernetesApi } from "./api.ts";
-import { pause } from "./pause.ts";
 import { isDeleted, marks, type Pod } from "./pod.ts";
 import { CONNECTING, type PodWatch, type PodWatchOptions } from "./watch.ts";
 
