@@ -13,8 +13,10 @@ export type BulkAction = NewOperation["action"];
 export type JobSelection = Input<
   Override<Shape<typeof schemas.newOperation>["select"], { last_status?: ExecutionStatus; status?: JobStatus }>
 >;
-type NewSelection = Omit<JobSelection, "status"> & { status?: JobStatus | "retrying" | "sleeping" | undefined };
-export type NewOperation = Override<Input<Shape<typeof schemas.newOperation>>, { select: NewSelection }>;
+export type NewOperation = Override<Input<Shape<typeof schemas.newOperation>>, { select: JobSelection }>;
+type WaitSelection = Override<JobSelection, { status?: JobStatus | "retrying" | "sleeping" | undefined }>;
+/** Can also select the waits that `wake` ends. */
+export type OperationRequest = Override<NewOperation, { select: WaitSelection }>;
 export type Operation = Override<Shape<typeof answers.operation>, { select: JobSelection }>;
 
 export type Backfill = Input<Shape<typeof schemas.backfill>>;
@@ -23,9 +25,9 @@ const PATH = "/api/v1/operations";
 
 export type OperationCalls = {
   /** Starts an operation, which runs in the background and survives leader changes. Poll `get` for progress. */
-  begin(operation: NewOperation, options?: ChangeOptions): Promise<Operation>;
+  begin(operation: OperationRequest, options?: ChangeOptions): Promise<Operation>;
   /** Counts the jobs that an operation would change, and names some of them. */
-  preview(operation: Pick<NewOperation, "action" | "select" | "steps" | "dependants">): Promise<OperationPreview>;
+  preview(operation: Pick<OperationRequest, "action" | "select" | "steps" | "dependants">): Promise<OperationPreview>;
   /** Lists operations that are running or ended in the last day, newest first. */
   list(): Promise<Operation[]>;
   get(id: string): Promise<Operation>;

@@ -13,7 +13,7 @@ import { OutboxSender, outboxOn } from "./outbox.ts";
 import { readOutcome, snapshotOf, waitForResult, type OutcomeSource } from "./outcomes.ts";
 import { ResultPolls } from "./polls.ts";
 import { idOf, prepareJob, prepareSet, type PreparedSet } from "./prepare.ts";
-import type { EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
+import type { EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, PawlConnection, WorkOptions } from "./types.ts";
 import { groupHandle } from "./group-handle.ts";
 
 export type LibraryPlatform = {
@@ -23,7 +23,10 @@ export type LibraryPlatform = {
   readonly batchJobsMax?: number;
 };
 
-export function createConnection(link: ClusterLink, { work, outcomes = new ResultPolls(link), batchJobsMax }: LibraryPlatform): Pawl {
+export function createConnection(
+  link: ClusterLink,
+  { work, outcomes = new ResultPolls(link), batchJobsMax }: LibraryPlatform,
+): PawlConnection {
   const changes = new JobChanges(link, batchJobsMax);
   const ordered = new OrderedCalls(link);
   const life = new Lifetime();

@@ -6,11 +6,11 @@ import { createConnection } from "./connection.ts";
 import { fetchTransport } from "./fetch-transport.ts";
 import { ClusterLink } from "./link.ts";
 import { checkedToken, linkOptions, serverUrls } from "./settings.ts";
-import type { ConnectOptions, Pawl } from "./types.ts";
+import type { ConnectOptions, PawlConnection } from "./types.ts";
 
 export * from "./exports.ts";
 
-export function connect(options: ConnectOptions = {}): Pawl {
+export function connect(options: ConnectOptions = {}): PawlConnection {
   for (const name of ["tokenFile", "ca", "node"] as const) if (options?.[name] !== undefined) throw needsNode(`the option ${name}`);
   const env = globalThis.process?.env ?? {};
   const settings = linkOptions(options, portableSystem, () => ({

@@ -8,7 +8,7 @@ import { findCluster } from "./node/find-cluster.ts";
 import { processWorkers } from "./node/process-workers.ts";
 import { runWorker } from "./node/work.ts";
 import { linkOptions } from "./settings.ts";
-import type { ConnectOptions, Pawl } from "./types.ts";
+import type { ConnectOptions, PawlConnection } from "./types.ts";
 
 export * from "./exports.ts";
 
@@ -16,7 +16,7 @@ export * from "./exports.ts";
  * Returns a connection to the cluster in PAWL_SERVER and PAWL_TOKEN, or to a `pawl dev` on this machine. It sends nothing until you use it.
  * Create one and share it, because concurrent calls share requests.
  */
-export function connect(options: ConnectOptions = {}): Pawl {
+export function connect(options: ConnectOptions = {}): PawlConnection {
   const system = { ...realSystem, random: portableSystem.random };
   const link = new ClusterLink(linkOptions(options, system, () => findCluster(options, process.env)));
   return createConnection(link, {

@@ -415,16 +415,6 @@ export type Pawl = {
    * If it is an item of a group, the summary still runs.
    */
   cancel(job: string | JobReference): Promise<boolean>;
-  /** Ends the backoff, sleep or delay of the job with this key, without adding a run. Returns false if there is none to end. */
-  wake(job: JobDefinition, key: JobKey): Promise<boolean>;
-  /** Ends the backoff, sleep or delay of the job with this id, without adding a run. Returns false if there is none to end. */
-  wake(job: string | JobReference): Promise<boolean>;
-  /** The group that `enqueueMany(job, …, { key })` created. `then` types the summary's result, and finds it even if it has no worker. */
-  group<Summary extends JobDefinition>(
-    job: JobDefinition,
-    key: JobKey,
-    options?: { readonly then?: Summary },
-  ): GroupHandle<ResultOf<Summary>>;
   /** Waits for a job's result, from any process: `pawl.result<typeof exportCsv>(id)`. Rejects with `JobFailed` if the run fails. */
   result<Job extends JobDefinition>(job: string | JobReference, options?: JobResultOptions): Promise<ResultOf<Job>>;
   /** Returns a job's status, progress and result without waiting. Rejects with the code "not_found" if there is no such job. */
@@ -444,4 +434,18 @@ export type Pawl = {
   close(): Promise<void>;
   /** Calls `close()` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void>;
+};
+
+/** What `connect` returns. New calls are added here, so that your own implementation of `Pawl` keeps compiling. */
+export type PawlConnection = Pawl & {
+  /** Ends the backoff, sleep or delay of the job with this key, without adding a run. Returns false if there is none to end. */
+  wake(job: JobDefinition, key: JobKey): Promise<boolean>;
+  /** Ends the backoff, sleep or delay of the job with this id, without adding a run. Returns false if there is none to end. */
+  wake(job: string | JobReference): Promise<boolean>;
+  /** The group that `enqueueMany(job, …, { key })` created. `then` types the summary's result, and finds it even if it has no worker. */
+  group<Summary extends JobDefinition>(
+    job: JobDefinition,
+    key: JobKey,
+    options?: { readonly then?: Summary },
+  ): GroupHandle<ResultOf<Summary>>;
 };

@@ -7,7 +7,7 @@ import { formatDuration, formatInstant, parseInstant } from "../base/time.ts";
 import type { Client, Execution, TransportRequest } from "../client/index.ts";
 import { createConnection } from "../library/connection.ts";
 import { checkNames, hasCode, invalid } from "../library/errors.ts";
-import { toHandlers, type AroundHook, type Duration, type JobDefinition, type Pawl } from "../library/exports.ts";
+import { toHandlers, type AroundHook, type Duration, type JobDefinition, type PawlConnection } from "../library/exports.ts";
 import { checkDefinition } from "../library/fields.ts";
 import type { HostContext, HostHandler } from "../library/handlers.ts";
 import { ClusterLink } from "../library/link.ts";
@@ -45,7 +45,7 @@ export type TestPawlOptions = Pick<SimulateOptions, "seed" | "nodes" | "setTime"
 };
 
 /** Stands in for `connect()`. Jobs run during `advance()`. `result()` also runs what is due, but doesn't skip ahead. */
-export type TestPawl = Pawl & {
+export type TestPawl = PawlConnection & {
   /** Moves the clock forward, and runs every job and retry that is due by then. Without a duration, runs what is due now. */
   advance(by?: Duration): Promise<void>;
   /** Like `advance`, but up to a time. */

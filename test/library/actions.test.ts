@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import type { NewOperation } from "../../src/client/index.ts";
+import type { OperationRequest } from "../../src/client/operations.ts";
 import { defineJob, type JobContext } from "../../src/library/index.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { Scripted } from "./support.ts";
@@ -25,7 +25,7 @@ async function start(t: TestContext) {
   });
   const pawl = await testPawl({ jobs: [resize, publish], now: "2027-03-01T00:00:00Z" });
   t.after(() => pawl.close());
-  const operate = async (operation: NewOperation): Promise<number[]> => {
+  const operate = async (operation: OperationRequest): Promise<number[]> => {
     const { operation_id: id } = await pawl.client.operations.begin(operation);
     await pawl.advance("5s");
     const { done: count, refused } = await pawl.client.operations.get(id);

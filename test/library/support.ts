@@ -3,7 +3,7 @@
 import { Readable } from "node:stream";
 import { TransportError, type Transport, type TransportRequest } from "../../src/client/transport.ts";
 import { createConnection } from "../../src/library/connection.ts";
-import type { Pawl, StandardSchema } from "../../src/library/index.ts";
+import type { PawlConnection, StandardSchema } from "../../src/library/index.ts";
 import { ClusterLink } from "../../src/library/link.ts";
 import { ProcessWorkers } from "../../src/library/node/process-workers.ts";
 import { runWorker } from "../../src/library/node/work.ts";
@@ -24,7 +24,7 @@ export class Scripted {
   readonly system = new TestSystem();
   readonly requests: Exchange[] = [];
   readonly warnings: string[] = [];
-  readonly pawl: Pawl;
+  readonly pawl: PawlConnection;
 
   constructor() {
     const system = Object.assign(this.system, { random: seeded(1) });
