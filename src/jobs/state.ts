@@ -396,7 +396,7 @@ export class State {
       [coldKeys.operations, (_, value) => operations.restore(value)],
       [coldKeys.calendars, (_, value) => calendars.restore(value)],
       [coldKeys.refreshes, (_, value) => calendars.restoreRefresh(value)],
-      [coldKeys.holds, (key) => this.holds.jobs.add(number(key))],
+      [coldKeys.holds, (key, value) => this.holds.restore(number(key), value)],
       [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
       [coldKeys.streaks, (key, value) => this.streaks.restore(number(key), value)],
       [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],

@@ -1,6 +1,6 @@
 // Thresholds and bounds of the cluster's health check.
 
-import { DAY_MS, HOUR_MS } from "../base/duration.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../base/duration.ts";
 
 export const healthLimits = {
   diskLow: { minBytes: 2 ** 30, minInodes: 10_000 },
@@ -11,6 +11,8 @@ export const healthLimits = {
   /** A token with a lifetime of up to this long was meant to expire. */
   shortLivedMs: 7 * DAY_MS,
   workerTokenNoticeMs: HOUR_MS,
+  /** A hold that lasts this long may have lost its outbox sender. */
+  longHoldMs: 10 * MINUTE_MS,
   /** A clock counts as wrong only if this many beats in a row say so. */
   skewSamples: 4,
   /** How many findings of one condition the leader reports, and how many of those a caller is shown. */

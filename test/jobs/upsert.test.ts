@@ -10,6 +10,9 @@ import type { Reply } from "../../src/jobs/reply.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { definitionOf, findDefinition } from "../../src/jobs/tables/definitionrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
+import { judgeHealth } from "../../src/jobs/health/conditions.ts";
+import { stateFacts } from "../../src/jobs/health/state-facts.ts";
+import { healthLimits } from "../../src/limits/health.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { everywhere, Play } from "./copyplay.ts";
@@ -294,6 +297,19 @@ test("H28i: a job on hold starts nothing, and every way out ends the hold", () =
     assert.deepEqual(play.running(), ["a"], String(end));
   }
   assert.equal(upgradePending(4, batchOf({ ...keep, hold: true }))?.field, "hold");
+});
+
+test("H28j: health reports a hold that lasts, also after a restart", () => {
+  const play = new Sets();
+  const dueMs = play.machine.clockMs + healthLimits.longHoldMs;
+  const isReported = (nowMs: number): boolean => {
+    const facts = { ...stateFacts(play.machine.restarted().state), nowMs, hasMajority: true, members: [] };
+    return judgeHealth(facts).some(({ code }) => code === "job_on_hold");
+  };
+  play.submit(play.once("a"), { ...replace, hold: true });
+  assert.deepEqual([isReported(dueMs - 1), isReported(dueMs)], [false, true]);
+  play.ask({ kind: "resume", jobId: "j" });
+  assert.equal(isReported(dueMs), false);
 });
 
 test("H28i: a hold stops retries and copies, and leaves with its job", () => {

@@ -119,3 +119,13 @@ test("waking doesn't reach a job that was created after the leader checked the c
     assert.deepEqual(play.machine.entry(commands), [{ kind: "stale" }]);
   }
 });
+
+test("waking isn't offered once the wait is over, even if no entry has been applied since", () => {
+  const [delayed, retrying] = [new Play(), new StepPlay()];
+  delayed.add("j", later);
+  retrying.fail(retrying.run("j", { retry }), HOUR);
+  for (const { machine } of [delayed, retrying]) {
+    const isOffered = (afterMs: number): boolean => offeredActions(machine.state, "j", machine.clockMs + afterMs).actions.includes("wake");
+    assert.deepEqual([isOffered(HOUR - 1), isOffered(HOUR)], [true, false]);
+  }
+});

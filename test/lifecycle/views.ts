@@ -75,7 +75,6 @@ function actions(model: Model): string {
 }
 
 export function expectedViews(model: Model): ExpectedViews {
-  const hasJustWoken = model.runs.some((run) => run.phase !== "queued" && run.untilMs === Infinity);
   const letter = model.job?.deadLetter;
   return {
     calls: model.calls.toSorted().join("; "),
@@ -84,8 +83,7 @@ export function expectedViews(model: Model): ExpectedViews {
     status: status(model),
     result: result(model),
     why: why(model),
-    // A view goes by the clock of the newest log entry, which may be from before the wait ended.
-    actions: hasJustWoken ? [actions(model), `${actions(model)},wake`] : actions(model),
+    actions: actions(model),
     alerts: Array.from({ length: model.alerts - model.alertsSent + 1 }, (_, more) => String(model.alertsSent + more)),
   };
 }

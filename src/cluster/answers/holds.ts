@@ -9,7 +9,7 @@ import type { HoldsAnswer, HoldsQuery } from "../../jobs/views/holds.ts";
 export function listHolds(state: State, { limit, namespaces }: HoldsQuery): HoldsAnswer {
   if (!supports(state, "orderedChanges")) throw new PawlError("upgrade_pending", "holds need a newer version of Pawl on every member");
   const jobIds: string[] = [];
-  for (const job of state.holds.jobs) {
+  for (const job of state.holds.jobs.keys()) {
     if (jobIds.length === limit) break;
     if (namespaces?.includes(state.spaceOf(job).name) ?? true) jobIds.push(definitionOf(state, job).jobId);
   }

@@ -228,7 +228,7 @@ export class Queries {
   }
 
   private withActions(job: JobView, { withActions }: { readonly withActions?: true }): JobView {
-    return withActions ? { ...job, ...offeredActions(this.state, job.jobId) } : job;
+    return withActions ? { ...job, ...offeredActions(this.state, job.jobId, this.system.wallMs()) } : job;
   }
 
   private async jobsBy(read: Read, query: Extract<Query, { kind: "jobs" }>): Promise<Page<JobView>> {

@@ -38,7 +38,7 @@ export function applyRestored(state: State, body: ByteReader, index: number): vo
   endAttempts(state, command.reason);
   closeSessions(state);
   // The requests that ended these holds may have been lost, and nobody would send them again.
-  for (const job of state.holds.jobs) state.holds.drop(job);
+  for (const job of state.holds.jobs.keys()) state.holds.drop(job);
   if (command.reason === "restore" && !command.catchUp) makeUnsure(state, command.atMs);
 }
 

@@ -9,7 +9,7 @@ import { changeEnded, findEnded } from "../tables/endedrows.ts";
 
 /** `job` is 0 for a job that has left the table. */
 export function setHold(state: State, job: number, isOnHold: boolean): void {
-  if (isOnHold && job !== 0) state.holds.add(job);
+  if (isOnHold && job !== 0) state.holds.add(job, state.clockMs);
   if (isOnHold || !state.holds.drop(job)) return;
   // The planner has parked whatever was due. Arming it again puts it back in line at once.
   state.armJob(job);

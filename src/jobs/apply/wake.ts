@@ -49,20 +49,21 @@ export function applyWakeJob(state: State, body: ByteReader, index: number): Rep
   return { kind: "done", status: "woken", jobId, sequence: undefined, index };
 }
 
-export function canWake(state: State, job: number): boolean {
-  return supports(state, "wakeAnyWait") && waitsOf(state, job).next().done === false;
+/** A view passes `nowMs`, because the state's clock stands still between log entries. */
+export function canWake(state: State, job: number, nowMs = state.clockMs): boolean {
+  return supports(state, "wakeAnyWait") && waitsOf(state, job, nowMs).next().done === false;
 }
 
 /** The waits of a job and of its copies. */
-function* waitsOf(state: State, job: number): Generator<readonly [job: number, kind: WaitKind], void> {
+function* waitsOf(state: State, job: number, nowMs = state.clockMs): Generator<readonly [job: number, kind: WaitKind], void> {
   for (const each of state.everyNode.isParent(job) ? [job, ...state.everyNode.copiesOf(job)] : [job]) {
-    for (const kind of ["retrying", "sleeping", "scheduled"] as const) if (hasWait(state, each, kind)) yield [each, kind];
+    for (const kind of ["retrying", "sleeping", "scheduled"] as const) if (hasWait(state, each, kind, nowMs)) yield [each, kind];
   }
 }
 
-export function hasWait(state: State, job: number, kind: WaitKind): boolean {
-  if (kind === "scheduled") return delayObstacle(state, job) === undefined;
-  return nextWaiting(state, state.jobs.liveHead[job] as number, kind) !== 0;
+export function hasWait(state: State, job: number, kind: WaitKind, nowMs = state.clockMs): boolean {
+  if (kind === "scheduled") return (state.jobs.dueAtMs[job] as number) > nowMs && delayObstacle(state, job) === undefined;
+  return nextWaiting(state, state.jobs.liveHead[job] as number, kind, nowMs) !== 0;
 }
 
 /** The caller has checked `hasWait`. */
@@ -75,9 +76,9 @@ export function endWait(state: State, job: number, kind: WaitKind): void {
 }
 
 /** The job's first run, starting at `from`, whose wait of this kind isn't over yet. Returns 0 if there is none. */
-function nextWaiting({ live, clockMs }: State, from: number, kind: "retrying" | "sleeping"): number {
+function nextWaiting({ live, clockMs }: State, from: number, kind: "retrying" | "sleeping", nowMs = clockMs): number {
   for (let slot = from; slot !== 0; slot = live.nextOfJob[slot] as number) {
-    if (live.state[slot] === liveState[kind] && (live.timerAtMs[slot] as number) > clockMs) return slot;
+    if (live.state[slot] === liveState[kind] && (live.timerAtMs[slot] as number) > nowMs) return slot;
   }
   return 0;
 }

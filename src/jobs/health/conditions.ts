@@ -56,6 +56,7 @@ export const conditions = {
   },
   no_node: { class: "warning", command: "pawl node ls", find: runsWithoutNode },
   job_failing: { class: "warning", command: "pawl job ls", find: failingJobs },
+  job_on_hold: { class: "warning", command: "pawl job ls", find: longHolds },
   pool_gone: {
     class: "warning",
     command: "pawl node ls",
@@ -267,6 +268,16 @@ function failingJobs({ failingJobs: failing = [] }: HealthFacts): Match[] {
     command: `pawl job why ${shellQuote(jobId)}`,
     privacy: { namespace, permission: "jobs:read", redacted: "a job keeps failing while newer runs replace the failed ones" },
   }));
+}
+
+function longHolds({ holds = [], nowMs }: HealthFacts): Match[] {
+  return holds
+    .filter(({ sinceMs }) => nowMs - sinceMs >= healthLimits.longHoldMs)
+    .map(({ namespace, jobId }) => ({
+      text: `${jobId} in ${namespace} is still waiting for its remaining outbox rows; check the sender, or resume the job`,
+      command: `pawl job why ${shellQuote(jobId)}`,
+      privacy: { namespace, permission: "jobs:read", redacted: "a job is still waiting for its remaining outbox rows" },
+    }));
 }
 
 function pausedQueues({ inPausedQueues = [] }: HealthFacts): Match[] {

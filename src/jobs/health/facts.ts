@@ -68,6 +68,8 @@ export type HealthFacts = {
   })[];
   /** Jobs that keep failing while newer runs replace theirs. `jobId` is one of them. */
   readonly failingJobs?: readonly { readonly namespace: string; readonly count: number; readonly jobId: string }[];
+  /** The longest hold in each namespace. */
+  readonly holds?: readonly { readonly namespace: string; readonly jobId: string; readonly sinceMs: number }[];
   readonly inPausedQueues?: readonly (Stuck & { readonly queue: string })[];
   /** Kubernetes worker pools that have pods, but no worker. */
   readonly emptyPools?: readonly string[];

@@ -34,9 +34,22 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
       const [job = 0] = jobs;
       return { namespace, count: jobs.size, jobId: definitionOf(state, job).jobId };
     }),
+    holds: longestHolds(state),
     tokens: programTokens(state),
     hasClusterAlert: state.alerts.hears("cluster"),
   };
+}
+
+/** New holds join the end of the table, so those that never end gather at its start. */
+function longestHolds(state: State): NonNullable<HealthFacts["holds"]> {
+  const longest = new Map<string, { readonly job: number; readonly sinceMs: number }>();
+  let left: number = healthLimits.findingsMax;
+  for (const [job, sinceMs] of state.holds.jobs) {
+    if (left-- === 0) break;
+    const { name } = state.spaceOf(job);
+    if (sinceMs < (longest.get(name)?.sinceMs ?? Infinity)) longest.set(name, { job, sinceMs });
+  }
+  return [...longest].map(([namespace, { job, sinceMs }]) => ({ namespace, jobId: definitionOf(state, job).jobId, sinceMs }));
 }
 
 /** The cluster-wide limits at which the state machine refuses a change. */

@@ -1,20 +1,25 @@
 // The jobs that are on hold (H28i), in memory and as one cold row each.
 
+import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-const EMPTY = new Uint8Array(0);
-
 export class Holds {
-  readonly jobs = new Set<number>();
+  /** When each hold began. The iteration order can differ between replicas. */
+  readonly jobs = new Map<number, number>();
   private readonly cold: ColdRows;
 
   constructor(cold: ColdRows) {
     this.cold = cold;
   }
 
-  add(job: number): void {
-    this.jobs.add(job);
-    this.cold.put(coldKeys.hold(job), EMPTY);
+  add(job: number, nowMs: number): void {
+    if (this.jobs.has(job)) return;
+    this.jobs.set(job, nowMs);
+    this.cold.put(coldKeys.hold(job), utf8Bytes(String(nowMs)));
+  }
+
+  restore(job: number, value: Uint8Array): void {
+    this.jobs.set(job, Number(utf8Text(value)));
   }
 
   /** Returns whether the job was on hold. */

@@ -15,7 +15,7 @@ import { findDeleted } from "../tables/deletedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 
-export function offeredActions(state: State, jobId: string): OfferedActions {
+export function offeredActions(state: State, jobId: string, wallMs = 0): OfferedActions {
   const { jobs, live, everyNode } = state;
   const job = findJob(state, jobId);
   const letter = findDeadLetter(state, jobId);
@@ -24,7 +24,7 @@ export function offeredActions(state: State, jobId: string): OfferedActions {
   const isEditable = isActive && !everyNode.copies.has(job);
   const newest = jobs.liveHead[job || findDeleted(state, jobId)] as number;
   const offers = {
-    wake: isActive && canWake(state, job),
+    wake: isActive && canWake(state, job, Math.max(state.clockMs, wallMs)),
     redrive: letter !== undefined && redriveProblem(state, jobId, letter, "fresh") === undefined,
     put_aside: letter !== undefined,
     summarize: canSummarize(state, jobId),
