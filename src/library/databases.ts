@@ -35,8 +35,8 @@ export function isOrmPool(value: unknown): boolean {
 }
 
 /** Awaiting a query builder of Kysely or TypeORM doesn't run it. Connections and transactions can have an `execute` too. */
-export function isUnexecuted(value: unknown): boolean {
-  return isObject(value) && typeof value["execute"] === "function" && !has(value, "query") && !has(value, "transaction");
+export function isBuilder(value: unknown): boolean {
+  return isObject(value) && typeof value["execute"] === "function" && !["then", "query", "transaction"].some((name) => has(value, name));
 }
 
 export function sqlOn(connection: SqlConnection | SqliteDatabase): RunSql {

@@ -8,7 +8,7 @@ import { isObject } from "../base/values.ts";
 import { worthRetrying } from "../client/caller.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { JobChanges, ReplaceParameters, WireJob } from "./changes.ts";
-import { checkDatabase, isOrmPool, isUnexecuted, sqlOn, withSenderLock, type RunSql } from "./databases.ts";
+import { checkDatabase, isOrmPool, isBuilder, sqlOn, withSenderLock, type RunSql } from "./databases.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
 import { randomId, referenceOf } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
@@ -19,6 +19,7 @@ type Instructions = ReplaceParameters & { readonly if_exists?: string; readonly 
 /** `text` is null in a row that cancels a job and its dependants. `isFollowed` means that the job has a later row. */
 type Row = { readonly id: string; readonly jobId: string; readonly text: string | null; isFollowed: boolean };
 
+const UNEXECUTED = "your function returned a query builder, which inserts nothing unless you add .execute()";
 const ERROR_MAX_CHARS = 1_000;
 const FAILURES_PER_WARNING = 30;
 
@@ -42,8 +43,11 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
     const job = ascii(JSON.stringify({ ...fields, pawl }));
     const receipt = pawl.idempotency_key ?? outboxReceipt(link.system.wallMs());
     if (typeof transaction !== "function") await sqlOn(transaction)("INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", id, job);
-    else if (isUnexecuted(await transaction({ job_id: id, job }))) {
-      throw invalid("transaction", "your function returned a query builder, which inserts nothing until you add .execute()");
+    else {
+      const returned = transaction({ job_id: id, job });
+      // A builder doesn't show whether it has run. Refuse it only if the function neither waited for anything nor called `execute`.
+      if (isBuilder(returned) && !String(transaction).includes(".execute")) throw invalid("transaction", UNEXECUTED);
+      if (isBuilder(await returned)) link.warnOnce("builder", `outbox(): ${UNEXECUTED}`);
     }
     return { id, receipt };
   };

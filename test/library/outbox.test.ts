@@ -121,3 +121,21 @@ test("a builder that was never executed is refused, and a DataSource gets a warn
   await pawl.outbox(source).enqueue(note);
   assert.match(warnings.join(), /survive a rollback/);
 });
+
+test("a returned builder that may have been executed gets only a warning", async () => {
+  const { pawl, warnings } = new Scripted();
+  const builder = { execute: async () => undefined };
+  for (const insert of [async () => builder, () => (builder.execute(), builder)]) await pawl.outbox(insert).enqueue(defineJob("note"));
+  assert.match(warnings.join("\n"), /^.*query builder.*$/);
+});
+
+test("a writer whose clock is ahead doesn't wait forever for a cancelled job", async () => {
+  const { pawl, note } = await started();
+  const { id } = await pawl.enqueue(note, "a", { in: "1h" });
+  const receipt = `outbox-${pawl.now().getTime() + 5_000}`;
+  await pawl.cancel(id);
+  await pawl.advance("1d");
+  // The replicated clock moves only with a change.
+  await pawl.enqueue(note, "b");
+  assert.equal((await pawl.status({ id, receipt })).status, "cancelled");
+});

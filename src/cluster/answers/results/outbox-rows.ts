@@ -23,5 +23,7 @@ export function receiptOfRow(state: State, jobId: string, row: OutboxRow): Recei
   // A `set` brings back any job that has ended, and an `enqueue` only a cancelled one.
   const ended = findEnded(state, jobId);
   if (ended === undefined || (key === undefined && ended.status !== "cancelled")) return undefined;
+  // If the writer's clock is ahead, a later cancellation looks like an earlier one, so that wait must end.
+  if (ended.status === "cancelled" && ended.isOnHold !== true && !isRecent(state, row)) return undefined;
   return ended.endedAtMs < row.writtenAtMs || ended.isOnHold === true ? "unsent" : undefined;
 }
