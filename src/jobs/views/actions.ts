@@ -11,9 +11,10 @@ import { canWake } from "../apply/wake.ts";
 import { triggerRepeats } from "../repeats.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
+import { deletedRowOf } from "./show.ts";
 
 export function offeredActions(state: State, jobId: string, wallMs = 0): OfferedActions {
   const { jobs, live, everyNode } = state;
@@ -22,7 +23,8 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
   // A finished job can stay in the table for the sake of its dependents.
   const isActive = job !== 0 && !jobs.has(job, jobFlags.held);
   const isEditable = isActive && !everyNode.copies.has(job);
-  const newest = jobs.liveHead[job || findDeleted(state, jobId)] as number;
+  const ended = job === 0 ? findEnded(state, jobId) : undefined;
+  const newest = jobs.liveHead[ended === undefined ? job : deletedRowOf(state, ended)] as number;
   const offers = {
     wake: isActive && canWake(state, job, Math.max(state.clockMs, wallMs)),
     redrive: letter !== undefined && redriveProblem(state, jobId, letter, "fresh") === undefined,
