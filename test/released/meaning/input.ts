@@ -88,8 +88,9 @@ test("input keeps its meaning", async (t) => {
         if (was === undefined) continue;
         accepted++;
         const now = await read(current, text, index);
-        if (!isDeepStrictEqual(was, now))
-          changes.push(`${JSON.stringify(text)} was ${JSON.stringify(was)}, now ${JSON.stringify(now) ?? "refused"}`);
+        // If the release disagrees with itself, the text depends on the clock, like "in 2 hours".
+        if (isDeepStrictEqual(was, now) || !isDeepStrictEqual(was, await read(released, text, index))) continue;
+        changes.push(`${JSON.stringify(text)} was ${JSON.stringify(was)}, now ${JSON.stringify(now) ?? "refused"}`);
       }
       assert.ok(accepted >= 10, `the release accepted only ${accepted} of ${texts.length} texts`);
       assertNone(changes);
