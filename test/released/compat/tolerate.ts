@@ -4,9 +4,6 @@ import assert from "node:assert/strict";
 import { inspect } from "node:util";
 import { isTolerated } from "./tolerated.ts";
 
-// A tolerated line may be several helpers away from its assertion.
-Error.stackTraceLimit = 30;
-
 for (const name of ["ok", "equal", "notEqual", "deepEqual", "match", "doesNotMatch", "throws", "rejects"] as const) {
   const original = assert[name] as (...args: unknown[]) => unknown;
   const pass = (error: unknown): void => {
