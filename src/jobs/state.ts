@@ -185,6 +185,8 @@ export class State {
   readonly firstSpaces: FirstSpaces;
   /** Derived: schedules in use that count from the end of a run. */
   afterEndSchedules = 0;
+  /** Jobs whose last scheduled time this entry has recorded ahead of a pause. Not state. */
+  readonly pausing: number[] = [];
   /** Who asked for the change that is being applied. Not state. */
   changedBy: string | undefined;
   appliedBy: AppliedBy | undefined;

@@ -107,3 +107,10 @@ for (const overlap of ["allow", "skip", "queue"] as const) {
     assert.deepEqual(started, [1, 2, 3]);
   });
 }
+
+test("H9b: a schedule whose last time is waiting can be paused, and finishes when it is resumed", () => {
+  const schedule = { kind: "any", of: [hourly], endMs: NOON + 2 * HOUR + SECOND } as JobSpec["schedule"];
+  const play = pauseAndRelease(held(spec(schedule)));
+  assert.equal(play.ask(resume), "resumed");
+  assert.deepEqual([play.endings, play.restarted().state.jobs.pool.count], [["missed: paused"], 0]);
+});

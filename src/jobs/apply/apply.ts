@@ -23,7 +23,7 @@ import { applyAside, applyMute, applyRedrive } from "./applyfailures.ts";
 import { applyManageBegin, applyManageStep, withManager } from "./applymanaged.ts";
 import { applyStoreSteps } from "./applysteps.ts";
 import { applySave } from "./checkpoints.ts";
-import { goOnTelling } from "./executions.ts";
+import { goOnTelling, leaveIfDone } from "./executions.ts";
 import { recoverMessages } from "./alert-messages.ts";
 import { applyBegin, applyFinish, applyStep } from "./applyoperations.ts";
 import { applyRestored } from "./applyrestored.ts";
@@ -100,6 +100,8 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   state.links.budget = limits.dependantsPerEntryMax;
   const replies: (Reply | undefined)[] = [];
   for (const { kind, body, length } of commandsOf(data)) replies.push(applyCommand(state, index, kind, body, length));
+  // If the pause was stale, the job finishes after all.
+  if (state.pausing.length > 0) for (const job of state.pausing.splice(0)) if (state.jobs.pool.has(job)) leaveIfDone(state, job);
   if (state.everyNode.redriven.length > 0) copier.noteRedriven(state);
   endParents(state);
   state.live.bySession.forget();

@@ -186,7 +186,13 @@ function applyUnrun(state: State, item: PlanCursor, how: Ending, reason: string)
   if (coversSkip(state, item) || skipped(state, item)) return;
   const about = advance(state, item.job, item.toMs, item.nextDueMs);
   noteUnsent(state, item.job, about?.news, `${how} (${reason})`);
+  // The job must not finish before the pause that follows in this entry, which would then be refused (H9b).
+  const awaitsPause = item.type === planType.paused && item.nextDueMs === 0;
+  if (awaitsPause) state.jobs.mark(item.job, jobFlags.paused, true);
   recordUnrun(state, item.job, ending[how], item.atMs, item.toMs, item.count, reason);
+  if (!awaitsPause) return;
+  state.jobs.mark(item.job, jobFlags.paused, false);
+  state.pausing.push(item.job);
 }
 
 function applyStart(state: State, item: PlanCursor): void {
