@@ -488,3 +488,17 @@ test("H4f: a namespace's many runs hold up only its own bulk triggers", async ()
   cluster.begin({ action: "trigger", select: { namespace: "hooks" } });
   assert.equal(await cluster.step(), undefined);
 });
+
+test("a deletion and its dry run both leave out a failed job that is kept only for its dependent", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.entry([{ kind: "raiseVersion", to: introducedIn.groupActions }]);
+  machine.create("job-a", spec({ kind: "at", atMs: NOON }), NOON);
+  machine.create("job-b", spec({ kind: "after", upstreams: [{ jobId: "job-a", on: "success" }] }), 0);
+  machine.fire("job-a", 0);
+  endExecution(machine.state, machine.only("job-a"), endings.indexOf("failed"), NOON, "broken");
+  const request = { action: "cancel", select: { prefix: "job-" } } as const;
+  const dry = await cluster.finish(cluster.begin({ ...request, isDry: true }));
+  const { done, refused } = await cluster.finish(cluster.begin(request));
+  assert.deepEqual([dry.done, dry.refused, done, refused], [1, 0, 1, 0]);
+});

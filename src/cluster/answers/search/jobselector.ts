@@ -75,6 +75,8 @@ export class JobSelector {
     if (this.state.classOf(job).spec.namespace === SYSTEM_NAMESPACE) return false;
     if (action === "wake" && !hasWait(this.state, job, selectedWait(this.operation.select))) return false;
     if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
+    // A finished job that is kept for its dependents leaves the table with the last of them, before its own turn.
+    if (this.deletionOrder !== undefined && jobs.has(job, jobFlags.held)) return false;
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     if (isLeftOut(this.state, this.operation, job)) return false;
