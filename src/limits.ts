@@ -467,7 +467,7 @@ export const limits = {
   tokenMinChars: 16,
   /** A token that could be found in fewer tries than this many bits stand for is named. */
   tokenStrongBits: 128,
-  /** Where the limit on open files is unknown. Elsewhere it is half of that limit, up to connectionsRaisedMax. */
+  /** The least. It rises to half of the limit on open files, where that is known, up to connectionsRaisedMax. */
   connectionsMax: 1024,
   connectionsRaisedMax: 8_192,
   /** Further places, which requests in progress can't take. */

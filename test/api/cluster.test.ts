@@ -221,6 +221,7 @@ test("what is answered is what the document promises", async () => {
   }
   await ask(api, "POST", "/api/v1/jobs", { job_id: "after", job_type: "noop", depends_on: [{ job_id: "cron" }], keep_result: true });
   await ask(api, "POST", "/api/v1/jobs", { job_id: "alert", job_type: "noop", alert: { on: ["failed"], match: { job_id: "a*" } } });
+  await ask(api, "POST", "/api/v1/jobs", { job_id: "default:noop:x:0", job_type: "noop", schedule: { every: "PT1H" } });
   backend.graph = {
     nodes: [{ jobId: "cron", status: "scheduled", runningCount: 0 }],
     edges: [{ from: "cron", to: "after", on: "success", isMet: true }],
@@ -242,7 +243,7 @@ test("what is answered is what the document promises", async () => {
     const ids = row.path.endsWith("{job_id}") ? ["every", "cron", "at", "after", "alert"] : ["cron"];
     const urls = ids.map((id) => row.path.replace("{job_id}", id));
     for (const url of urls) {
-      const own = url.replace(/\{(\w+)\}/g, (_, name: string) => String(named[name]));
+      const own = url.replace(/\{(\w+)\}/g, (_, name: string) => String(named[name])).replace(/job-groups$/, "$&?job_type=noop&key=x");
       const answer = await ask(api, "GET", own, undefined, json);
       assert.equal(answer.statusCode, 200, url);
       if (row.answers[200] === undefined || row.path === "/metrics") continue;

@@ -222,10 +222,15 @@ test("requests in progress leave room for a probe, and a wait holds its place on
 });
 
 test("the connection limit follows the limit on open files", () => {
-  const texts = ["", "Max open files   4096   4096   files", "Max open files   65536   65536   files"];
+  const texts = [
+    "",
+    "Max open files   1024   1024   files",
+    "Max open files   4096   4096   files",
+    "Max open files   65536   65536   files",
+  ];
   assert.deepEqual(
     texts.map((text) => connectionLimit(text) - limits.connectionsSpare),
-    [1_024, 2_048, 8_192],
+    [1_024, 1_024, 2_048, 8_192],
   );
 });
 

@@ -15,6 +15,7 @@ async function withoutMajority(): Promise<Face & { readonly pathOf: (template: s
   const { api, backend } = own;
   backend.vault.take(["k".repeat(43)]);
   await ask(api, "POST", "/api/v1/jobs", { job_id: "x", job_type: "noop", schedule: { every: "PT1H" } });
+  await ask(api, "POST", "/api/v1/jobs", { job_id: "default:noop:x:0", job_type: "noop", schedule: { every: "PT1H" } });
   await ask(api, "POST", "/api/v1/users", { name: "x" });
   await ask(api, "PUT", "/api/v1/secrets/x", { value: "a value of some length" });
   await ask(api, "PUT", "/api/v1/queues/x", { weight: 2 });
@@ -30,6 +31,7 @@ async function withoutMajority(): Promise<Face & { readonly pathOf: (template: s
   };
   const pathOf = (template: string): string => {
     return template
+      .replace(/job-groups$/, "$&?job_type=noop&key=x")
       .replace("{operation_id}", operation)
       .replace("{execution_id}", "c-1")
       .replace(/\{\w+\}/, "x");
@@ -52,7 +54,7 @@ test("every quorum read has a stale variant that reports its age", async () => {
     assert.equal(fresh.statusCode === 503, takesStale || path.endsWith("/result"), path);
     if (!takesStale) continue;
     assert.ok(fresh.json().detail.endsWith(HINT), path);
-    const stale = await ask(api, "GET", path + HINT);
+    const stale = await ask(api, "GET", path + (path.includes("?") ? HINT.replace("?", "&") : HINT));
     assert.deepEqual([stale.statusCode, stale.headers["pawl-staleness-ms"]], [200, "7"], `${path}: ${stale.body}`);
   }
 });

@@ -27,9 +27,7 @@ test("stored errors are reworded, and others are left alone", () => {
 
 test("apply still stores the texts that are reworded", () => {
   const folder = join(import.meta.dirname, "../../src/jobs/apply");
-  const source = readdirSync(folder)
-    .map((name) => readFileSync(join(folder, name), "utf8"))
-    .join("\n");
+  const source = [...readdirSync(folder), "../run-room.ts"].map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
   const templates = [...source.matchAll(/`([^`\n]+)`/g)].map(([, text = ""]) => text.replaceAll(/\$\{[^}]*\}/g, "1"));
   const texts = templates.flatMap((text) => [text, `depends_on: ${text}`, `schedule.calendar: ${text}`]);
   assert.deepEqual(

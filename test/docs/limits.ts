@@ -93,7 +93,7 @@ export const bounds: readonly Bound[] = [
   bound("changes queued at the leader", "proposalsWaitingMax", "overloaded"),
   bound("requests that wait for results, per node", "resultWaitsMax", SHARED),
   bound("jobs in those requests, per node", "resultJobsMax", SHARED),
-  bound("API connections per node, up to half of its open files (1,024 outside Linux)", "connectionsRaisedMax", {
+  bound("API connections per node, up to half of its open files (at least 1,024, and no more outside Linux)", "connectionsRaisedMax", {
     text: "the longest idle is closed; `overloaded` if all are in use",
   }),
   bound("event streams per node", "streamsMax", SHARED),

@@ -71,7 +71,7 @@ export type Model = Subject & {
   /** How many failures an alert must report, and how many of them it has had time to. */
   alerts: number;
   alertsSent: number;
-  /** Two runs could take the one free place, and the manual doesn't say which does. */
+  /** The manual doesn't say what happens here, such as which of two runs gets the one free place. The comparison ends. */
   isUndecided?: boolean;
 };
 

@@ -96,6 +96,8 @@ function set(model: Model, inMs: number): string {
   const { job } = model;
   const nextMs = isOneOff(model) ? model.nowMs + inMs : nextHourMs(model);
   if (job === undefined || (isGone(model) && ownRuns(model).length === 0)) {
+    // The manual says that the job waits for the attempt of the deleted job, but not whether it does for those of still earlier jobs.
+    model.isUndecided ||= model.runs.length > 0;
     create(model, nextMs);
     return "submitted";
   }

@@ -79,6 +79,7 @@ async function replayer(
     for (const name of sequence.splice(0, count)) {
       played.push(name);
       const expected = { reply: play(model, name), ...expectedViews(model) };
+      assert.ok(!model.isUndecided, "choose a seed for which the manual decides every move");
       const run = attemptEnds.includes(name) ? await api.executingRun() : undefined;
       const reply = await (run !== undefined || libraryCalls.includes(name)
         ? order(name, model.writes, run)

@@ -12,7 +12,7 @@ import type { ConnectionUse } from "../../net/connections.ts";
 export function connectionLimit(processLimits = orElse(() => readFileSync("/proc/self/limits", "utf8"), "")): number {
   const files = /^Max open files +(\d+)/m.exec(processLimits)?.[1];
   const clients = files === undefined ? limits.connectionsMax : Math.min(Math.floor(Number(files) / 2), limits.connectionsRaisedMax);
-  return clients + limits.connectionsSpare;
+  return Math.max(clients, limits.connectionsMax) + limits.connectionsSpare;
 }
 
 export function connectionMetrics({ open, busy, max, evicted }: ConnectionUse): string {

@@ -7,17 +7,17 @@ import { changes, reads } from "../endpoint.ts";
 import { pageLimit, read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { changedJob } from "../responses/change-result.ts";
-import { input, text } from "../../protocol/schema-parts.ts";
+import { consistency, input, text } from "../../protocol/schema-parts.ts";
 
 export function holdRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       ...reads("GET", `${PREFIX}/holds`, "jobs:read", "list"),
       summary: "Lists jobs that are on hold, up to the limit",
-      query: input({ limit: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })) }),
+      query: input({ consistency, limit: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })) }),
       answers: { 200: Type.Object({ job_ids: Type.Array(text) }) },
       handle: async ({ query, origin }) => {
-        const { answer, headers } = await read(backend, origin, { kind: "holds", limit: pageLimit(query.limit) });
+        const { answer, headers } = await read(backend, origin, { kind: "holds", limit: pageLimit(query.limit) }, query.consistency);
         return { body: { job_ids: answer.jobIds }, headers };
       },
     }),

@@ -13,8 +13,16 @@ import { jobFlags } from "../tables/jobtable.ts";
 import type { Edge } from "../tables/linkrows.ts";
 import { release } from "./dependencies.ts";
 
+/** A class, for the same reason as `noEnd`. */
+class DeletedEnd {
+  readonly ordinal = 0;
+  readonly ending = endings.indexOf("cancelled");
+  readonly from = unnumbered.from;
+  readonly to = unnumbered.to;
+}
+
 /** The outcome of a deleted item. It has no history record. */
-export const deletedEnd: End = { ordinal: 0, ending: endings.indexOf("cancelled"), ...unnumbered };
+export const deletedEnd: End = new DeletedEnd();
 
 /** Returns undefined if the job isn't the summary of any items. */
 export function itemsOf({ labels, schedule }: JobSpec): readonly UpstreamSpec[] | undefined {

@@ -242,12 +242,13 @@ class HoldsRoutes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
 
-    def list(self, *, limit: Optional[int] = None) -> types.HoldsListResponse:
+    def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
+            limit: Optional[int] = None) -> types.HoldsListResponse:
         """GET /api/v1/holds
 
         Lists jobs that are on hold, up to the limit
         """
-        call = Call("GET", "/api/v1/holds", query={"limit": limit})
+        call = Call("GET", "/api/v1/holds", query={"consistency": consistency, "limit": limit})
         return self._caller.json(call)
 
 
