@@ -22,6 +22,7 @@ export type Run = {
   readonly generation: number;
   /** A triggered run, or the redrive of one. */
   readonly isExtra: boolean;
+  readonly isRedrive?: boolean;
   payload: number;
   phase: "queued" | "running" | "overrunning" | "retrying" | "sleeping";
   /** When the phase ends by itself. Infinity if the run could start now. */
@@ -119,6 +120,8 @@ export function endRun(model: Model, run: Run, ending: Ending): void {
   if (!run.isExtra && run.lastBecause !== "replaced") job.outcome = { ending, payload: run.payload };
   if (!run.isExtra || ending !== "cancelled") job.ending = ending;
   if (ending === "cancelled" && runsOnce(model) && !run.isExtra && run.lastBecause !== "replaced") job.deadLetter = undefined;
+  // The summary has already run for the failure, and may or may not wait for a redrive.
+  model.isUndecided ||= model.kind === "group item" && ending === "cancelled" && job.deadLetter !== undefined && isFinished(model);
   if (job.isDeleted || ending === "cancelled") return;
   job.deadLetter = ending === "completed" ? undefined : { payload: run.payload, hasSteps: run.hasSteps, isExtra: run.isExtra };
   job.failuresInRow = undefined;

@@ -105,8 +105,11 @@ function set(model: Model, inMs: number): string {
   const reply = job.isDeleted ? "submitted" : "replaced";
   if (job.isDeleted || isFinished(model)) job.isPaused = false;
   if (isOneOff(model) || job.isDeleted) {
+    // A run that is due but hasn't started keeps its place in the queue.
+    const keepsPlace = inMs === 0 && !job.isPaused && ownRuns(model).some((run) => run.attempts === 0 && !run.isExtra && !run.isRedrive);
     retire(model, "replaced");
     Object.assign(job, { isDeleted: false, wasSet: true, nextMs, isDue: false, outcome: undefined });
+    if (keepsPlace) addRun(model, Object.assign(job, { nextMs: Infinity, payload: model.writes }));
   }
   update(job, model);
   return reply;
@@ -120,7 +123,7 @@ function redrive(model: Model, steps?: "resume" | "fresh"): string {
   if (isOneOff(model) && job.wasSet && (job.outcome === undefined || ownRuns(model).length > 0)) return "refused";
   job.deadLetter = undefined;
   if (!letter.isExtra) job.outcome = undefined;
-  addRun(model, job, { isExtra: letter.isExtra || !runsOnce(model), hasSteps: letter.hasSteps && steps === "resume" });
+  addRun(model, job, { isRedrive: true, isExtra: letter.isExtra || !runsOnce(model), hasSteps: letter.hasSteps && steps === "resume" });
   return "redriven";
 }
 

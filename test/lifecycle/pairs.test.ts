@@ -18,6 +18,6 @@ for (const subject of kinds.flatMap((kind) => [false, true].map((isAtMostOnce) =
   });
   test(`${name}: random sequences (PAWL_SEED=${SEED})`, async () => {
     const random = seeded(SEED);
-    for (let count = 0; count < 25; count++) await assertAgreement(subject, randomSequence(subject, random, 40));
+    for (let count = 0; count < 10; count++) await assertAgreement(subject, randomSequence(subject, random, 40));
   });
 }

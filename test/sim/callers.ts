@@ -374,7 +374,8 @@ export class Callers {
       if (change.kind === "release" || change.kind === "summarize" || change.kind === "wake_job") continue;
       const isDefinition = change.kind === "create" || change.kind === "update";
       const from = change.kind === "update" ? change.from?.revision : undefined;
-      const text = isDefinition ? { tag: key, from, paused: change.kind === "create" && change.spec.paused } : {};
+      const stopsRuns = change.kind === "cancel" && change.running === "cancel";
+      const text = isDefinition ? { tag: key, from, paused: change.kind === "create" && change.spec.paused } : { stopsRuns };
       this.history.add(change.jobId, { kind: change.kind, beganMs, endedMs, refused, who: key, ...text });
     }
   }

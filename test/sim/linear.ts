@@ -15,6 +15,8 @@ export type Call = {
   readonly paused?: boolean;
   /** Of an update: the revision that it was made from, and that the job must still have. */
   readonly from?: number | undefined;
+  /** A deletion that stops attempts also succeeds on a deleted job that still has one (H12b). */
+  readonly stopsRuns?: boolean;
   readonly beganMs: number;
   /** Infinity while nobody knows whether it happened. */
   readonly endedMs: number;
@@ -38,7 +40,7 @@ function after(state: State, call: Call, mayEnd: boolean): State | "impossible" 
     // An id whose job has ended by itself is free again.
     return !isThere || mayEnd ? { revision: 1, tag: call.tag ?? "", paused: call.paused ?? false, gone: false } : "impossible";
   }
-  if (!isThere) return "impossible";
+  if (!isThere) return state !== undefined && call.stopsRuns === true ? state : "impossible";
   switch (call.kind) {
     case "update":
       if (call.from !== undefined && call.from !== state.revision) return "impossible";
