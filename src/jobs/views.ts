@@ -248,6 +248,8 @@ export type QueueView = {
 };
 
 export type JobView = Remembered & Partial<OfferedActions> & {
+  /** The job was deleted, but that didn't cancel its last run. */
+  readonly hasOutcome?: boolean;
   readonly jobId: string;
   /** Log index of its creation. */
   readonly uid: number;

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { GROUP_LABEL } from "../../src/base/derived-ids.ts";
+import { KEPT } from "../../src/jobs/about.ts";
+import { endings } from "../../src/jobs/history.ts";
 import { at, NOON, spec } from "./machine.ts";
 import { RulePlay } from "./ruleplay.ts";
 import { batchOf } from "./upsertplay.ts";
@@ -31,4 +33,16 @@ test("summarizing doesn't reach a job that was created after the leader checked 
   const commands = play.commands({ kind: "summarize", jobId: "summary" });
   play.add("summary", summary);
   assert.deepEqual(play.machine.entry(commands), [{ kind: "stale" }]);
+});
+
+test("H33c: an item that completes after its deletion is still completed when the group is summarized again", () => {
+  const play = new RulePlay();
+  play.add("item", item);
+  play.add("summary", summary);
+  play.tick();
+  play.ask({ kind: "cancel", jobId: "item", running: "leave" });
+  play.pass(0);
+  assert.equal(play.ask({ kind: "summarize", jobId: "summary" }), "summarizing");
+  const [edge] = play.restarted().state.links.edgesOf(play.machine.job("summary"));
+  assert.deepEqual([edge?.ends[0]?.ordinal, edge?.ends[0]?.ending], [1, endings.indexOf("completed") + KEPT]);
 });

@@ -28,7 +28,7 @@ export function jobGroupRoutes(backend: Backend): readonly Route[] {
       handle: async (call) => {
         const { items, summary, headers } = await findGroup(backend, call, call.query, call.query.consistency);
         const counts: Record<string, number> = {};
-        for (const { status } of items) counts[status] = (counts[status] ?? 0) + 1;
+        for (const { status } of items.map(presentMember)) counts[status] = (counts[status] ?? 0) + 1;
         return { body: { counts, items: items.map(presentMember), summary: summary ? presentMember(summary) : null }, headers };
       },
     }),
@@ -57,8 +57,12 @@ export function jobGroupRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-function presentMember({ jobId, status, execution }: JobView): schemas.JobGroupStatus["items"][number] {
-  return { job_id: jobId, status, ...(execution?.error && { error: execution.error }) };
+function presentMember({ jobId, status, execution, hasOutcome }: JobView): schemas.JobGroupStatus["items"][number] {
+  return {
+    job_id: jobId,
+    status: hasOutcome && execution ? execution.status : status,
+    ...(execution?.error && { error: execution.error }),
+  };
 }
 
 async function findGroup(backend: Backend, call: Requested, name: schemas.JobGroupName, consistency?: Consistency): Promise<Group> {

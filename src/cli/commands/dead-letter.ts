@@ -165,6 +165,9 @@ function checkTargets(ids: readonly string[], options: TargetOptions): void {
 
 async function setAside(ids: readonly string[], options: AsideOptions, context: Context): Promise<void> {
   checkTargets(ids, options);
+  // An unset shell variable must not widen the selection, because setting aside can't be undone.
+  const empty = (["error", "prefix", "namespace"] as const).find((name) => options[name] === "");
+  if (empty !== undefined) throw new PawlError("invalid", `--${empty} is empty; give it a value, or leave it out`);
   const { deadLetters } = context.connect(options);
   const [only, second] = ids;
   if (only !== undefined && second === undefined && !options.dryRun)

@@ -45,7 +45,7 @@ import { holdInterval, startInterval } from "./afterend.ts";
 import { forgetDeleted } from "../tables/deletedrows.ts";
 import { changeKind, closeLog } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
-import { leaveGroup } from "./group-items.ts";
+import { endingAfterDeletion, leaveGroup } from "./group-items.ts";
 import { countLostNode } from "./failing.ts";
 import { isSuspect } from "../suspects.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
@@ -473,10 +473,11 @@ export function retire(state: State, job: number, status: string, definition: De
 }
 
 /** What ended after a job was deleted belongs to what GET answers for it, unless its id was used again. */
-function completeEnded(state: State, { jobId, uid }: Definition, ordinal: number): void {
+function completeEnded(state: State, job: number, { jobId, uid }: Definition, ordinal: number): void {
   const ended = findEnded(state, jobId);
   if (!ended || ended.ordinal === ordinal || decodeDefinition(ended.definition).uid !== uid) return;
-  changeEnded(state, jobId, ended, { ...ended, endedAtMs: state.clockMs, ordinal });
+  const lastEnding = endingAfterDeletion(state, job) ?? ended.lastEnding;
+  changeEnded(state, jobId, ended, { ...ended, endedAtMs: state.clockMs, ordinal, lastEnding });
 }
 
 function freeJob(state: State, job: number, definition: Definition): void {
@@ -494,7 +495,7 @@ function freeJob(state: State, job: number, definition: Definition): void {
   } else if (newest !== 0 && !isNamed) {
     state.cold[isBack ? "put" : "add"](coldKeys.left(job, newest), encodeLeft({ leftAtMs: state.clockMs, jobId }));
   }
-  if (jobs.has(job, jobFlags.deleted)) completeEnded(state, definition, newest);
+  if (jobs.has(job, jobFlags.deleted)) completeEnded(state, job, definition, newest);
   if (jobs.has(job, jobFlags.deleted)) forgetDeleted(state, jobId, job);
   state.timers.disarm(job);
   releasePolicies(state, job);

@@ -55,3 +55,10 @@ export function leaveGroup(state: State, item: number, end: End): void {
   links.forgetTelling(item);
   jobs.mark(item, jobFlags.followed, false);
 }
+
+/** How a deleted one-off job's attempt ended, unless as cancelled. Its group still reports that outcome. */
+export function endingAfterDeletion(state: State, job: number): number | undefined {
+  const ending = state.jobs.lastEnding(job);
+  const isOneOff = state.jobs.has(job, jobFlags.oneShot) && state.classOf(job).spec.everyNode !== true;
+  return isOneOff && ending !== deletedEnd.ending && supports(state, "groupActions") ? ending : undefined;
+}

@@ -87,7 +87,8 @@ function edgeToItem(state: State, jobId: string, namespace: string): Edge | unde
   const spec = definition && specOf(definition);
   if (spec?.namespace !== namespace || spec.schedule.kind !== "at" || spec.class.everyNode === true) return undefined;
   if (job !== 0 && (jobs.liveCount[job] !== 0 || !isOver(state, job))) return { upstream: job, on: COMPLETION, ends: noEnds };
-  if (job === 0 && ended?.status === "cancelled") return { upstream: 0, on: COMPLETION, ends: [deletedEnd] };
+  if (job === 0 && ended?.status === "cancelled" && ended.lastEnding === undefined)
+    return { upstream: 0, on: COMPLETION, ends: [deletedEnd] };
   const [ordinal, ending] =
     job === 0 && ended !== undefined
       ? lastEnd(state, jobId, ended.ordinal, lastEndingOf(ended))

@@ -82,6 +82,7 @@ export function showEnded(state: State, ended: Ended, last: HistoryRow | undefin
     revision: ended.revision,
     runningCount: row === 0 ? 0 : (state.jobs.liveCount[row] as number),
     endedAtMs: ended.endedAtMs,
+    ...(ended.status === "cancelled" && ended.lastEnding !== undefined && { hasOutcome: true }),
     execution: last ? showRecord(state, last, definition.jobId) : undefined,
   };
 }
