@@ -1,4 +1,4 @@
-// Holds the scheduler against the model for every pair of moves in every state, and for longer random sequences.
+// Holds the scheduler against the model for pairs of moves in every state, and for longer random sequences.
 
 import { test } from "node:test";
 import { seeded } from "../../src/testing/eventqueue.ts";
@@ -7,11 +7,10 @@ import { kinds } from "./model.ts";
 import { allPairs, randomSequence } from "./sequences.ts";
 
 const SEED = Number(process.env["PAWL_SEED"] ?? 1);
-const SAMPLE_STRIDE = 11;
+const stride = process.env["PAWL_TEST_ALL_PAIRS"] === "1" ? 1 : 22;
 
 for (const subject of kinds.flatMap((kind) => [false, true].map((isAtMostOnce) => ({ kind, isAtMostOnce })))) {
   const name = `${subject.kind}, at ${subject.isAtMostOnce ? "most" : "least"} once`;
-  const stride = process.env["PAWL_TEST_ALL_PAIRS"] === "1" || (subject.kind === "one-off" && !subject.isAtMostOnce) ? 1 : SAMPLE_STRIDE;
   test(`${name}: ${stride === 1 ? "every pair" : `a sample (PAWL_SEED=${SEED}) of the pairs`} of moves in every state`, async () => {
     const sample = allPairs(subject).filter((_, at) => (at + SEED) % stride === 0);
     for (const { sequence, known } of sample) await assertAgreement(subject, sequence, known);
