@@ -13,14 +13,14 @@ handlers = {}
 
 @pawl.define_job(TYPE, queue=TYPE, **policy)
 async def job(payload: int, attempt: pawl.Attempt) -> str:
-    print(json.dumps({"call": f"payload {payload}, attempt {attempt.attempt}"}))
+    print(json.dumps({"call": f"payload {payload}, attempt {attempt.number}"}))
     handlers[attempt.execution_id] = asyncio.get_running_loop().create_future()
     how = await handlers[attempt.execution_id]
     if how == "throw":
         raise RuntimeError("broken")
     if how == "step and sleep":
-        await attempt.step_async(f"step {attempt.execution_id} {attempt.attempt}", lambda: attempt.attempt)
-        await attempt.sleep_async(f"sleep {attempt.execution_id} {attempt.attempt}", "1h")
+        await attempt.step_async(f"step {attempt.execution_id} {attempt.number}", lambda: attempt.number)
+        await attempt.sleep_async(f"sleep {attempt.execution_id} {attempt.number}", "1h")
     return f"payload {payload}"
 
 
