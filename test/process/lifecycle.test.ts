@@ -110,7 +110,7 @@ test(`both libraries agree with the model, through a failover (PAWL_SEED=${SEED}
     ),
   );
   await Promise.all(replays.map((replay) => replay(MOVES / 2)));
-  const { leader } = await sender(cluster)("GET", "/cluster");
+  const { leader_id: leader } = await sender(cluster)("GET", "/cluster");
   assert.equal((await cluster.nodes.find(({ id }) => id === leader)?.kill("SIGKILL"))?.signal, "SIGKILL");
   await Promise.all(replays.map((replay) => replay(MOVES / 2)));
 });
