@@ -37,6 +37,8 @@ export type Health = {
   readonly isStarting?: boolean | undefined;
   /** It has once known all that the cluster knew: whom it does not know since then is unknown. */
   readonly wasReady?: boolean | undefined;
+  /** Clients are better off elsewhere: it knows no leader, or is stopping. A busy member is often briefly not ready, and keeps them. */
+  readonly isUnavailable?: boolean | undefined;
 };
 
 export type Member = { readonly selfId: string; readonly clusterName: string; readonly version: string };

@@ -294,8 +294,8 @@ function guard(app: FastifyInstance, access: Access, backend: Backend): void {
     reply.header("x-content-type-options", "nosniff").header("cache-control", "no-store");
     const route = routeOf(request);
     if (route?.permission === "public" && !route.change) return;
-    const { ready, isStarting } = backend.health();
-    if (!ready) closeAfter(reply);
+    const { isUnavailable, isStarting } = backend.health();
+    if (isUnavailable === true) closeAfter(reply);
     if (isStarting === true) {
       throw starting(selfId);
     }

@@ -51,7 +51,7 @@ type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (erro
 export type CoreThread = Pick<Worker, "postMessage" | "terminate"> & Pick<EventEmitter, "on">;
 
 type SentChunk = { readonly bytes: Uint8Array | undefined };
-type Standing = { readonly ready: boolean; readonly reason: string };
+type Standing = { readonly ready: boolean; readonly reason: string; readonly leader?: string | undefined };
 
 export type BackendParts = {
   readonly executors: ReadonlyMap<string, Executor>;
@@ -176,7 +176,7 @@ export class CoreLink {
       case "find_logs":
         return void this.tellLogs(message);
       case "standing":
-        this.standing = { ready: message.ready, reason: message.reason };
+        this.standing = message;
         this.wasReady ||= message.ready;
         return;
       case "workers":
@@ -272,6 +272,7 @@ export class CoreLink {
         reason: this.stopping ? "stopping" : this.standing.reason,
         isStarting: !this.isOpen && !this.ended,
         wasReady: this.wasReady,
+        isUnavailable: this.standing.leader === undefined || this.stopping,
       }),
       metrics: async () => (await this.coreMetrics()) + (await faceMetrics()),
       loginState: () => this.logins,

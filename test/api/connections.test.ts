@@ -234,9 +234,10 @@ test("the connection limit follows the limit on open files", () => {
   );
 });
 
-test("a member that isn't ready closes each connection after its response", async () => {
+test("a member without a leader closes each connection after its response, and one that is only behind doesn't", async () => {
   const { api, backend } = await face();
-  assert.notEqual((await inject(api, "GET", "/api/v1/jobs")).headers.connection, "close");
   backend.healthNow = { live: true, ready: false };
+  assert.notEqual((await inject(api, "GET", "/api/v1/jobs")).headers.connection, "close");
+  backend.healthNow = { live: true, ready: false, isUnavailable: true };
   assert.equal((await inject(api, "GET", "/api/v1/jobs")).headers.connection, "close");
 });
