@@ -2,9 +2,14 @@
 // priority.
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { Passwords } from "../../src/api/access/passwords.ts";
+import { temporaryFolder } from "../support/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 
 const IDLE = "5";
 
@@ -16,6 +21,20 @@ function classes(): string[] {
     .map((stat) => stat.split(") ")[1]?.split(" ")[38] ?? "")
     .sort();
 }
+
+test("passwords are hashed in a process that already runs at a low priority, and never above it", async (t) => {
+  if (!requires(t, linux)) return;
+  const program = `
+    import { readdirSync } from "node:fs";
+    import { getPriority, setPriority } from "node:os";
+    import { Passwords } from ${JSON.stringify(import.meta.resolve("../../src/api/access/passwords.ts"))};
+    setPriority(10);
+    await new Passwords({}).isRight("some words that fit", undefined);
+    console.log(Math.max(...readdirSync("/proc/self/task").map((thread) => getPriority(Number(thread)))));`;
+  const file = join(temporaryFolder(t), "hash.mjs");
+  writeFileSync(file, program);
+  assert.equal((await promisify(execFile)(process.execPath, [file])).stdout, "15\n");
+});
 
 test("a lone password is hashed promptly, and concurrent ones at idle priority (S4)", async (t) => {
   const waits = new Set<() => void>();

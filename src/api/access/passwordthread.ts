@@ -4,7 +4,7 @@
 import { execFileSync } from "node:child_process";
 import { scryptSync } from "node:crypto";
 import { readlinkSync } from "node:fs";
-import { setPriority } from "node:os";
+import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 
 export type HashRequest = {
@@ -28,7 +28,7 @@ const NICEST = 19;
 const GUESSES_MIN = 1e6;
 
 // On Linux this affects only the current thread, and lowering a priority needs no privileges.
-if (process.platform === "linux") setPriority(0, NICE);
+if (process.platform === "linux") setPriority(0, Math.min(getPriority(0) + NICE, NICEST));
 if (process.platform === "linux" && (workerData as HashPriority) === "left_over") setIdlePriority();
 
 /** Sets SCHED_IDLE through chrt, since Node has no API for it. Unlike nice, it makes this thread yield the CPU immediately. */
