@@ -67,7 +67,8 @@ function build() {
   const fresh = at(`dist.${process.pid}`);
   rmSync(fresh, { recursive: true, force: true });
   mkdirSync(fresh);
-  run(compiler, ["-p", at("tsconfig.json"), "--outDir", fresh], "the compiler");
+  // Checking types takes four times as long as compiling, so `npm run check` and CI do that.
+  run(compiler, ["-p", at("tsconfig.json"), "--noCheck", "--outDir", fresh], "the compiler");
   run(process.execPath, [at("bin", "dashboard.mjs"), join(fresh, "dashboard")], "the build of the dashboard");
   run(process.execPath, [at("bin", "commonjs.mjs"), fresh], "the CommonJS build");
   cpSync(at("src", "base", "native"), join(fresh, "base", "native"), { recursive: true });
