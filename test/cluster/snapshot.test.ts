@@ -150,6 +150,17 @@ test("a receiver that takes minutes to check a copy is waited for, and so is the
   assert.deepEqual([pair.installed, pair.sender.endIndex], [[end], undefined]);
 });
 
+test("a receiver whose check hangs gives way to a member that waits", async () => {
+  const pair = new Pair(1);
+  pair.verified = new Promise(() => undefined);
+  for (const peer of ["b", "c"]) pair.sender.need(peer);
+  await pair.pass(limits.snapshotSilenceMaxMs);
+  assert.equal(pair.sender.progress?.peer, "b");
+  await pair.pass(limits.snapshotSilenceMaxMs / 2);
+  assert.deepEqual(pair.failures, ["b: its check of the snapshot is overdue, and another member is waiting"]);
+  assert.equal(pair.sender.progress?.peer, "c");
+});
+
 test("54 who has lost what it had gets another copy from its beginning", async () => {
   const pair = new Pair(1);
   pair.sender.need("b");

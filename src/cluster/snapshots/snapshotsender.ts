@@ -29,6 +29,7 @@ export type SenderIo = {
 };
 
 const BEHIND_MAX = 4;
+const CHECK_TIMES_MAX = 4;
 
 type Sending = {
   readonly peer: string;
@@ -42,9 +43,17 @@ type Sending = {
   making: boolean;
   /** How often in a row the receiver wanted what it should have. */
   behind: number;
+  readonly begunAtMs: number;
+  /** When the receiver last stored a chunk. */
+  storedAtMs: number;
   heardAtMs: number;
   sentAtMs: number;
 };
+
+/** A receiver still answers while its check hangs. Checking a copy takes about as long as storing it. */
+function isCheckOverdue({ begunAtMs, storedAtMs }: Sending, nowMs: number): boolean {
+  return nowMs - storedAtMs > limits.snapshotSilenceMaxMs + CHECK_TIMES_MAX * (storedAtMs - begunAtMs);
+}
 
 export class SnapshotSender {
   private readonly io: SenderIo;
@@ -79,6 +88,9 @@ export class SnapshotSender {
     const { sending: before } = this;
     const isDown = before !== undefined && nowMs - before.heardAtMs > limits.memberSilentMs && !isUp(before.peer);
     if (isDown && this.waiting.some(isUp)) this.end(before, "it doesn't answer, and another member is waiting");
+    else if (before?.complete === true && isCheckOverdue(before, nowMs) && this.waiting.some(isUp)) {
+      this.end(before, "its check of the snapshot is overdue, and another member is waiting");
+    }
     this.sending ??= this.begin(nowMs, isUp);
     const { sending } = this;
     if (sending === undefined) return;
@@ -94,7 +106,7 @@ export class SnapshotSender {
     if (peer === undefined) return undefined;
     const copy = `${this.prefix}.${++this.copies}`;
     const source = this.io.begin(copy);
-    const times = { heardAtMs: nowMs, sentAtMs: Number.NEGATIVE_INFINITY };
+    const times = { begunAtMs: nowMs, storedAtMs: nowMs, heardAtMs: nowMs, sentAtMs: Number.NEGATIVE_INFINITY };
     return { peer, copy, source, number: -1, chunk: undefined, complete: false, making: false, behind: 0, ...times };
   }
 
@@ -117,6 +129,7 @@ export class SnapshotSender {
   private make(sending: Sending): void {
     if (sending.making || sending.complete) return;
     sending.making = true;
+    sending.storedAtMs = sending.heardAtMs;
     sending.source.next().then(
       (chunk) => {
         if (this.sending !== sending) return;
