@@ -69,6 +69,15 @@ test("a cold row is read once, and anew after it was changed or removed, also be
   assert.equal(cold.get("a"), undefined);
 });
 
+test("a missing row is looked for once, and found when a checkpoint has stored it", () => {
+  const kv = new CountingKv();
+  const cold = new ColdRows(kv);
+  assert.deepEqual([cold.get("a"), cold.get("a"), kv.gets], [undefined, undefined, 1]);
+  cold.add("a", bytes(3, 1));
+  checkpoint(kv, cold);
+  assert.deepEqual(cold.get("a"), bytes(3, 1));
+});
+
 test("a row that is added is not looked for, and counts as any other (X5)", () => {
   const kv = new CountingKv();
   const [cold, other] = [new ColdRows(kv), new ColdRows(new CountingKv())];

@@ -65,6 +65,8 @@ export class ColdRows {
   private frozen = new Changes();
   /** Read lately and not changed since: a one-shot's definition is read when it starts and when it ends, in one row with others. */
   private readonly recent = new Kept<string, StoredRow>(limits.recentRowsMaxBytes, ({ row }) => Math.max(row.length, RECENT_ROW_BYTES));
+  /** A new job's id is looked up twice in a row, and LevelDB answers misses by compacting. */
+  private lastMiss: string | undefined;
   /** Bytes of keys and values put since the last freeze; at least 1 for each change. */
   changedBytes = 0;
   /** Of the rows of the newest durable checkpoint, and of the one that is being written (X4). */
@@ -86,8 +88,9 @@ export class ColdRows {
     if (change !== undefined) return change?.slice();
     const recent = this.recent.get(key);
     if (recent !== undefined) return recent.row;
+    if (key === this.lastMiss) return undefined;
     const value = this.kv.get(PREFIX + key);
-    if (value === undefined) return undefined;
+    if (value === undefined) return void (this.lastMiss = key);
     const row = unsealed(STORE, PREFIX + key, value);
     if (often !== "once") this.recent.add(key, { row, seal: sealIn(value) });
     return row;
@@ -204,6 +207,7 @@ export class ColdRows {
     for (const row of this.frozen.added.rows()) release(row);
     this.dead.take(this.frozen.dead);
     this.frozen = new Changes();
+    this.lastMiss = undefined;
     this.sum = this.nextSum;
   }
 
