@@ -109,7 +109,7 @@ export class Replica {
     });
     this.bodies = new BodyKeeper({
       self: parts.id, raft: parts.raft, state: parts.state, store: parts.snapshots.history.bodies, system: parts.system,
-      space: parts.space, cold: parts.housekeeping.cold,
+      space: parts.space, cold: parts.housekeeping.cold, history: parts.snapshots.history,
       wake: () => this.wake(), failed: (error) => void (this.stopped || this.fail(error)),
       send: (to, message) => this.send(to, { kind: "bodies", message }),
       note: (message) => events.alarm(message),

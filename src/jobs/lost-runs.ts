@@ -2,32 +2,33 @@
 // an erasure can't tell which of them belong to its jobs, so it takes them all (H35h).
 
 import { supports } from "../base/state-versions.ts";
-import { decodeAbout, encodeAbout, type About } from "./about.ts";
+import { decodeAbout, encodeAbout } from "./about.ts";
+import { branchOf } from "./lineage.ts";
 import type { State } from "./state.ts";
 import { coldKeys } from "./tables/cold.ts";
 import { settingNames } from "./tables/settings.ts";
 
-type LostRuns = { readonly beforeMs: number; readonly lastSequence: number };
-
-/** Call this once a restore has set the clock, and before it ends any run. */
+/** Spares erasures a look at the runs that come after this restore. */
 export function noteLostRuns(state: State): void {
-  if (!supports(state, "erasures")) return;
-  const { cold, live, clockMs, lastSequence } = state;
-  state.settings.put(settingNames.lostRuns, JSON.stringify({ beforeMs: clockMs, lastSequence } satisfies LostRuns));
-  // These runs will get their records, so their details must not look older than the restore.
-  for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
-    const key = coldKeys.about(live.sequence[slot] as number);
-    const stored = cold.get(key);
-    if (stored !== undefined) cold.put(key, encodeAbout({ ...decodeAbout(stored), atMs: clockMs }));
-  }
+  if (supports(state, "erasures")) state.settings.put(settingNames.lostRuns, String(state.lastSequence));
 }
 
-/** Keeps what a redrive needs. Returns undefined if the run isn't lost, or has nothing to take. */
-export function withoutLostDetails({ settings }: State, key: string, about: About): About | undefined {
-  const noted = settings.get(settingNames.lostRuns);
-  if (noted === "") return undefined;
-  const { beforeMs, lastSequence } = JSON.parse(noted) as LostRuns;
-  if (about.atMs >= beforeMs || key > coldKeys.about(lastSequence)) return undefined;
-  const { result, inputs, timeline, failedStep, unread, aside, ...rest } = about;
-  return (result ?? inputs ?? timeline ?? failedStep ?? unread ?? aside) === undefined ? undefined : rest;
+/** The run whose details this row holds, if a restore may have taken its record. Only the history can tell whether it did. */
+export function possiblyLostRun(state: State, key: string, value: Uint8Array): number | undefined {
+  if (branchOf(state) === 0 || !key.startsWith(coldKeys.abouts)) return undefined;
+  if (key > coldKeys.about(Number(state.settings.get(settingNames.lostRuns) || state.lastSequence))) return undefined;
+  const sequence = Number.parseInt(key.slice(coldKeys.abouts.length), 16);
+  return state.live.find(sequence) === 0 && withoutDetails(value) !== undefined ? sequence : undefined;
+}
+
+export function scrubLostRun({ cold }: State, sequence: number): void {
+  const stored = cold.get(coldKeys.about(sequence));
+  const scrubbed = stored && withoutDetails(stored);
+  if (scrubbed !== undefined) cold.put(coldKeys.about(sequence), scrubbed);
+}
+
+/** Keeps what a redrive needs. Returns undefined if there is nothing to take. */
+function withoutDetails(value: Uint8Array): Uint8Array | undefined {
+  const { result, inputs, timeline, failedStep, unread, aside, ...rest } = decodeAbout(value);
+  return (result ?? inputs ?? timeline ?? failedStep ?? unread ?? aside) === undefined ? undefined : encodeAbout(rest);
 }

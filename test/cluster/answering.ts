@@ -9,7 +9,7 @@ export function historyOf({ history }: Machine): HistoryReader {
   return {
     record: (ordinal) => history[ordinal - 1],
     find: (sequence) => {
-      const row = history.find((each) => each.sequence === sequence);
+      const row = history.find((each) => each?.sequence === sequence);
       return row && { row };
     },
     scan: ({ beforeOrdinal = history.length + 1, limit }) => {

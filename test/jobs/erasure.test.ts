@@ -2,14 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
 import { encodeAbout } from "../../src/jobs/about.ts";
-import { scrubbedRow, sharedRows } from "../../src/jobs/apply/applyerasures.ts";
+import { sharedRows } from "../../src/jobs/apply/applyerasures.ts";
 import { BulkWriter, Bulk } from "../../src/jobs/bulk.ts";
 import type { ErasurePlan } from "../../src/jobs/erasure-commands.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { BLOCK_JOBS } from "../../src/jobs/tables/definitionrows.ts";
-import { coldOf, queriesOf } from "../cluster/answering.ts";
+import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
 import { HOUR, hourly } from "./machine.ts";
 
@@ -34,7 +35,9 @@ async function rowsWithSecret({ machine }: BodyPlay): Promise<string[]> {
 async function scrub({ machine }: BodyPlay): Promise<void> {
   for (const prefix of sharedRows) {
     const rows = await coldOf(machine).page({ gt: prefix, lt: `${prefix}~`, limit: 10_000 });
-    machine.entry([{ kind: "scrubRows", keys: rows.flatMap(([key, value]) => (scrubbedRow(machine.state, key, value) ? [key] : [])) }]);
+    const planned = planScrub(machine.state, historyOf(machine), rows);
+    assert.ok(planned);
+    machine.entry([{ kind: "scrubRows", ...planned }]);
   }
 }
 
@@ -137,22 +140,27 @@ function restore({ machine }: BodyPlay): void {
   machine.entry([{ kind: "restored", reason: "restore", clusterId: "r-new", atMs: machine.clockMs, catchUp: true, tokenFloor: 0 }]);
 }
 
-test("H35h: after a restore, an erasure takes the results of runs without a record, but nothing of a run that goes on", async () => {
-  const play = new BodyPlay();
-  const { machine } = play;
-  for (const jobId of ["a", "b"]) {
-    machine.create(jobId, play.specOf({ schedule: hourly }), machine.clockMs);
-    machine.fire(jobId, machine.clockMs + HOUR, jobId === "a" ? 1 : 0);
-  }
-  machine.result(machine.only("a"), "completed", 0, JSON.stringify(SECRET));
-  play.cancel("a");
-  const goesOn = coldKeys.about(machine.state.lastSequence);
-  machine.state.cold.put(goesOn, encodeAbout({ atMs: machine.clockMs, inputs: { user: SECRET } }));
-  restore(play);
-  erase(play, await planOf(play, "a"));
-  await scrub(play);
-  assert.deepEqual(await rowsWithSecret(play), [goesOn]);
-});
+for (const version of [4, 5]) {
+  test(`H35h: after a restore of state version ${version}, an erasure takes the results of runs without a record, and no others`, async () => {
+    const play = new BodyPlay(version);
+    const { machine } = play;
+    const details = ["a", "goes-on", "ends-later"].map((jobId) => {
+      machine.create(jobId, play.specOf({ schedule: hourly }), machine.clockMs);
+      machine.fire(jobId, machine.clockMs + HOUR, jobId === "a" ? 1 : 0);
+      const key = coldKeys.about(machine.state.lastSequence);
+      machine.state.cold.put(key, encodeAbout({ atMs: machine.clockMs, inputs: { user: SECRET } }));
+      return key;
+    });
+    machine.result(machine.only("a"), "completed", 0, JSON.stringify(SECRET));
+    play.cancel("a");
+    restore(play);
+    machine.entry([{ kind: "raiseVersion", to: 5 }]);
+    play.cancel("ends-later");
+    erase(play, await planOf(play, "a"));
+    await scrub(play);
+    assert.deepEqual(await rowsWithSecret(play), details.slice(1));
+  });
+}
 
 test("after a restore, a dead letter still tells its error, until it is erased", async () => {
   const play = new BodyPlay();

@@ -43,8 +43,13 @@ export const erasure: readonly Mutant[] = [
     put: "Math.min(...answers.values())",
   }),
   mutant("H35h", "a result from before a restore outlives its erasure", stateTest, {
-    file: "src/jobs/apply/applyrestored.ts",
-    find: '  if (command.reason === "restore") noteLostRuns(state);\n',
+    file: "src/jobs/apply/applyerasures.ts",
+    find: "  for (const sequence of lostRuns) scrubLostRun(state, sequence);\n",
     put: "",
+  }),
+  mutant("H35h", "an erasure takes the details of a run that ended after the restore", stateTest, {
+    file: "src/cluster/answers/erasure-plans.ts",
+    find: "doubtful.filter((sequence) => !hasRecord(history, sequence))",
+    put: "doubtful",
   }),
 ];

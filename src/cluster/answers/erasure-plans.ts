@@ -2,9 +2,10 @@
 
 import { hookId, hookNames } from "../../base/abilities.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { erasureProblem } from "../../jobs/apply/applyerasures.ts";
+import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
-import type { ErasedJob, ErasurePlan } from "../../jobs/erasure-commands.ts";
+import type { ErasedJob, ErasurePlan, Scrub } from "../../jobs/erasure-commands.ts";
+import { possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
@@ -91,6 +92,20 @@ async function planJob({ state, history, cold, read }: Sources, jobId: string, n
   const { revision, ordinal } = ended;
   const bodies = earlier.flatMap(({ body }) => (body === 0 ? [] : [body]));
   return { jobId, uid: decodeDefinition(ended.definition).uid, revision, ordinal, runs: [...runs.values()], earlier: bodies };
+}
+
+/** What an erasure takes from these rows. Returns undefined if this node must first fetch history. */
+export function planScrub(state: State, history: Pick<HistoryReader, "find">, rows: readonly [string, Uint8Array][]): Scrub | undefined {
+  const doubtful = rows.flatMap(([key, value]) => possiblyLostRun(state, key, value) ?? []);
+  if (doubtful.length > 0 && state.historySink.hole !== undefined) return undefined;
+  const keys = rows.filter(([key, value]) => scrubbedRow(state, key, value) !== undefined).map(([key]) => key);
+  return { keys, lostRuns: doubtful.filter((sequence) => !hasRecord(history, sequence)) };
+}
+
+function hasRecord(history: Pick<HistoryReader, "find">, sequence: number): boolean {
+  let found = history.find(sequence);
+  while (found !== undefined && "goOn" in found) found = history.find(sequence, found.goOn);
+  return found !== undefined;
 }
 
 async function rowsUnder(cold: ColdPages, prefix: string): Promise<[string, Uint8Array][]> {

@@ -3,11 +3,12 @@
 // - Confirmations aren't stored. A member that was resynced after it confirmed may have fetched the data again from one that hadn't wiped
 //   yet. So it takes two polls in a row that all members confirm.
 
-import { scrubbedRow, sharedRows } from "../../jobs/apply/applyerasures.ts";
+import { sharedRows } from "../../jobs/apply/applyerasures.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { ErasureView } from "../../jobs/erasure-commands.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
+import { planScrub } from "../answers/erasure-plans.ts";
 import type { BodyFrame } from "./frames.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
@@ -93,7 +94,7 @@ export class Erasing {
 
   /** Reads one page, and returns how long to pause. A proposal can be lost, so only a pass that finds nothing ends a range. */
   private async searchOn(lead: Lead): Promise<number> {
-    const { state, cold } = this.parts;
+    const { state, cold, history } = this.parts;
     const search = (this.search ??= this.dueSearch());
     if (search === undefined) return erasureLimits.pollMs;
     const [prefix] = search.prefixes;
@@ -104,9 +105,11 @@ export class Erasing {
     }
     const range = { gt: search.after || prefix, lt: `${prefix}\u007f`, limit: limits.forgetKeysMax, maxBytes: limits.agingPageBytes };
     const rows = await cold.page(range);
-    const keys = rows.filter(([key, value]) => scrubbedRow(state, key, value) !== undefined).map(([key]) => key);
-    if (keys.length > 0) lead.propose({ kind: "scrubRows", keys });
-    search.found += keys.length;
+    const scrub = planScrub(state, history, rows);
+    if (scrub === undefined) return erasureLimits.pollMs;
+    const found = scrub.keys.length + scrub.lostRuns.length;
+    if (found > 0) lead.propose({ kind: "scrubRows", ...scrub });
+    search.found += found;
     search.after = rows.at(-1)?.[0] ?? "";
     if (rows.length === 0 && search.found === 0) search.prefixes.shift();
     if (rows.length === 0) search.found = 0;

@@ -6,8 +6,8 @@ import { erasureLimits } from "../../limits/erasure.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { rowTerms } from "../bodies.ts";
 import { decodeDefinition, specOf, type Ended } from "../definition.ts";
-import type { Erase, ErasedJob } from "../erasure-commands.ts";
-import { withoutLostDetails } from "../lost-runs.ts";
+import type { Erase, ErasedJob, Scrub } from "../erasure-commands.ts";
+import { scrubLostRun } from "../lost-runs.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -129,9 +129,7 @@ export function scrubbedRow(state: State, key: string, value: Uint8Array): Uint8
   if (key.startsWith(coldKeys.definitionBlocks)) return withoutDeparted(state, key, value, (jobId) => state.erasures.hasJob(jobId));
   const about: About = decodeAbout(value);
   const events = about.news && state.erasures.scrubbed(about.news.events);
-  const withoutEvents = about.news && events && { ...about, news: { ...about.news, events } };
-  const scrubbed = withoutLostDetails(state, key, withoutEvents ?? about) ?? withoutEvents;
-  return scrubbed && encodeAbout(scrubbed);
+  return about.news && events && encodeAbout({ ...about, news: { ...about.news, events } });
 }
 
 function scrubRow(state: State, key: string): void {
@@ -141,7 +139,9 @@ function scrubRow(state: State, key: string): void {
 }
 
 export function applyScrubRows(state: State, body: ByteReader): void {
-  for (const key of JSON.parse(body.string()) as string[]) scrubRow(state, key);
+  const { keys, lostRuns } = JSON.parse(body.string()) as Scrub;
+  for (const key of keys) scrubRow(state, key);
+  for (const sequence of lostRuns) scrubLostRun(state, sequence);
 }
 
 export function applyBeginWipe({ erasures }: State, body: ByteReader, index: number): void {

@@ -38,7 +38,7 @@ export const settingNames = {
   branches: "branches",
   /** The value of the fencing token counter right after the last restore or recovery. */
   inheritedTokens: "inherited-tokens",
-  /** Which runs the last restore left without a record (lost-runs.ts). */
+  /** The last run that a restore may have left without a record (lost-runs.ts). */
   lostRuns: "lost-runs",
   /** Set when a restored cluster is paused after being active, to tell this pause from the pause that follows a restore (lineage.ts). */
   activeBranch: "active-branch",
