@@ -83,7 +83,7 @@ test("it enqueues where only web standards exist", async () => {
 const WORKER = `
 import { appendFileSync } from "node:fs";
 import { scheduler } from "node:timers/promises";
-import { connect, defineJob } from "pawl-jobs";
+import { connect, defineJob, defineWorkflow } from "pawl-jobs";
 
 async function runSteps(steps, file, { step, sleep, token }) {
   const values = [];
@@ -109,7 +109,15 @@ async function run({ file, checkpoint, sleep_ms = 0, error, value, steps, step_f
   return value;
 }
 const hook = ({ hook_file }, { key }) => appendFileSync(hook_file, key + "\\n");
-connect().work([defineJob("check", { run, onFailure: hook, onCancel: hook })]);
+const check = defineJob("check", { run, onFailure: hook, onCancel: hook });
+async function flow({ steps, step_file, topics, child }, ctx) {
+  if (steps !== undefined) return (await runSteps(steps, step_file, ctx))[0];
+  if (child !== undefined) return ctx.call("child", check, child);
+  const { topic } = await Promise.race(topics.map((name) => ctx.waitFor(name, { timeout: "1h" })));
+  await ctx.waitFor("go", { timeout: "1h" });
+  return topic;
+}
+connect().work([check, defineWorkflow("check-flow", { run: flow })]);
 `;
 
 test("a bundled worker passes `pawl worker check`", async () => {
@@ -119,4 +127,5 @@ test("a bundled worker passes `pawl worker check`", async () => {
   writeFileSync(join(project, "worker.mjs"), bundled(WORKER, { platform: "node", format: "esm", minify: true }));
   const check = new Pawl(["worker", "check", "--", process.execPath, join(project, "worker.mjs")]);
   assert.equal((await check.ended).code, 0, check.stdout + check.stderr);
+  assert.doesNotMatch(check.stdout, /^skip/m);
 });

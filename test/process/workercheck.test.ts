@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { workerCases } from "../../src/cli/worker-check/cases.ts";
 import { hookCases } from "../../src/cli/worker-check/hook-cases.ts";
 import { stepCases } from "../../src/cli/worker-check/step-cases.ts";
+import { workflowCases } from "../../src/cli/worker-check/workflow-cases.ts";
 import { ran, root } from "../support/processes.ts";
 
 const reference = join(root, "test", "support", "workers", "reference.mjs");
@@ -27,6 +28,9 @@ const mistakes: Readonly<Record<string, readonly [mistake: string, why: RegExp]>
   "ask-first": ["never-asks", /with `ask_first`/],
   "on-failure": ["ignores-type", /the hook ran the job's handler/],
   "on-cancel": ["own-key", /not its key/],
+  "step-retry": ["never-retries", /ran 1 times, not 2/],
+  race: ["ignores-order", /stored order/],
+  child: ["keeps-text", /JSON as text/],
 };
 
 test("the help lists the cases that the program runs", async () => {
@@ -43,9 +47,9 @@ test("pawl worker check", { concurrency: 2 }, async (t) => {
       const { code, stdout } = await ran(["worker", "check", "--", process.execPath, reference], 120_000);
       assert.deepEqual([code, stdout.match(/^pass /gm)?.length], [0, Object.keys(workerCases).length], stdout);
     }),
-    t.test("skips the cases for steps and hooks if the worker has none, unless they are asked for", async () => {
+    t.test("skips the cases for steps, hooks and workflows if the worker has none, unless they are asked for", async () => {
       const command = ["--", process.execPath, reference, "no-steps"];
-      const optional = Object.keys({ ...stepCases, ...hookCases });
+      const optional = Object.keys({ ...stepCases, ...hookCases, ...workflowCases });
       const others = Object.keys(workerCases).filter((name) => name !== "result" && !optional.includes(name));
       const { code, stdout } = await ran(["worker", "check", "--skip", others.join(), ...command], 120_000);
       assert.deepEqual([code, stdout.match(/(?<=^skip {2})[a-z-]+/gm)], [0, optional], stdout);

@@ -75,7 +75,24 @@ def hook(attempt):
         file.write(attempt.payload["execution_id"] + attempt.job_type.removeprefix("check") + "\n")
 
 
-worker = pawl.Worker()
+@pawl.define_job("check")
+def child(payload):
+    """Only names the type to call. The handler is registered below."""
+
+
+@pawl.define_workflow("check-flow")
+async def flow(payload, attempt):
+    if "steps" in payload:
+        return [value async for value in steps_async(attempt)][0]
+    if "child" in payload:
+        return await attempt.call_async("child", child, payload["child"])
+    waits = [asyncio.ensure_future(attempt.wait_for_async(topic, timeout="1h")) for topic in payload["topics"]]
+    (winner,), _ = await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+    await attempt.wait_for_async("go", timeout="1h")
+    return winner.result().topic
+
+
+worker = pawl.connect().worker([flow])
 worker.handler("check~onFailure")(hook)
 worker.handler("check~onCancel")(hook)
 worker.handler("check")(on_loop if sys.argv[1:] == ["async"] else in_thread)

@@ -105,9 +105,12 @@ Cases:
   ask-first      a run must ask before its first step, and is refused once *
   on-failure     a run fails, and its hook follows *
   on-cancel      a running job is cancelled, and its hook follows *
+  step-retry     a workflow's step fails on every try *
+  race           a workflow resumes after both signals of a race have come *
+  child          a workflow calls a job *
   killed-member  the leader is killed during a job
 
-* Skipped if the worker doesn't declare steps or that hook, unless you name it in --only.`;
+* Skipped if the worker doesn't declare steps, that hook or the workflow, unless you name it in --only.`;
 
 export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")

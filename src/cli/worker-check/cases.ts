@@ -4,6 +4,7 @@
 import { expect, type CaseHarness, type WorkerCase } from "./harness.ts";
 import { hookCases } from "./hook-cases.ts";
 import { stepCases } from "./step-cases.ts";
+import { workflowCases } from "./workflow-cases.ts";
 
 /** A payload that makes the job sleep for longer than any test case waits. */
 const LONG = { sleep_ms: 120_000 };
@@ -188,6 +189,7 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
 
   ...stepCases,
   ...hookCases,
+  ...workflowCases,
 
   async "killed-member"(harness) {
     const { client, nodes } = harness.setting;

@@ -34,6 +34,8 @@ export type CheckPayload = {
   readonly error?: string;
   readonly checkpoint?: unknown;
   readonly steps?: readonly { readonly name: string; readonly sleep_ms?: number; readonly error?: string }[];
+  readonly topics?: readonly string[];
+  readonly child?: object;
 };
 export type WorkerCase = (harness: CaseHarness, worker: WorkerUnderTest) => Promise<void>;
 
@@ -167,18 +169,22 @@ export class CaseHarness {
   async submit(suffix: string, payload: CheckPayload = {}, fields: Partial<NewJob> = {}): Promise<string> {
     const { client, system } = this.setting;
     const jobId = this.idOf(suffix);
-    const files = { file: this.fileOf(jobId), ...(payload.steps && { step_file: this.fileOf(jobId, "steps") }) };
-    const hasHooks = this.offeredTypes.some((type) => String(type).startsWith("check~on"));
     await client.jobs.submit({
       job_id: jobId,
       job_type: "check",
       schedule_time: new Date(system.wallMs()).toISOString(),
       placement: { tags: [this.name] },
       keep_result: true,
-      payload: { ...files, ...(hasHooks && { hook_file: this.fileOf(jobId, "hooks") }), value: jobId, sleep_ms: 0, ...payload },
+      payload: this.payloadOf(jobId, payload),
       ...fields,
     });
     return jobId;
+  }
+
+  payloadOf(jobId: string, payload: CheckPayload = {}): object {
+    const files = { file: this.fileOf(jobId), ...(payload.steps && { step_file: this.fileOf(jobId, "steps") }) };
+    const hasHooks = this.offeredTypes.some((type) => String(type).startsWith("check~on"));
+    return { ...files, ...(hasHooks && { hook_file: this.fileOf(jobId, "hooks") }), value: jobId, sleep_ms: 0, ...payload };
   }
 
   idOf(suffix: string): string {

@@ -13,6 +13,7 @@ import { LAST_CASE, workerCases } from "./cases.ts";
 import { CaseHarness, expect, NO_STEPS, type CheckSetup, type WorkerCase } from "./harness.ts";
 import { hookOfCase } from "./hook-cases.ts";
 import { stepCases } from "./step-cases.ts";
+import { WORKFLOW_TYPE, workflowCases } from "./workflow-cases.ts";
 
 export type WorkerCheckOptions = { readonly only?: string; readonly skip?: string; readonly json?: boolean | undefined };
 type CaseVerdict = {
@@ -54,14 +55,15 @@ export async function checkWorker(command: readonly string[], options: WorkerChe
   if (failed > 0) context.exit(exitCodes.refused);
 }
 
-function hookTypeOf(name: string): string | undefined {
+function neededTypeOf(name: string): string | undefined {
+  if (name in workflowCases) return abilityType(WORKFLOW_TYPE, "workflow");
   const hook = hookOfCase[name];
   return hook && abilityType("check", hook);
 }
 
 function skipReason(name: string): string {
-  const hookType = hookTypeOf(name);
-  return hookType === undefined ? `${NO_STEPS}, or ignores payload.steps` : `the worker doesn't offer the type ${hookType}`;
+  const neededType = neededTypeOf(name);
+  return neededType === undefined ? `${NO_STEPS}, or ignores payload.steps` : `the worker doesn't offer the type ${neededType}`;
 }
 
 function parseCases(list: string | undefined, flag: string): string[] | undefined {
@@ -92,27 +94,32 @@ async function withCluster(
 }
 
 /**
- * Starts the test cases concurrently. With `maySkip`, the first case that tests steps also detects whether the worker supports steps. The
- * other step cases wait for its verdict. If steps aren't supported, they are skipped without starting a worker process.
+ * Starts the test cases concurrently. With `maySkip`, the first case for steps or workflows also detects whether the worker supports them.
+ * The others of its group wait for its verdict, so that they can be skipped without starting a worker process.
  */
 function startCases(names: readonly string[], setting: CheckSetup, maySkip: boolean): [string, Promise<CaseVerdict | "skipped">][] {
-  let first: Promise<CaseVerdict | "skipped"> | undefined;
+  const firsts = new Map<object, Promise<CaseVerdict | "skipped">>();
   return names.map((name) => {
-    if (!maySkip || !(name in stepCases)) return [name, runCase(name, setting, maySkip && name in hookOfCase)];
-    if (first === undefined) return [name, (first = runCase(name, setting, true))];
-    return [name, first.then((verdict) => (verdict === "skipped" ? verdict : runCase(name, setting)))];
+    const group = [stepCases, workflowCases].find((cases) => name in cases);
+    if (!maySkip || group === undefined) return [name, runCase(name, setting, maySkip && name in hookOfCase)];
+    const first = firsts.get(group);
+    if (first !== undefined) return [name, first.then((verdict) => (verdict === "skipped" ? verdict : runCase(name, setting)))];
+    const running = runCase(name, setting, true);
+    firsts.set(group, running);
+    return [name, running];
   });
 }
 
 async function runCase(name: string, setting: CheckSetup, maySkip = false): Promise<CaseVerdict | "skipped"> {
   const harness = new CaseHarness(name, setting);
-  const hookType = hookTypeOf(name);
-  const isSupported = (): boolean => (hookType === undefined ? harness.declaresSteps : harness.offeredTypes.includes(hookType));
+  const neededType = neededTypeOf(name);
+  const isSupported = (): boolean => (neededType === undefined ? harness.declaresSteps : harness.offeredTypes.includes(neededType));
   try {
     const worker = await harness.open();
     if (name in stepCases) await harness.needSteps();
-    if (hookType !== undefined) expect(isSupported(), skipReason(name));
+    if (neededType !== undefined) expect(isSupported(), skipReason(name));
     else if (maySkip && (await harness.ignoresSteps())) return "skipped";
+    if (name in workflowCases) await harness.needSteps();
     await (workerCases[name] as WorkerCase)(harness, worker);
     return { case: name, passed: true };
   } catch (error) {

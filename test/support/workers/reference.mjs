@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 const [mistake] = process.argv.slice(2);
 const { PAWL_SERVER, PAWL_TOKEN, PAWL_WORKER_NAME } = process.env;
 const instance = mistake === "keeps-instance" ? "always-the-same" : randomUUID();
-const types = mistake === "no-steps" ? ["check"] : ["check", "check~onFailure", "check~onCancel"];
+const types = mistake === "no-steps" ? ["check"] : ["check", "check~onFailure", "check~onCancel", "check-flow", "check-flow~workflow"];
 const running = new Map();
 let results = [];
 let newest = "0";
@@ -50,8 +50,37 @@ function runHook({ token, type, payload, execution_id: ownId }) {
   return results.push({ token });
 }
 
+/** Returns what to store before the run is suspended, or its result. It reads new outcomes only in the next attempt. */
+function nextInWorkflow({ payload, workflow: { outcomes, waits, retry }, step_key: prefix }) {
+  const valueOf = (name) => JSON.parse(outcomes.find((each) => each.name === name)?.value ?? "null");
+  const waitFor = (name) => ({ name, kind: "signal", topics: [name], for_ms: 3_600_000 });
+  const unopened = (writes) => ({ writes: writes.filter(({ name }) => !waits.some((each) => each.name === name)) });
+  if (payload.topics) {
+    const winner = mistake === "ignores-order" ? payload.topics.find(valueOf) : outcomes[0]?.name;
+    return valueOf("go") ? { result: winner } : unopened((winner ? ["go"] : payload.topics).map(waitFor));
+  }
+  if (payload.child) {
+    const value = JSON.stringify({ job_type: "check", namespace: "default", keep_result: true, payload: payload.child });
+    const text = valueOf("child")?.result;
+    return text ? { result: mistake === "keeps-text" ? text : JSON.parse(text) } : unopened([{ name: "child", kind: "call", value }]);
+  }
+  const [{ name, error }] = payload.steps;
+  if (valueOf(name)) return { result: valueOf(name).message };
+  appendFileSync(payload.step_file, `${prefix}:${name}\n`);
+  const tries = (waits[0]?.tries ?? 0) + 1;
+  const isFinal = tries >= retry.max_attempts || mistake === "never-retries";
+  const failure = { name, failed: true, value: JSON.stringify({ name: "Error", message: error }) };
+  return { writes: [isFinal ? failure : { name, kind: "retry", tries, for_ms: retry.initial_ms, value: error }] };
+}
+
+async function runWorkflow(attempt) {
+  const [{ token }, seen, { writes, result }] = [attempt, attempt.workflow.outcomes.length, nextInWorkflow(attempt)];
+  await Promise.all((writes ?? []).map((write) => store({ token, seen, ...write })));
+  return writes ? { outcome: "snoozed", seen } : { result };
+}
+
 async function run(attempt) {
-  if (attempt.type !== "check" && mistake !== "ignores-type") return runHook(attempt);
+  if (attempt.type.includes("~") && mistake !== "ignores-type") return runHook(attempt);
   const { token, checkpoint } = attempt;
   const payload = attempt.payload.payload ?? attempt.payload;
   const own = { stop: new AbortController(), checkpoint: payload.checkpoint };
@@ -59,7 +88,8 @@ async function run(attempt) {
   if (checkpoint !== undefined) return results.push({ token, result: checkpoint });
   running.set(token, own);
   const ending = payload.error === undefined ? { result: payload.value } : { error: payload.error };
-  const work = payload.steps ? runSteps(attempt) : sleep(payload.sleep_ms, ending, { signal: own.stop.signal });
+  const durable = attempt.workflow ? runWorkflow : payload.steps && runSteps;
+  const work = durable ? durable(attempt) : sleep(payload.sleep_ms, ending, { signal: own.stop.signal });
   const result = await work.catch(() => ({ outcome: "interrupted" }));
   running.delete(token);
   return results.push({ token, ...result });
