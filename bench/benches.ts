@@ -29,7 +29,7 @@ import { benchPeak, benchQuiet, benchSustained } from "./sustained.ts";
 import { benchWaiting } from "./waiting.ts";
 import { benchWheel } from "./wheel.ts";
 import { benchWorkers } from "./workers.ts";
-import { benchWorkflows } from "./workflows.ts";
+import { benchWaiters, benchWorkflows } from "./workflows.ts";
 
 export type Bench = {
   readonly name: string;
@@ -56,6 +56,7 @@ export const benches: readonly Bench[] = [
   { name: "steps", about: "runs of ten durable steps, beside DBOS", run: benchSteps },
   { name: "sleepers", about: "a million sleeping runs", run: benchSleepers },
   { name: "workflows", about: "workflows, beside DBOS and plain jobs", run: benchWorkflows },
+  { name: "waiters", about: "the memory of a million waiting workflows", run: benchWaiters },
   { name: "operations", about: "ten million jobs paused by one command", run: benchOperations },
   { name: "submit", about: "2,000 single creates a second from 50 clients", nodes: [1, 3], run: benchSubmit },
   { name: "apply", about: "100,000 jobs planned by `pawl apply`", run: benchApply },

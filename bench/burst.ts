@@ -24,9 +24,9 @@ const LOOK_EVERY_MS = 100;
 const TENANT_JOBS = 100;
 const PAGE = 1000;
 
-export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOptions): Promise<Figure[]> {
+export async function benchBurst(scale: Scale, { jobs = 1_000_000, build }: BenchOptions): Promise<Figure[]> {
   const count = scale === "full" ? jobs : 500;
-  const cluster = await BenchCluster.start({ nodes: scale === "full" ? 3 : 1 });
+  const cluster = await BenchCluster.start({ nodes: scale === "full" ? 3 : 1, ...(build && { build }) });
   try {
     const nodes = await cluster.leaderFirst();
     const dueMs = dueAfterLoading(scale, count);
@@ -44,6 +44,8 @@ export async function benchBurst(scale: Scale, { jobs = 1_000_000 }: BenchOption
         { figure: "processor time to complete, all nodes", value: totalUs(window), unit: "us/job", aim: "<= 30" },
         { figure: "further time to archive all", value: archiving.seconds, unit: "s" },
         { figure: "processor time to archive", value: archiving.us, unit: "us/job" },
+        { figure: "drained and archived", value: count / (seconds + archiving.seconds), unit: "/s" },
+        { figure: "processor time for both", value: Number(totalUs(window)) + Number(archiving.us), unit: "us/job" },
         { figure: "the same reads and writes by LevelDB alone", value: bareUs, unit: "us/job" },
         { figure: `${TENANT_JOBS} jobs of another namespace, lateness, largest`, value: order.tenantLateMs, unit: "ms", aim: "<= 1000" },
         { figure: "runs with another result", value: window.otherEndings, unit: "runs", aim: "<= 0" },

@@ -24,12 +24,13 @@ type Plan = {
 
 type IdleRound = Readonly<Record<"cores" | "memoryMib" | "elections" | "latenessRatio", number>>;
 
-export function benchWorkers(scale: Scale, { rate = 2_000 }: BenchOptions): Promise<Figure[]> {
+export function benchWorkers(scale: Scale, { rate = 2_000, build }: BenchOptions): Promise<Figure[]> {
   const plan: Plan =
     scale === "full"
       ? { idle: 1_000, busy: 100, ticks: 200, perSecond: rate, seconds: 20, rounds: 5 }
       : { idle: 5, busy: 2, ticks: 20, perSecond: 40, seconds: 1, rounds: 1 };
-  return Ticking.with({ nodes: scale === "full" ? 3 : 1 }, plan.ticks, plan.seconds * 1_000, async ({ cluster, nodes }) => {
+  const options = { nodes: scale === "full" ? 3 : 1, ...(build && { build }) } as const;
+  return Ticking.with(options, plan.ticks, plan.seconds * 1_000, async ({ cluster, nodes }) => {
     const first = await idleRound(cluster, nodes, plan);
     const rounds = [first];
     while (rounds.length < plan.rounds) rounds.push(await idleRound(cluster, nodes, plan));

@@ -105,26 +105,27 @@ async function speed(scale: Scale): Promise<Figure[]> {
 }
 
 /** The node's own memory beyond an empty node's, at rest and after a restart. */
-async function suspendedMib(job: JobDefinition<number>, count: number): Promise<[number, number]> {
+async function suspendedMib(job: JobDefinition<number>, count: number, restMs: number): Promise<[number, number]> {
   await using cleanup = new AsyncDisposableStack();
   const { cluster, node, pawl } = await startNode(cleanup, [job], 2_000);
   const ownMib = (): number => new MemoryWatch(cluster.nodes).stop().ownMib;
   const emptyMib = ownMib();
   await inBatches(count, 10_000, 1, (from, to) => pawl.enqueueMany(job, range(from, to, Number)));
   await reach(count, async () => (await scrape(cluster, node)).get("pawl_executions_sleeping") ?? 0);
-  await wait(REST_MS);
+  await wait(restMs);
   const restingMib = ownMib();
   await cluster.restart(node);
-  await wait(REST_MS);
-  return [restingMib - emptyMib, ownMib() - emptyMib];
+  await wait(restMs);
+  return [Math.max(0, restingMib - emptyMib), Math.max(0, ownMib() - emptyMib)];
 }
 
-async function memory(count: number): Promise<Figure[]> {
+export async function benchWaiters(scale: Scale, { jobs = 1_000_000 }: BenchOptions): Promise<Figure[]> {
+  const [count, restMs] = scale === "full" ? [jobs, REST_MS] : [10, 0];
   const sleeper = defineJob("order", { run: (id: number, { step, sleep }) => step("charge", () => id).then(() => sleep("rest", "3d")) });
   const waiter = defineWorkflow("order", {
     run: (id: number, { step, waitFor }) => step("charge", () => id).then(() => waitFor("paid", { timeout: "3d" })),
   });
-  const [sleeping, waiting] = [await suspendedMib(sleeper, count), await suspendedMib(waiter, count)];
+  const [sleeping, waiting] = [await suspendedMib(sleeper, count, restMs), await suspendedMib(waiter, count, restMs)];
   return known([
     { figure: "memory at rest, waiting / sleeping", value: waiting[0] / sleeping[0], unit: "times", aim: "<= 1" },
     { figure: "the same after a restart", value: waiting[1] / sleeping[1], unit: "times", aim: "<= 1" },
@@ -157,10 +158,10 @@ async function plainJobs(): Promise<Figure[]> {
   ]);
 }
 
-export async function benchWorkflows(scale: Scale, { jobs = 1_000_000, part }: BenchOptions): Promise<Figure[]> {
+export async function benchWorkflows(scale: Scale, { part }: BenchOptions): Promise<Figure[]> {
   if (scale === "smoke") return speed(scale);
   // Plain jobs go first, because a process that has run a step tracks the context of its promises.
-  const parts = { plain: plainJobs, speed: () => speed(scale), memory: () => memory(jobs) };
+  const parts = { plain: plainJobs, speed: () => speed(scale) };
   if (part !== undefined && !Object.hasOwn(parts, part)) throw new Error(`--part: expected ${Object.keys(parts).join(", ")}`);
   const figures: Figure[] = [];
   for (const [name, measure] of Object.entries(parts)) if (name === (part ?? name)) figures.push(...(await measure()));

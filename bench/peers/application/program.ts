@@ -79,7 +79,8 @@ const commands = {
     const fromMs = machineMs();
     const calls: Promise<unknown>[] = [];
     for (let atMs = fromMs; atMs < fromMs + forMs; atMs -= (Math.log(1 - Math.random()) * 1_000) / perSecond) {
-      if (atMs > machineMs()) await wait(atMs - machineMs());
+      const aheadMs = atMs - machineMs();
+      if (aheadMs > 0) await wait(aheadMs);
       const payload = nextFleetPayload();
       sent.push(payload.dueAtMs);
       calls.push((producers[Math.floor(Math.random() * producers.length)] as Producer).enqueue(payload));
