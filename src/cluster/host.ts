@@ -32,6 +32,7 @@ import { coreMetrics } from "./figures/metrics.ts";
 import { logSizesFor } from "../storage/log/logsegments.ts";
 import { usualPace } from "./time/pace.ts";
 import type { Answering, Order } from "./leading/proposals.ts";
+import { packReplies } from "./call-replies.ts";
 import { bytesOf, sendable } from "./port.ts";
 import type { ChangeOutcome, CoreOptions, CoreToFace, FaceToCore } from "./port.ts";
 import { answerFor, figuresFor } from "./overview.ts";
@@ -319,13 +320,12 @@ export class Host {
   receive(message: FaceToCore): void {
     switch (message.kind) {
       case "changes":
-        for (const { id, text, key } of message.changes) this.submit(JSON.parse(text) as Change, key, bytesOf(text), this.answering(id));
+        for (const { id, text, key, batch } of message.changes) {
+          const change = JSON.parse(text) as Change;
+          this.submit(batch ? Object.assign(change, { batch }) : change, key, batch?.length ?? bytesOf(text), this.answering(id));
+        }
         for (const text of message.calls) this.attached.httpWorkers(this.callingHost).receive(JSON.parse(text));
         return;
-      case "bulk": {
-        const { id, batch, key, by } = message;
-        return this.submit({ kind: "create_many", batch, by }, key, batch.length, this.answering(id));
-      }
       case "query":
         return void this.callers.during(message.id, (caller) => this.answer(message, caller));
       case "caller_left":
@@ -387,7 +387,7 @@ export class Host {
     if (outgoing.outcomes.length + outgoing.replies.length > 0) return outgoing;
     queueMicrotask(() => {
       this.outgoing = { outcomes: [], replies: [] };
-      this.parts.post({ kind: "changed", ...outgoing });
+      this.parts.post({ kind: "changed", outcomes: outgoing.outcomes, replies: packReplies(outgoing.replies) });
     });
     return outgoing;
   }

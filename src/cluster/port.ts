@@ -10,7 +10,7 @@ import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { NodeOffer } from "../jobs/tables/nodes.ts";
 import type { Answered, CertificateEnd, ChangeReply, Consistency, MembershipRequest, Query } from "../jobs/views.ts";
-import type { CallReply } from "../worker/remote/calls.ts";
+import type { PackedReplies } from "./call-replies.ts";
 import type { FromWorker, ToWorker } from "../worker/remote/messages.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
 import type { ProgressReport } from "../jobs/results.ts";
@@ -33,7 +33,13 @@ export function received(error: SentError): PawlError {
 }
 
 /** `text` is the JSON of the Change: one text is carried at a fraction of what its objects would cost, and its length is known. */
-export type ChangeRequest = { readonly id: number; readonly text: string; readonly key: KeyUse | undefined };
+export type ChangeRequest = {
+  readonly id: number;
+  readonly text: string;
+  readonly key: KeyUse | undefined;
+  /** New jobs in the form of src/jobs/bulk.ts, which `text` leaves out. */
+  readonly batch?: Uint8Array;
+};
 
 /** About what the change with this text takes in the log: its definition, whose class and schedule are there a second time, and its key. */
 export function bytesOf(text: string): number {
@@ -53,8 +59,6 @@ export type LogPart = {
 export type FaceToCore =
   /** `calls` are CallMessages as JSON, which crosses threads faster than objects do. */
   | { readonly kind: "changes"; readonly changes: readonly ChangeRequest[]; readonly calls: readonly string[] }
-  /** New jobs in the form of src/jobs/bulk.ts; the buffer changes hands. Answered like a change. */
-  | { readonly kind: "bulk"; readonly id: number; readonly batch: Uint8Array; readonly key: KeyUse | undefined; readonly by?: Actor }
   | { readonly kind: "query"; readonly id: number; readonly query: Query; readonly consistency: Consistency }
   /** Nobody waits for that query any more. It is still answered, if only with an error. */
   | { readonly kind: "caller_left"; readonly id: number }
@@ -97,7 +101,7 @@ export type CoreToFace =
   | { readonly kind: "opened" }
   | { readonly kind: "erase_output"; readonly executionIds: readonly string[] }
   | { readonly kind: "alive" }
-  | { readonly kind: "changed"; readonly outcomes: readonly ChangeOutcome[]; readonly replies?: readonly CallReply[] }
+  | { readonly kind: "changed"; readonly outcomes: readonly ChangeOutcome[]; readonly replies?: PackedReplies }
   | { readonly kind: "answered"; readonly id: number; readonly answered?: Answered; readonly error?: SentError }
   /** The outcome of "membership", "transfer", "renew_key" and "beat": done unless there is an error. */
   | { readonly kind: "cluster_changed"; readonly id: number; readonly error?: SentError }

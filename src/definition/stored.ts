@@ -12,6 +12,7 @@ import { memoized } from "../base/kept.ts";
 const zoneDefaults = { timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;
 const defaultClass = { jobType: "", ...valuesOf(policyFields, "omitted"), hasPayload: false };
 const defaultSpec = { schedule: undefined, class: undefined, payload: null, ...valuesOf(propertyFields, "omitted") };
+const propertyKeys: ReadonlySet<string> = new Set(propertyFields.map(({ key }) => key));
 
 type StoredZone = { readonly zone?: string; readonly gap?: "skip"; readonly overlap?: "second" | "both" };
 type StoredRule =
@@ -52,7 +53,7 @@ export function specFrom(bytes: Uint8Array): JobSpec {
   const payload = stored["payload"] ?? null;
   const shared = { ...defaultClass, jobType: stored.type, overlap: usualOverlap(schedule), hasPayload: carriesPayload(payload) };
   const spec: Record<string, unknown> = { ...defaultSpec, schedule, class: Object.assign(shared, stored.class), payload };
-  for (const { key } of propertyFields) if (stored[key] !== undefined) spec[key] = stored[key];
+  for (const key in stored) if (propertyKeys.has(key)) spec[key] = stored[key];
   return spec as JobSpec;
 }
 

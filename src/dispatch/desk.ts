@@ -75,6 +75,10 @@ function newLease(nowMs: number): Lease {
   return { heardAtMs: nowMs, beatAtMs: Number.NEGATIVE_INFINITY, toldAtMs: Number.NEGATIVE_INFINITY };
 }
 
+function usableUntilMs({ beatAtMs, gate }: Lease): number {
+  return beatAtMs + (gate === undefined ? limits.beatSilenceMs : limits.workerSilenceMs);
+}
+
 export class LeaderDesk {
   /** Whether a worker that is no member has sent results since the last ones were taken. */
   hasWorkerResults = false;
@@ -103,6 +107,9 @@ export class LeaderDesk {
   private early: { readonly from: string; readonly items: Uint8Array }[] = [];
   private earlyCount = 0;
   private lastTickMs: number;
+  /** Lower bounds over all leases: when one stops being usable, and when it was last heard. */
+  private allUsableUntilMs = Number.NEGATIVE_INFINITY;
+  private allHeardAtMs = Number.NEGATIVE_INFINITY;
   private adoptedAtMs = Number.NEGATIVE_INFINITY;
   private isAdopting = false;
   /** By live row: the token whose result was taken (D2). Rows are used again, tokens are not. */
@@ -127,8 +134,16 @@ export class LeaderDesk {
   /** Whether new work may be given to a session now (D4). */
   usable(session: number, nowMs: number): boolean {
     const lease = this.leases.get(session);
-    const silenceMs = lease?.gate === undefined ? limits.beatSilenceMs : limits.workerSilenceMs;
-    return lease !== undefined && nowMs - lease.beatAtMs < silenceMs && !this.losing.has(session);
+    return lease !== undefined && nowMs < usableUntilMs(lease) && !this.losing.has(session);
+  }
+
+  /** Usually all sessions are usable, which spares each plan a look at every lease. */
+  areAllUsable(nowMs: number): boolean {
+    if (nowMs >= this.allUsableUntilMs) {
+      this.allUsableUntilMs = Number.POSITIVE_INFINITY;
+      for (const lease of this.leases.values()) this.allUsableUntilMs = Math.min(this.allUsableUntilMs, usableUntilMs(lease));
+    }
+    return nowMs < this.allUsableUntilMs && this.losing.size === 0;
   }
 
   /** Whether a session holds back a timeout until its handler has ended. Until this leader hears from it, it might (H7). */
@@ -181,8 +196,11 @@ export class LeaderDesk {
   }
 
   private lookForSilent(nowMs: number): void {
+    if (nowMs - this.allHeardAtMs < limits.leaseLeaderMs) return;
+    this.allHeardAtMs = nowMs;
     const newest = new Map<number, number>();
     for (const [session, lease] of this.leases) {
+      this.allHeardAtMs = Math.min(this.allHeardAtMs, lease.heardAtMs);
       if (nowMs - lease.heardAtMs < limits.leaseLeaderMs || this.losing.has(session)) continue;
       if (nowMs - lease.heardAtMs >= (this.state.nodes.withSession(session)?.worker?.lostAfterMs ?? 0)) {
         lease.expiredAfterMs = nowMs - lease.heardAtMs;
@@ -255,6 +273,7 @@ export class LeaderDesk {
       lease.heardAtMs = nowMs;
       lease.beatAtMs = message.leaving ? Number.NEGATIVE_INFINITY : nowMs;
       lease.gate = gate;
+      this.allUsableUntilMs = Math.min(this.allUsableUntilMs, usableUntilMs(lease));
       lease.isLeaving = message.leaving;
       lease.newest = message.newest;
       lease.mayOverrun ||= gate === undefined || message.mayOverrun === true;
@@ -369,6 +388,7 @@ export class LeaderDesk {
     this.joining.delete(node);
     this.attaching.delete(node);
     this.leases.set(session, newLease(nowMs));
+    this.allUsableUntilMs = Number.NEGATIVE_INFINITY;
   }
 
   sessionClosed(session: number, ended?: EndedSession): void {

@@ -2,6 +2,7 @@
 // is the same on every replica. Where a node stores that place, and whether it has it yet, is its own business (storage/bodies.ts).
 
 import { hashText } from "../base/checksum.ts";
+import { memoized } from "../base/kept.ts";
 import { DEFAULT_QUEUE, type JobSpec } from "../definition/spec.ts";
 
 /** A place is a segment's number times this, plus an index within that segment. Segments are numbered from 1, so 0 is no place. */
@@ -54,9 +55,13 @@ export function termOf(field: "namespace" | "type" | "queue" | "owner" | "label"
   return hashText(`${field} ${value}`);
 }
 
+const TERMS_KEPT = 256;
+const namespaceTerm = memoized(TERMS_KEPT, (name) => termOf("namespace", name));
+const typeTerm = memoized(TERMS_KEPT, (name) => termOf("type", name));
+
 /** The terms that a job's row can confirm. The default queue has none, because nearly every job would have it. */
 export function rowTerms({ namespace, class: { jobType, queue = DEFAULT_QUEUE } }: JobSpec): number[] {
-  const terms = [termOf("namespace", namespace), termOf("type", jobType)];
+  const terms = [namespaceTerm(namespace), typeTerm(jobType)];
   if (queue !== DEFAULT_QUEUE) terms.push(termOf("queue", queue));
   return terms;
 }

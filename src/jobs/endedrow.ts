@@ -170,7 +170,7 @@ function writeNumber(out: ByteWriter, value: number, base: number): void {
     return out.f64(value);
   }
   let rest = distance < 0 ? 1 - 2 * distance : 2 * distance;
-  for (; rest >= DIGIT; rest = Math.floor(rest / DIGIT)) out.u8(DIGIT + (rest % DIGIT));
+  for (; rest >= DIGIT; rest = Math.floor(rest / DIGIT)) out.u8(DIGIT | (rest & (DIGIT - 1)));
   out.u8(rest);
 }
 

@@ -17,7 +17,7 @@ export class Reserved {
   private readonly keys = new Map<KeyId, number>();
 
   freeOf(node: NodeRow): number {
-    return node.slots - node.running - (this.slots.get(node.session) ?? 0);
+    return node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));
   }
 
   spares({ session, offer, cpuMilli, memoryMib }: NodeRow, needs: ClassSpec): boolean {

@@ -14,6 +14,8 @@ import type { Backend, BulkReply, OutputPart } from "../api/backend.ts";
 import type { BackupOptions, BackupStream } from "../base/backup-address.ts";
 import { PawlError } from "../base/errors.ts";
 import { CoreWatch } from "../cluster/figures/corewatch.ts";
+import { unpackReplies } from "../cluster/call-replies.ts";
+import { limits } from "../limits.ts";
 import { received } from "../cluster/port.ts";
 import type { ChangeRequest, CoreToFace, FaceToCore } from "../cluster/port.ts";
 import type { StepWrite } from "../definition/steps.ts";
@@ -156,7 +158,7 @@ export class CoreLink {
       case "alive":
         return this.watch.answered();
       case "changed":
-        message.replies?.forEach((reply) => this.calls?.take(reply));
+        for (const reply of unpackReplies(message.replies)) this.calls?.take(reply);
         return message.outcomes.forEach(({ id, reply, error }) => settle(this.changes, id, reply, error && received(error)));
       case "answered":
         return settle(this.queries, message.id, message.answered, message.error && received(message.error));
@@ -389,16 +391,19 @@ export class CoreLink {
     const id = ++this.lastId;
     const { index, refused = [], existing } = await new Promise<ChangeReply>((resolve, reject) => {
       this.changes.set(id, { resolve, reject });
-      this.post({ kind: "bulk", id, batch, key: keyOf(origin), by: actorOf(origin, this.self) }, [batch.buffer]);
+      const text = JSON.stringify({ kind: "create_many", by: actorOf(origin, this.self) });
+      this.outbox().changes.push({ id, text, key: keyOf(origin), batch });
+      // The core can work on a large batch while this thread reads the next.
+      if (batch.length > limits.callerBatchBytes) this.sendChanges([batch.buffer]);
     });
     return { index, refused, existing };
   }
 
-  private sendChanges(): void {
+  private sendChanges(transferred: ArrayBuffer[] = []): void {
     const { changes, calls } = this.outgoing;
     if (changes.length + calls.length === 0) return;
     this.outgoing = { changes: [], calls: [] };
-    this.post({ kind: "changes", changes, calls });
+    this.post({ kind: "changes", changes, calls }, transferred);
   }
 
   private query(query: Query, consistency: Consistency, signal?: AbortSignal): Promise<Answered> {

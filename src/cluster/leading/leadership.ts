@@ -100,6 +100,7 @@ export class Leadership {
   private readonly book: ScheduleBook;
   private readonly pace = new EntryPace();
   private isNothingDue = false;
+  private planning = { atMs: 0, areAllUsable: false };
   /** When there was last nothing that could be put into an entry, and how much waited then. */
   private nothingAtMs = Number.NEGATIVE_INFINITY;
   private nothingOf = 0;
@@ -161,7 +162,7 @@ export class Leadership {
       later: (waitMs) => givenBackUntil(clock.read().nowMs, waitMs),
       wallClock: (node, wallMs) => clock.heard(node, wallMs),
     });
-    const usable = (session: number): boolean => this.desk.usable(session, system.monotonicMs());
+    const usable = (session: number): boolean => this.planning.areAllUsable || this.desk.usable(session, this.planning.atMs);
     this.housekeeping = new Housekeeping(io.housekeeping, { ...io, propose: (command) => this.desk.add(command) }, nowMs);
     this.archiving = new Archiving(state, io.housekeeping.pace, nowMs);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
@@ -458,6 +459,7 @@ export class Leadership {
   }
 
   private plan(out: EntryWriter, clockMs: number, nowMs: number, most: number, results: Uint8Array | undefined): Planned | undefined {
+    this.planning = { atMs: nowMs, areAllUsable: this.desk.areAllUsable(nowMs) };
     const planned = this.planner.plan(clockMs, nowMs, most, results);
     if (planned?.timeouts) out.command({ kind: "results", items: planned.timeouts });
     if (planned?.plan) out.command({ kind: "plan", items: planned.plan });

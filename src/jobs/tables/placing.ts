@@ -56,7 +56,10 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const body = segments.add(day, own, state, untilMs);
   const listed = untilMs === undefined ? body : segments.add(day, indexEntry(jobId, rowTerms(spec)), state);
   const outline = outlineOf(definition, spec, body, details === undefined ? 0 : sequence);
-  return encodePlaced({ ...facts, keptUntilMs: undefined, place: listed, outline }, NO_BYTES);
+  // Spreading `facts` into a larger object would take longer than encoding it.
+  const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, removal } = facts;
+  const row = { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, removal, place: listed, outline };
+  return encodePlaced(row, NO_BYTES);
 }
 
 /** Called when a row goes, or no longer holds its definition. */
