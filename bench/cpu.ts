@@ -4,6 +4,7 @@
 //      writes and its compaction thread, which inherits the name), everything else is V8's (garbage collection, compilation).
 
 import { readFileSync, readdirSync } from "node:fs";
+import { orElse } from "../src/base/values.ts";
 
 export const roles = ["core", "face", "storage", "v8"] as const;
 export type Role = (typeof roles)[number];
@@ -49,6 +50,14 @@ export function ranOf(pid: number): number {
   if (process.platform !== "linux") return Number.NaN;
   const folder = `/proc/${pid}/task`;
   return readdirSync(folder).reduce((sum, thread) => sum + Number.parseInt(fileOf(`${folder}/${thread}/schedstat`) ?? "0", 10) / 1e9, 0);
+}
+
+/** Like `ranOf`, with the children that have ended. A process that is gone counts 0, because its time has passed to its parent. */
+export function ranWithChildrenOf(pid: number): number {
+  const stat = fileOf(`/proc/${pid}/stat`);
+  if (stat === undefined) return 0;
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return orElse(() => ranOf(pid), 0) + (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND;
 }
 
 function coreScheduled(pid: number): { readonly ran: number; readonly waited: number } | undefined {

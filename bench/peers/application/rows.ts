@@ -110,7 +110,12 @@ function backlogFigures(results: readonly RoundResult[], { backlog, backlogMs }:
 /** V8 optimizes code only after thousands of calls, so the warm-up makes the same kind of call as the measurement, at full speed. */
 async function warmUp(application: RunningApplication, row: Row, sizes: ApplicationSizes): Promise<RoundResult> {
   const { warmUpMs, roundMs } = sizes;
-  if (row.purpose === "fleet") return application.arrive({ perSecond: sizes.fleetPerSecond, forMs: warmUpMs * sizes.fleetTimes });
+  if (row.purpose === "fleet") {
+    for (const untilMs = performance.now() + warmUpMs * sizes.fleetTimes; ;) {
+      const result = await application.arrive({ perSecond: sizes.fleetPerSecond, forMs: warmUpMs / 3 });
+      if (performance.now() >= untilMs) return result;
+    }
+  }
   if (row.purpose === "latency") return application.call({ callers: 1, forMs: warmUpMs });
   const first = await application.call({ callers: CALLERS, forMs: roundMs / 2 });
   return row.round(application, { ...sizes, roundMs: warmUpMs, backlogMs: warmUpMs }, first);
@@ -139,9 +144,18 @@ export class ApplicationComparison {
   async run(sides: readonly ApplicationSide[], name: string, sizes: ApplicationSizes): Promise<Figure[]> {
     const row = applicationRows[name];
     if (row === undefined) throw new Error(`no row is called ${name}`);
+    const able = sides.filter(({ hasHttp, hasFleet }) => (row.purpose === "fleet" ? hasFleet : hasHttp || name !== "http"));
+    // A fleet that polls would take processor time from the other sides' turns.
+    const groups = Map.groupBy(able, ({ key, polls }) => (row.purpose === "fleet" && polls === true ? key : ""));
+    const figures: Figure[] = [];
+    for (const group of groups.values()) figures.push(...(await this.compare(group, row, sizes)));
+    return figures;
+  }
+
+  private async compare(sides: readonly ApplicationSide[], row: Row, sizes: ApplicationSizes): Promise<Figure[]> {
     const { purpose = "throughput" } = row;
     try {
-      for (const side of sides.filter(({ hasHttp, hasFleet }) => (purpose === "fleet" ? hasFleet : hasHttp || name !== "http"))) {
+      for (const side of sides) {
         const starting = RunningApplication.start(side, purpose);
         this.starting.push(starting);
         await (await starting).connect(purpose === "fleet" ? sizes.fleet : undefined);

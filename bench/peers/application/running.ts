@@ -3,7 +3,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { ranOf } from "../../cpu.ts";
+import { memoryOf, ranOf, ranWithChildrenOf } from "../../cpu.ts";
 import type { CallCounts } from "./calls.ts";
 import { machineMs, type SchedulerAccess } from "./driver.ts";
 import type { Arrivals, Calling, Fleet, ProgramCommands } from "./program.ts";
@@ -20,6 +20,8 @@ export type RoundResult = {
   readonly delaysMs: readonly number[];
   /** What the round cost, if it had a fleet. */
   readonly cost?: Cost;
+  /** Private memory after such a round. */
+  readonly memoryMib?: { readonly servers: number; readonly programs: number };
 };
 
 /** Processor time, and for Pawl the calls. */
@@ -51,8 +53,12 @@ class Program {
     return reply[0];
   }
 
+  get pid(): number {
+    return this.child.pid ?? 0;
+  }
+
   get ranSeconds(): number {
-    return ranOf(this.child.pid ?? 0);
+    return ranOf(this.pid);
   }
 
   async stop(): Promise<void> {
@@ -105,11 +111,12 @@ export class RunningApplication {
     await this.settle();
     const spent = Object.entries(await this.cost()).map(([key, value]) => [key, value - (before[key as keyof Cost] ?? 0)]);
     const rates = { enqueuedPerSecond: perSecond(count, toMs - fromMs), handledPerSecond: perSecond(count, doneMs - fromMs) };
-    return { ...rates, delaysMs, cost: Object.fromEntries(spent) as Cost };
+    const memoryMib = { servers: privateMib(this.scheduler.pids()), programs: privateMib([this.producer.pid, this.worker.pid]) };
+    return { ...rates, delaysMs, memoryMib, cost: Object.fromEntries(spent) as Cost };
   }
 
   private async cost(): Promise<Cost> {
-    const serverSeconds = this.scheduler.pids().reduce((sum, pid) => sum + ranOf(pid), 0);
+    const serverSeconds = this.scheduler.pids().reduce((sum, pid) => sum + ranWithChildrenOf(pid), 0);
     return { serverSeconds, programSeconds: this.producer.ranSeconds + this.worker.ranSeconds, ...(await this.scheduler.calls?.()) };
   }
 
@@ -157,6 +164,10 @@ export class RunningApplication {
     }
     throw new Error(`${this.name} did not ${what} within ${PATIENCE_MS} ms`);
   }
+}
+
+function privateMib(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => sum + (memoryOf(pid)?.anonymousMib || 0), 0);
 }
 
 function perSecond(count: number, ms: number): number {

@@ -42,6 +42,7 @@ export type ApplicationSide = {
   readonly facts: Facts;
   readonly hasHttp: boolean;
   readonly hasFleet: boolean;
+  readonly polls?: boolean;
   start(purpose: Purpose): Promise<RunningScheduler>;
 };
 
@@ -118,6 +119,7 @@ export function applicationPeer(peer: Peer): ApplicationSide {
     key: peer.facts.name,
     facts: peer.facts,
     hasHttp: false,
+    polls: peer.store !== "redis",
     hasFleet: true,
     async start(purpose) {
       const forLatency = purpose !== "throughput";
