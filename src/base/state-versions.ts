@@ -62,6 +62,8 @@ export const introducedIn = {
   overrunningHandlers: 5,
   /** A worker's call can report results and then wait for the next attempt. */
   callsKeptOpen: 5,
+  /** Jobs of the types that a worker calls light start on it in groups. */
+  lightTypes: 5,
   /** Runs are marked with the abilities of their workers, and a marked run that fails or is cancelled gets a hook. */
   abilities: 5,
   /** A handler learns whether its attempt is the last, and why an upstream run failed. */

@@ -56,6 +56,7 @@ const FEATURES = [
   ["workflows", "workflows"],
   ["keep_open", "callsKeptOpen"],
   ["hooks", "abilities"],
+  ["light_types", "lightTypes"],
 ] as const;
 const INSTALLING = rejection("unavailable", "this member is installing a snapshot; retry, or try another member");
 
@@ -68,6 +69,7 @@ class Caller {
   /** Whether the cluster has been told, in this session, that the worker supports steps. */
   isDeclaring = false;
   overrunTypes: readonly string[] = [];
+  lightTypes: readonly string[] | undefined;
   /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
   sentAtMs = NEVER;
   leaseFromMs = NEVER;
@@ -165,6 +167,7 @@ export class HttpWorkers {
     caller.leavingSinceMs = call.isLeaving ? (caller.leavingSinceMs ?? nowMs) : undefined;
     const state = this.io.state();
     if (call.overrunTypes !== undefined && supports(state ?? 0, "overrunningHandlers")) caller.overrunTypes = call.overrunTypes;
+    if (supports(state ?? 0, "lightTypes")) caller.lightTypes = call.lightTypes;
     if (state !== undefined && call.alive.length > 0) {
       const assignments = this.assignmentsOf(caller, state);
       for (const token of call.alive) assignments?.alive(token, nowMs);
@@ -264,7 +267,8 @@ export class HttpWorkers {
     } = caller;
     caller.sentAtMs = nowMs;
     const beat = { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest } as const;
-    this.io.toLeader(node, caller.overrunTypes.length > 0 ? { ...beat, mayOverrun: true } : beat);
+    const { overrunTypes, lightTypes } = caller;
+    this.io.toLeader(node, { ...beat, ...(overrunTypes.length > 0 && { mayOverrun: true }), ...(lightTypes && { lightTypes }) });
   }
 
   /** Decides the response to a call. Returns undefined if the call has to keep waiting. */

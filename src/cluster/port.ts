@@ -5,7 +5,7 @@ import type { TlsMaterial } from "../net/certificates.ts";
 import type { LinkIdentity } from "../net/identity.ts";
 import { PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
-import type { Actor, KeyUse } from "../jobs/command.ts";
+import type { KeyUse } from "../jobs/command.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { NodeOffer } from "../jobs/tables/nodes.ts";

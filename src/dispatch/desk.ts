@@ -58,6 +58,7 @@ type Lease = {
   gate?: string | undefined;
   isLeaving?: boolean;
   mayOverrun?: boolean;
+  lightTypes?: readonly string[] | undefined;
   /** For how long its node had been silent when it expired. */
   expiredAfterMs?: number;
   /** Of a worker: the newest start that has reached it, until what is newer was taken back. */
@@ -149,6 +150,10 @@ export class LeaderDesk {
   /** Whether a session holds back a timeout until its handler has ended. Until this leader hears from it, it might (H7). */
   mayOverrun(session: number): boolean {
     return this.leases.get(session)?.mayOverrun !== false;
+  }
+
+  lightTypesOf(session: number): readonly string[] | undefined {
+    return this.leases.get(session)?.lightTypes;
   }
 
   /** Nodes that take nothing new, since they go. */
@@ -276,6 +281,7 @@ export class LeaderDesk {
       this.allUsableUntilMs = Math.min(this.allUsableUntilMs, usableUntilMs(lease));
       lease.isLeaving = message.leaving;
       lease.newest = message.newest;
+      lease.lightTypes = message.lightTypes;
       lease.mayOverrun ||= gate === undefined || message.mayOverrun === true;
     }
     if (gate === undefined) this.io.wallClock(from, message.wallMs, nowMs);

@@ -30,7 +30,8 @@ export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
       return [
         "beat", message.node, message.session, message.sentAtMs, message.wallMs, message.leaving, message.diskLow === true,
         ...(message.newest === undefined ? [] : [message.newest]),
-        ...(message.mayOverrun ? [true] : []),
+        ...(message.mayOverrun || message.lightTypes ? [message.mayOverrun === true] : []),
+        ...(message.lightTypes ? [message.lightTypes] : []),
       ];
     case "results":
       return ["results", message.session, message.items];
@@ -57,7 +58,7 @@ function flat(held: readonly HeldAttempt[]): number[] {
 }
 
 export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
-  const [kind, a, b, c, d, e, f, g, h] = value;
+  const [kind, a, b, c, d, e, f, g, h, i] = value;
   switch (kind) {
     case "join":
       return { kind, node: text(a), incarnation: number(b), slots: number(c), tags: list(d).map(text), known: number(e), held: heldOf(f) };
@@ -66,6 +67,7 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
         kind, node: text(a), session: number(b), sentAtMs: number(c), wallMs: number(d), leaving: e === true, diskLow: f === true,
         ...(g === undefined ? {} : { newest: number(g) }),
         ...(h === true && { mayOverrun: h }),
+        ...(i !== undefined && { lightTypes: list(i).map(text) }),
       };
     case "results":
       return { kind, session: number(a), items: resultItems(bytes(b)) };

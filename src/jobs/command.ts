@@ -209,8 +209,18 @@ function encodeCreation(out: ByteWriter, command: Extract<Command, { kind: "crea
 function encodeNodes(out: ByteWriter, command: Extract<Command, { kind: "nodeUp" | "attach" | "startNew" | "nodeLost" }>): void {
   if (command.kind === "nodeUp") encodeNodeUp(out, command);
   else if (command.kind === "attach") encodeAttach(out, command);
-  else if (command.kind === "startNew") for (const number of [command.most, ...command.sessions]) out.u32(number);
+  else if (command.kind === "startNew") encodeStartNew(out, command);
   else out.u32(command.session);
+}
+
+/** No session has the number 0, so that marks a light type. */
+function encodeStartNew(out: ByteWriter, { most, sessions, light }: Extract<Command, { kind: "startNew" }>): void {
+  for (const number of [most, ...sessions]) out.u32(number);
+  for (const [type, bits] of light ?? []) {
+    out.u32(0);
+    out.string(type);
+    out.u32(bits);
+  }
 }
 
 function encodeOperation(out: ByteWriter, command: Long): void {

@@ -234,7 +234,7 @@ export type Command =
    * Starts the jobs that this log entry has created and that are already due, using the nodes in `sessions`. Does nothing if there are more
    * than `most` such jobs.
    */
-  | { readonly kind: "startNew"; readonly most: number; readonly sessions: readonly number[] }
+  | StartNew
   | { readonly kind: "plan"; readonly items: Uint8Array }
   | { readonly kind: "results"; readonly items: Uint8Array };
 
@@ -250,4 +250,12 @@ export type RestoredCommand = {
   readonly atMs: number;
   readonly catchUp: boolean;
   readonly tokenFloor: number;
+};
+
+export type StartNew = {
+  readonly kind: "startNew";
+  readonly most: number;
+  readonly sessions: readonly number[];
+  /** For each job type, which of `sessions` call it light, as one bit each. From state version 5 on. */
+  readonly light?: ReadonlyMap<string, number>;
 };

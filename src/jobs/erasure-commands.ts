@@ -38,13 +38,13 @@ export type ErasureView = {
 export type Erase = { readonly jobs: readonly ErasedJob[]; readonly isUrgent: boolean };
 
 /** The rows that erased jobs share with others, and the runs that a restore left without a record (lost-runs.ts). */
-export type Scrub = { readonly keys: readonly string[]; readonly lostRuns: readonly number[] };
+export type ScrubPlan = { readonly keys: readonly string[]; readonly lostRuns: readonly number[] };
 
 type Keyed = { readonly key: { readonly scope: string; readonly bodyHash: string } | undefined };
 
 export type ErasureCommand =
   | ({ readonly kind: "erase" } & Erase & Keyed)
-  | ({ readonly kind: "scrubRows" } & Scrub)
+  | ({ readonly kind: "scrubRows" } & ScrubPlan)
   /** Tells the members to wipe the erasures up to this entry. With 0 it only moves their logs on, which a wipe needs. */
   | { readonly kind: "beginWipe"; readonly upTo: number }
   /** Every member has wiped up to this entry. */
@@ -59,5 +59,7 @@ export function isOfErasures(command: { readonly kind: string }): command is Era
 /** What follows the key of a keyed command. */
 export function erasureText(command: ErasureCommand): string {
   if (command.kind === "erase") return JSON.stringify({ jobs: command.jobs, isUrgent: command.isUrgent } satisfies Erase);
-  return JSON.stringify(command.kind === "scrubRows" ? ({ keys: command.keys, lostRuns: command.lostRuns } satisfies Scrub) : command.upTo);
+  return JSON.stringify(
+    command.kind === "scrubRows" ? ({ keys: command.keys, lostRuns: command.lostRuns } satisfies ScrubPlan) : command.upTo,
+  );
 }

@@ -26,7 +26,8 @@ export type HostContext = Pick<JobContext, "jobId" | "executionId" | "attempt" |
     /** Called just before the user's handler. Throws if the attempt may no longer start. */
     readonly begin?: () => void;
     readonly [SUPERVISE]?: (handler: () => unknown) => Promise<unknown>;
-    readonly [WORKFLOW]?: () => Pick<WorkflowSteps, "run" | "waitFor" | "call"> | undefined;
+    /** Untyped, so that the package needn't ship the runtime's declarations. */
+    readonly [WORKFLOW]?: () => unknown;
   };
 
 export type HostHandler = (context: HostContext) => Promise<unknown>;
@@ -113,7 +114,7 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
   host.begin?.();
   if (isWorkflow !== true) return await options.run?.(verdict.value, context);
   if (host[WORKFLOW] === undefined) return unsupported();
-  const runtime = host[WORKFLOW]();
+  const runtime = host[WORKFLOW]() as WorkflowSteps | undefined;
   const waits = runtime && {
     waitFor: (name: string, own: WaitOptions) => runtime.waitFor(name, own),
     call: (name: string, job: JobDefinition, payload: unknown, own?: CallOptions) =>

@@ -38,6 +38,11 @@ export const libraryLimits = {
   keepOpenMs: 500,
   keepOpenStreak: 8,
   keepOpenAttemptsMax: 3,
+  /** A job type is light if enough of its attempts ended in the last window, and their mean duration and processor time were this low. */
+  lightWindowMs: 1_000,
+  lightCountMin: 5,
+  lightMeanMs: 50,
+  lightProcessorMs: 4,
   progressEveryMs: 200,
   /**
    * How long a worker waits for an aborted handler to stop. A departing worker waits equally long for the cluster to confirm that it has

@@ -35,6 +35,9 @@ export const workerLimits = {
    * A job can start in the same log entry that creates it. The entry lists at most this many node sessions as candidates to run such jobs.
    */
   startNewSessionsMax: 32,
+  /** How many job types a worker can call light, and how many such jobs of one entry it gets in a row. State versions fix the latter. */
+  lightTypesMax: 4,
+  lightGroupMax: 8,
   workerTagsMax: 64,
   /** How many pod templates a Kubernetes worker can have. Each template adds a tag, which doesn't count toward `workerTagsMax`. */
   podTemplatesMax: 500,

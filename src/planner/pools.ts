@@ -5,10 +5,12 @@
 // (O3) Each set of eligible sessions has its own round-robin cursor. A shared cursor would send most of a small set's runs to one node.
 // (O4) Workers that exit when idle get only the runs that fit nowhere else. The fullest such worker is tried first, so that the others can
 //      go idle. These workers are sorted on demand, at most once per plan.
+// (O5) A worker gets several starts of a plan in a row if it calls their type light, so that they share a response.
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { NodeOffer, NodeRow } from "../jobs/tables/nodes.ts";
+import type { StartNew } from "../jobs/commandtypes.ts";
 import type { RunLine } from "./line.ts";
 import type { Reserved } from "./reserved.ts";
 import { isNodeTag, nodeInTag } from "../definition/copies.ts";
@@ -24,6 +26,8 @@ type Candidates = {
   next: number;
   turn: number;
   plan: number;
+  /** The session that got the last light run of this plan, and how many it has got in a row (O5). */
+  group?: { readonly node: NodeRow; count: number } | undefined;
   /**
    * `leaving` lists the workers that exit when idle (O4). `last` lists those of them that have free slots, fullest first. It is a cache,
    * valid only for plan number `lastPlan`.
@@ -39,6 +43,7 @@ export class Pools {
   free = 0;
   /** Whether a run in the latest plan found all of its eligible sessions full. */
   isShort = false;
+  lightTypesOf: (session: number) => readonly string[] | undefined = () => undefined;
   private readonly reserved: Reserved;
   private plan = 0;
   private offered = 0;
@@ -79,11 +84,14 @@ export class Pools {
    * Returns the sessions on which a new job may be started by the same log entry that creates the job. In a large cluster, each call
    * returns a different subset of the sessions.
    */
-  forNewJobs(): number[] {
+  forNewJobs(): Pick<StartNew, "sessions" | "light"> {
     const { sessions } = this;
     const count = Math.min(sessions.length, limits.startNewSessionsMax);
     const part = Array.from({ length: count }, () => sessions[this.offered++ % sessions.length] as NodeRow);
-    return part.filter((node) => !leavesIdle(node)).map(({ session }) => session);
+    const numbers = part.filter((node) => !leavesIdle(node)).map(({ session }) => session);
+    const light = new Map<string, number>();
+    numbers.forEach((session, at) => this.lightTypesOf(session)?.forEach((type) => light.set(type, (light.get(type) ?? 0) | (1 << at))));
+    return { sessions: numbers, light };
   }
 
   private group(sessions: readonly NodeRow[]): void {
@@ -136,7 +144,11 @@ export class Pools {
     const { reserved } = this;
     const fitting = this.fitting(line.needs);
     if (fitting.plan !== this.plan) this.open(fitting);
-    const { sessions, open } = fitting;
+    const { sessions, open, group } = fitting;
+    if (group !== undefined && this.mayJoin(group, line) && !isClaimed(group.node)) {
+      group.count++;
+      return this.given(group.node, line);
+    }
     let at = fitting.next;
     for (let left = open.length; left > 0; left--) {
       if (at >= open.length) at = 0;
@@ -147,11 +159,21 @@ export class Pools {
       else {
         fitting.turn = place;
         fitting.next = at + 1;
+        if (this.isLight(node, line)) fitting.group = { node, count: 1 };
         return this.given(node, line);
       }
     }
     this.isShort ||= sessions.length > 0 && open.length === 0;
     return fitting.leaving.length === 0 ? 0 : this.takeLast(fitting, line, isClaimed);
+  }
+
+  private isLight({ session, worker }: NodeRow, { needs }: RunLine): boolean {
+    return worker !== undefined && this.lightTypesOf(session)?.includes(needs.jobType) === true;
+  }
+
+  private mayJoin({ node, count }: NonNullable<Candidates["group"]>, line: RunLine): boolean {
+    const { reserved } = this;
+    return count < limits.lightGroupMax && this.isLight(node, line) && reserved.freeOf(node) > 0 && reserved.spares(node, line.needs);
   }
 
   /** As a last resort, picks one of the workers that exit when idle. The busiest one is tried first (O4). */
@@ -182,6 +204,7 @@ export class Pools {
     const { sessions, turn } = fitting;
     fitting.plan = this.plan;
     fitting.next = 0;
+    fitting.group = undefined;
     fitting.open = [];
     for (let step = 1; step <= sessions.length; step++) {
       const place = (turn + step) % sessions.length;

@@ -54,6 +54,8 @@ export type SessionMessage =
       readonly newest?: number | undefined;
       /** Such a worker reports a timeout only once the handler has ended (H7). Members always do. */
       readonly mayOverrun?: true;
+      /** The job types that it takes in groups. */
+      readonly lightTypes?: readonly string[];
     }
   /** Packed result items (src/jobs/items.ts). */
   | { readonly kind: "results"; readonly session: number; readonly items: Uint8Array }

@@ -369,6 +369,20 @@ test("H29: while the log is idle, a change ignores the pace, and its entry may s
   assert.deepEqual(entries.map((_, entry) => leading.kinds(entry).has(commandKind.startNew)), [true, true, false]);
 });
 
+test("H29: enqueued jobs wait for the entry before them, so that their own can start them", () => {
+  const leading = new Leading();
+  const { machine, proposals, entries, leadership } = leading;
+  machine.entry([{ kind: "raiseVersion", to: 4 }]);
+  const propose = (): boolean => leadership.propose((data) => ({ index: entries.push(data), term: 1 }), false);
+  const proposed = ["first", "second"].map((jobId) => {
+    proposals.submit(batchOf({ ifExists: "keep" }, [jobId, spec(at(NOON))]), undefined, 300, leading.nowMs, () => undefined);
+    leading.pass(limits.entryPaceMaxMs);
+    return propose();
+  });
+  proposals.applied(1, 1, [], "s", 0);
+  assert.deepEqual([...proposed, propose(), leading.kinds(1).has(commandKind.startNew)], [true, false, true, true]);
+});
+
 test("H29: no new job starts in an entry whose clock is ahead of the wheel", () => {
   const leading = new Leading();
   leading.machine.entry([{ kind: "raiseVersion", to: 4 }]);

@@ -204,7 +204,10 @@ describe("who may be given new work (D4)", () => {
   test("only a session whose beat this leader heard, and for as long as beats are in time", () => {
     const leader = new Leader();
     const session = leader.open("a");
-    const usable = (): boolean => leader.desk.usable(session, leader.nowMs);
+    const usable = (): boolean => {
+      assert.equal(leader.desk.areAllUsable(leader.nowMs), leader.desk.usable(session, leader.nowMs));
+      return leader.desk.usable(session, leader.nowMs);
+    };
     assert.equal(usable(), false, "an entry that opened it is no word of its own");
     leader.beat("a", session);
     assert.equal(usable(), true);
@@ -456,4 +459,17 @@ test("the leader logs an expired lease, and any other session that ends with run
     "b restarted or gave up its lease; it lost 1 running attempt",
     "the lease of a expired after 15 s of silence; it lost 2 running attempts",
   ]);
+});
+
+test("D4: not all sessions are usable once one is new, leaving or gone", () => {
+  for (const event of ["new", "leaving", "gone"]) {
+    const leader = new Leader();
+    const session = leader.open("a");
+    leader.beat("a", session);
+    assert.ok(leader.desk.areAllUsable(leader.nowMs));
+    if (event === "new") leader.open("b");
+    else if (event === "leaving") leader.beat("a", session, true);
+    else leader.receive("a", { kind: "bye", session });
+    assert.ok(!leader.desk.areAllUsable(leader.nowMs), event);
+  }
 });

@@ -141,7 +141,7 @@ function restore({ machine }: BodyPlay): void {
 }
 
 for (const version of [4, 5]) {
-  test(`H35h: after a restore of state version ${version}, an erasure takes the results of runs without a record, and no others`, async () => {
+  test(`H35h: after a restore of state version ${version}, an erasure takes only the results of runs without a record`, async () => {
     const play = new BodyPlay(version);
     const { machine } = play;
     const details = ["a", "goes-on", "ends-later"].map((jobId) => {

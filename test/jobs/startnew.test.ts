@@ -41,6 +41,22 @@ test("H29: new jobs are spread over the nodes", () => {
   assert.deepEqual([play.machine.running("a"), play.machine.running("b")], [2, 2]);
 });
 
+test("H29d: new jobs start in groups only on nodes that call their type light, and within their slots", () => {
+  const spread = (count: number, slots: number, type: string, bits: number): number[] => {
+    const play = new Play([]);
+    const { machine } = play;
+    for (const node of ["a", "b", "c"]) machine.up(node, { slots });
+    const sessions = [999, ...machine.state.nodes.rows.map(({ session }) => session)];
+    const creations = Array.from({ length: count }, (_, n) => play.commands({ kind: "create", jobId: `j${n}`, spec: now() }));
+    machine.entry([...creations.flat(), { kind: "startNew", most: count, sessions, light: new Map([[type, bits]]) }]);
+    return machine.state.nodes.rows.map(({ running }) => running).sort((a, b) => b - a);
+  };
+  assert.deepEqual(spread(9, 20, "noop", 0b1110), [8, 1, 0]);
+  assert.deepEqual(spread(9, 4, "noop", 0b1110), [4, 4, 1]);
+  assert.deepEqual(spread(9, 20, "other", 0b1110), [3, 3, 3]);
+  assert.deepEqual(spread(9, 20, "noop", 0b0001), [3, 3, 3]);
+});
+
 test("H29: nothing starts in a paused cluster", () => {
   const play = new Play();
   play.set(settingNames.halt, { reason: "", by: "admin", atMs: NOON });

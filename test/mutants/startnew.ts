@@ -35,6 +35,8 @@ export const newStarts: readonly Mutant[] = [
   }),
   mutant("H29b", "new jobs start regardless of their priorities", state, { file, find: "lane === first.lane && ", put: "" }),
   mutant("H29b", "a late job escapes its misfire policy", state, { file, find: " && lateMs <= spec.misfire.withinMs", put: "" }),
+  mutant("H29d", "any job joins a group", state, { file, find: "(light.get(jobType) ?? 0)", put: "-1" }),
+  mutant("H29d", "a group outgrows its worker's slots", state, { file, find: " && hasRoom(group.node, spec)", put: "" }),
   mutant("H29c", "jobs count as new beyond their entry", state, {
     file: "src/jobs/apply/apply.ts",
     find: "state.jobs.createdDue.length = state.jobs.madeDue = 0;",

@@ -67,6 +67,20 @@ test("a node is matched again when it reports its job types", () => {
   assert.equal(take(), 1);
 });
 
+test("light runs of one plan go to a worker in groups, and other runs still take turns (O5)", () => {
+  const sessions = new Sessions();
+  const worker = { offer: { namespaces: [] } };
+  const rows = [1, 2, 3].map((session) => Object.assign(sessions.node(session, [], 12), { worker }));
+  const [light, heavy] = [line([]), line([])];
+  Object.assign(heavy.needs, { jobType: "heavy" });
+  sessions.pools.lightTypesOf = (session) => (session === 1 ? undefined : [light.needs.jobType]);
+  sessions.pools.begin(rows);
+  assert.equal([...sessions.take(light, 11), 0, ...sessions.take(heavy, 3)].join(""), "333333331220312");
+  sessions.pools.begin(rows);
+  assert.equal(sessions.take(light, 4).join(""), "3331", "a group ends with its plan, or when its worker is full");
+  assert.deepEqual(sessions.pools.forNewJobs(), { sessions: [1, 2, 3], light: new Map([[light.needs.jobType, 0b110]]) });
+});
+
 test("matching sessions are used round robin until full, even when pools overlap (O2, O3)", () => {
   const sessions = new Sessions();
   const rows = [1, 2, 3, 4].map((session) => sessions.node(session, session > 2 ? ["gpu"] : [], 2));

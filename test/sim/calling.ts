@@ -124,6 +124,7 @@ class HttpWorkerProcess {
       alive: [],
       results,
       steps,
+      lightTypes: worker.birth % 2 === 0 ? worker.offer.types : undefined,
       overrunTypes: this.around.judge.overruns && [OVERRUN_TYPE],
     };
     const { world } = this.around;

@@ -12,6 +12,7 @@ from queue import Empty, SimpleQueue
 from unittest import mock
 
 import pawl
+from pawl._light_types import LightTypes
 from support import HANG_UP, closed_port, scripted, until
 
 logging.getLogger("pawl").setLevel(logging.CRITICAL)
@@ -20,6 +21,17 @@ logging.getLogger("pawl").setLevel(logging.CRITICAL)
 def attempt(token, **more):
     return {"token": str(token), "type": "t", "payload": None, "job_id": "j", "execution_id": "e", "attempt": 1,
             "scheduled_at": "2030-01-01T00:00:00.000Z", "timeout_ms": 600_000, **more}
+
+
+class LightTypesTest(unittest.TestCase):
+    def test_only_short_handlers_that_hardly_compute_are_light(self):
+        for seconds, processor, expected in ((0.02, 0.001, ["t"]), (0.02, 0.02, []), (0.3, 0.001, [])):
+            light = LightTypes(iter([0, 41 * processor]).__next__)
+            for count in range(41):
+                light.ended("t", seconds, count / 40)
+            self.assertEqual(light.types, expected)
+            light.running("t", 1)
+            self.assertEqual(light.types, [])
 
 
 class WorkerTest(unittest.TestCase):

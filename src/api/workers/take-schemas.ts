@@ -84,6 +84,9 @@ export const takeRequest = input({
       description: "Job types whose timed-out attempts stay open until it reports them",
     }),
   ),
+  light_types: optional(
+    Type.Array(jobType, { maxItems: limits.lightTypesMax, description: "Job types to get in groups. Needs `light_types` in `features`" }),
+  ),
   wait: duration("How long to wait for work or updates, up to 30s. Default: 0s"),
   keep_open: optional(Type.Boolean({ description: "Stored results don't end the wait. Needs `keep_open` in `features`" })),
   limit: optional(Type.Integer({ minimum: 0, description: `The most attempts to return, up to ${limits.takeBatchMax}` })),

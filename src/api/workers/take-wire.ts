@@ -61,6 +61,7 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
     results: results.map(resultFrom),
     steps: steps.length === 0 ? undefined : steps.map((step) => withChild(stepFrom(step), caller.number)),
     overrunTypes: body.overrun_types,
+    lightTypes: body.light_types,
     waitMs: waitMsOf(body.wait ?? "0s"),
     keepsOpen: body.keep_open,
     limit: Math.min(body.limit ?? limits.takeBatchMax, limits.takeBatchMax),

@@ -4,7 +4,7 @@ import { hookId, hookNames } from "../../base/abilities.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
-import type { ErasedJob, ErasurePlan, Scrub } from "../../jobs/erasure-commands.ts";
+import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
 import { possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
@@ -95,7 +95,11 @@ async function planJob({ state, history, cold, read }: Sources, jobId: string, n
 }
 
 /** What an erasure takes from these rows. Returns undefined if this node must first fetch history. */
-export function planScrub(state: State, history: Pick<HistoryReader, "find">, rows: readonly [string, Uint8Array][]): Scrub | undefined {
+export function planScrub(
+  state: State,
+  history: Pick<HistoryReader, "find">,
+  rows: readonly [string, Uint8Array][],
+): ScrubPlan | undefined {
   const doubtful = rows.flatMap(([key, value]) => possiblyLostRun(state, key, value) ?? []);
   if (doubtful.length > 0 && state.historySink.hole !== undefined) return undefined;
   const keys = rows.filter(([key, value]) => scrubbedRow(state, key, value) !== undefined).map(([key]) => key);

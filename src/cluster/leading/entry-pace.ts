@@ -5,6 +5,7 @@
 //   batched into the next entry.
 // - A caller that has just received a response often sends its next change right away. Results are held back briefly, so that they can
 //   share an entry with that change. While an entry from such a caller is in flight, the next entry is also held back, for a limited time.
+// - No entry follows a small one with enqueued jobs while that is in flight. Its own new jobs would need a third entry to start (H29).
 
 import { limits } from "../../limits.ts";
 
@@ -14,15 +15,16 @@ type EntryFacts = { readonly items: number; readonly isFull: boolean; readonly c
 
 export class EntryPace {
   lastAtMs = NEVER;
-  lastWasFull = false;
+  inFlightMax: number = limits.entriesInFlightUsual;
   lastHadChanges = false;
+  private lastWasFull = false;
   private lastWasAwaited = false;
   private itemsPerSecond = 0;
   private callerExpectedUntilMs = NEVER;
   /** Whether the last entry's changes arrived while we were still expecting a recent caller to send its next change. */
   private callerCameBack = false;
 
-  proposed(nowMs: number, { items, isFull, changeBytes }: EntryFacts, isAwaited: boolean): void {
+  proposed(nowMs: number, { items, isFull, changeBytes }: EntryFacts, isAwaited: boolean, hasEnqueues = false): void {
     const gapMs = Math.max(1, nowMs - this.lastAtMs);
     const weight = Math.min(1, gapMs / 1000);
     this.itemsPerSecond = this.itemsPerSecond * (1 - weight) + ((items * 1000) / gapMs) * weight;
@@ -32,6 +34,8 @@ export class EntryPace {
     this.lastHadChanges = changeBytes > 0;
     // Only a small entry may hold back the next one, because a bulk load needs several entries in flight.
     const isSmall = !isFull && changeBytes <= limits.bulkSmallMaxBytes;
+    const usual = isFull ? limits.entriesInFlightMax : limits.entriesInFlightUsual;
+    this.inFlightMax = hasEnqueues && isSmall ? 1 : usual;
     this.callerCameBack = this.lastHadChanges && isSmall && nowMs <= this.callerExpectedUntilMs;
     if (this.lastHadChanges) this.callerExpectedUntilMs = nowMs + limits.commitRideMaxMs;
   }

@@ -169,6 +169,7 @@ export class Leadership {
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);
     this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs, mayOverrun);
+    this.planner.pools.lightTypesOf = (session) => this.desk.lightTypesOf(session);
     this.keyUpkeep = new KeyUpkeep(state, () => this.planner.earliestTurns());
   }
 
@@ -302,8 +303,7 @@ export class Leadership {
   /** Whether so much is on its way that the next entry waits (L3), or the cluster has yet to begin. */
   get isHeld(): boolean {
     if (this.proposals.isOvertaken && this.proposals.entriesInFlight > 0) return true;
-    const most = this.pace.lastWasFull ? limits.entriesInFlightMax : limits.entriesInFlightUsual;
-    return this.founding !== undefined || this.proposals.entriesInFlight >= most;
+    return this.founding !== undefined || this.proposals.entriesInFlight >= this.pace.inFlightMax;
   }
 
   /** A caller waits for its change, then for its job to start. A worker with a backlog waits for its slots to be refilled. */
@@ -349,7 +349,7 @@ export class Leadership {
     });
     this.archiving.proposed(nowMs, draft);
     this.noteWaits(draft, nowMs);
-    this.pace.proposed(nowMs, draft, isAwaited);
+    this.pace.proposed(nowMs, draft, isAwaited, draft.changes.some((each) => each?.change.kind === "create_many"));
     this.lastElapsedAtMs = nowMs;
     return true;
   }
@@ -419,7 +419,7 @@ export class Leadership {
     // Nothing can be ahead of a new job if nothing is due, and no entry in flight can make anything due (H29).
     const isClear = !hasDue && this.proposals.entriesInFlight === 0 && this.state.version > 3;
     if (isClear && changeBytes > 0 && this.wheel.nextWakeMs() > reading.nowMs) {
-      out.command({ kind: "startNew", most, sessions: this.planner.pools.forNewJobs() });
+      out.command({ kind: "startNew", most, ...this.planner.pools.forNewJobs() });
     }
     const count = planned?.count ?? 0;
     const queued = planned?.queueing.length ?? 0;

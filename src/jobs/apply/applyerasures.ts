@@ -6,7 +6,7 @@ import { erasureLimits } from "../../limits/erasure.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { rowTerms } from "../bodies.ts";
 import { decodeDefinition, specOf, type Ended } from "../definition.ts";
-import type { Erase, ErasedJob, Scrub } from "../erasure-commands.ts";
+import type { Erase, ErasedJob, ScrubPlan } from "../erasure-commands.ts";
 import { scrubLostRun } from "../lost-runs.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -139,7 +139,7 @@ function scrubRow(state: State, key: string): void {
 }
 
 export function applyScrubRows(state: State, body: ByteReader): void {
-  const { keys, lostRuns } = JSON.parse(body.string()) as Scrub;
+  const { keys, lostRuns } = JSON.parse(body.string()) as ScrubPlan;
   for (const key of keys) scrubRow(state, key);
   for (const sequence of lostRuns) scrubLostRun(state, sequence);
 }

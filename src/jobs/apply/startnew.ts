@@ -11,25 +11,55 @@ import { hasRoom, mayStart } from "./admission.ts";
 import { applyDue } from "./applyitems.ts";
 import { startExecution } from "./executions.ts";
 import { mix32 } from "../../base/checksum.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
+import { limits } from "../../limits.ts";
+
+type Candidates = {
+  readonly nodes: readonly NodeRow[];
+  readonly isLight: (node: NodeRow, spec: ClassSpec) => boolean;
+  /** The worker that got the last light job. The next ones join it, so that they share a response. */
+  group: { readonly node: NodeRow; count: number } | undefined;
+};
 
 const item = new PlanCursor(new Uint8Array(0));
 
 export function applyStartNew(state: State, body: ByteReader): void {
   const { jobs } = state;
   const most = body.u32();
-  const nodes: NodeRow[] = [];
-  while (body.left > 0) {
-    const node = state.nodes.withSession(body.u32());
-    if (node !== undefined) nodes.push(node);
-  }
-  if (jobs.woken !== 0 && jobs.madeDue === 1) return startWoken(state, jobs.woken, nodes);
+  const candidates = takeCandidates(state, body);
+  if (jobs.woken !== 0 && jobs.madeDue === 1) return startWoken(state, jobs.woken, candidates.nodes);
   if (jobs.createdDue.length > most) return;
   const due = jobs.createdDue.filter((job) => jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] !== 0);
   // Leave the new jobs to the planner if this log entry also made an older job due, by triggering, resuming or requeuing it.
   if (jobs.madeDue !== due.length || !needsNoPlanner(state, due)) return;
   due.sort((one, other) => (jobs.dueAtMs[one] as number) - (jobs.dueAtMs[other] as number));
   // Stop at the first job that must wait, so that no later job overtakes it.
-  for (const job of due) if (!start(state, job, nodes)) return;
+  for (const job of due) if (!start(state, job, candidates)) return;
+}
+
+function takeCandidates(state: State, body: ByteReader): Candidates {
+  const [sessions, light] = [[] as number[], new Map<string, number>()];
+  while (body.left > 0) {
+    const session = body.u32();
+    if (session === 0) light.set(body.string(), body.u32());
+    else sessions.push(session);
+  }
+  return {
+    nodes: sessions.map((session) => state.nodes.withSession(session)).filter((node) => node !== undefined),
+    isLight: ({ session }, { jobType }) => ((light.get(jobType) ?? 0) & (1 << sessions.indexOf(session))) !== 0,
+    group: undefined,
+  };
+}
+
+function nodeFor(state: State, candidates: Candidates, spec: ClassSpec): NodeRow | undefined {
+  const { nodes, isLight, group } = candidates;
+  if (group !== undefined && group.count < limits.lightGroupMax && isLight(group.node, spec) && hasRoom(group.node, spec)) {
+    group.count++;
+    return group.node;
+  }
+  const node = leastBusy(state, nodes, (each) => hasRoom(each, spec));
+  if (node !== undefined && isLight(node, spec)) candidates.group = { node, count: 1 };
+  return node;
 }
 
 /** Returns the start delay of each job that the latest log entry both created and started. */
@@ -71,11 +101,10 @@ function leastBusy(state: State, nodes: readonly NodeRow[], fits: (node: NodeRow
   return node;
 }
 
-/** Tries to start the job on one of `nodes`. Returns false if the job is still due afterward. */
-function start(state: State, job: number, nodes: readonly NodeRow[]): boolean {
+/** Tries to start the job on one of the candidates. Returns false if the job is still due afterward. */
+function start(state: State, job: number, candidates: Candidates): boolean {
   const { jobs } = state;
-  const { spec } = state.classOf(job);
-  const node = leastBusy(state, nodes, (each) => hasRoom(each, spec));
+  const node = nodeFor(state, candidates, state.classOf(job).spec);
   if (node === undefined) return false;
   item.type = planType.due;
   item.job = job;

@@ -13,6 +13,7 @@ import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
 import type { System } from "../../system.ts";
 import type { HostHandler } from "../handlers.ts";
+import type { LightTypes } from "./light-types.ts";
 
 export type AttemptReport = TakeResult & { heartbeat?: true };
 type Ending = Omit<TakeResult, "token">;
@@ -24,6 +25,7 @@ type Owner = {
   readonly isLeaving: boolean;
   readonly mayOverrun: boolean;
   readonly steps: StepBatches<TakenStep>;
+  readonly lightTypes: LightTypes | undefined;
   hasWarnedOfUpgrade: boolean;
   warn(message: string): void;
   ended(attempt: TakenRun): void;
@@ -174,6 +176,7 @@ export class TakenRun {
     const { taken, owner } = this;
     this.ending = ending;
     this.durationMs = Math.round(owner.system.monotonicMs() - this.startedAtMs);
+    if (ending.outcome !== "declined") owner.lightTypes?.ended(taken.type, this.durationMs, this.startedAtMs + this.durationMs);
     owner.ended(this);
     if (ending.error === undefined || ending.outcome === "snoozed") return;
     if (ending.outcome === "declined") {
@@ -201,6 +204,7 @@ export class TakenRun {
   tick(nowMs: number): boolean {
     const { stopped, taken } = this;
     if (this.hasEnded) return true;
+    this.owner.lightTypes?.running(taken.type, nowMs - this.startedAtMs);
     if (nowMs >= this.deadlineMs) {
       const error = `timed out after ${taken.timeout_ms} ms`;
       this.stop(error, { outcome: "timeout", error });

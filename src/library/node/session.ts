@@ -18,6 +18,7 @@ import { hasCode } from "../errors.ts";
 import type { HostHandler } from "../handlers.ts";
 import { API, readJson, type ClusterLink } from "../link.ts";
 import { sentStep, takenVerdict } from "../../protocol/take-steps.ts";
+import type { LightTypes } from "./light-types.ts";
 import { Trickle } from "./trickle.ts";
 import { TakenRun, type AttemptReport, type TakenStep } from "./attempt.ts";
 
@@ -28,6 +29,7 @@ export type TakeSettings = {
   readonly handlers: Readonly<Record<string, HostHandler>>;
   readonly lostAfterMs: number;
   readonly graceMs: number;
+  readonly lightTypes?: LightTypes;
 };
 
 type Lane = "main" | "second" | "side";
@@ -74,6 +76,7 @@ export class TakeSession {
   private isScheduled = false;
   private hasBacklog = false;
   private offersKeepOpen = false;
+  private offersGroups = false;
   private secondDueAtMs = 0;
   private readonly trickle = new Trickle();
   private ticking: Timer | undefined;
@@ -106,6 +109,10 @@ export class TakeSession {
    */
   private get marginMs(): number {
     return Math.floor(Math.min(libraryLimits.workerWaitMaxMs, this.settings.lostAfterMs / 3));
+  }
+
+  get lightTypes(): LightTypes | undefined {
+    return this.offersGroups ? this.settings.lightTypes : undefined;
   }
 
   get isLeaving(): boolean {
@@ -223,7 +230,9 @@ export class TakeSession {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort());
     const path = `${API}/workers/${this.settings.name}/take`;
     const newer = (this.offersSteps ? '"features":["steps"],' : "") + (this.mayOverrun ? this.overrunField : "");
-    const json = `${this.bodyStart},${newer}${JSON.stringify(fields).slice(1)}`;
+    const { types = [] } = this.lightTypes ?? {};
+    const light = types.length === 0 ? "" : `"light_types":${JSON.stringify(types)},`;
+    const json = `${this.bodyStart},${newer}${light}${JSON.stringify(fields).slice(1)}`;
     const call = { method: "POST", path, json, waitMs, signal: stop.signal } as const;
     return this.caller.once(call, readJson<TakeAnswer>).finally(() => timer.cancel());
   }
@@ -305,6 +314,7 @@ export class TakeSession {
     this.offersSteps ||= answer.features?.includes("steps") === true;
     this.hasWorkflows = answer.features?.includes("workflows") ?? this.hasWorkflows;
     this.offersKeepOpen = answer.features?.includes("keep_open") === true;
+    this.offersGroups = answer.features?.includes("light_types") === true;
     if (answer.attempts.length > 0) this.trickle.note(answer.attempts.length, this.system.monotonicMs());
     this.mayOverrun ||= answer.features?.includes("overrun") === true;
     for (const attempt of reports.attempts) {
@@ -334,6 +344,7 @@ export class TakeSession {
     if (this.offersSteps && error.field === "features") return void (this.offersSteps = false);
     if (this.mayOverrun && error.field === "overrun_types") return void (this.mayOverrun = false);
     if (error.field === "keep_open") return void (this.offersKeepOpen = false);
+    if (error.field === "light_types") return void (this.offersGroups = false);
     if (hasCode(error, "invalid", "too_large", "unprocessable")) return this.isolate(error, reports);
     if (!worthRetrying.has(error.code) && !hasCode(error, "io", "capacity", "disk_full")) throw error;
     this.sendsProgress = false;

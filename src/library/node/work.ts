@@ -9,6 +9,7 @@ import { toHandlers } from "../handlers.ts";
 import { randomId } from "../ids.ts";
 import type { ClusterLink } from "../link.ts";
 import type { AroundHook, JobDefinition, WorkOptions } from "../types.ts";
+import { processLightTypes } from "./light-types.ts";
 import { ProcessWorkers } from "./process-workers.ts";
 import { TakeSession, type TakeSettings } from "./session.ts";
 
@@ -34,7 +35,7 @@ export async function runWorker(
   const worker = { name, cluster, scope, types: Object.keys(settings.handlers) };
   const shared = workers.sharedTypes(worker).join(", ");
   if (shared !== "") link.options.warn(`this process already has a worker for ${shared}; after a hot reload, close() the old connection`);
-  const session = new TakeSession(link, { ...settings, name });
+  const session = new TakeSession(link, { ...settings, name, lightTypes: processLightTypes });
   let firstSignalMs: number | undefined;
   const onSignal = (): void => {
     const nowMs = link.system.monotonicMs();

@@ -42,6 +42,7 @@ export type TakeCall = {
   readonly steps?: readonly CallStep[] | undefined;
   /** The job types whose timeouts the worker reports itself, once the handler has ended (H7). */
   readonly overrunTypes?: readonly string[] | undefined;
+  readonly lightTypes?: readonly string[] | undefined;
   readonly waitMs: number;
   /** The call goes on waiting once its results are stored, and leaves new attempts to an older call of the same worker. */
   readonly keepsOpen?: boolean | undefined;

@@ -14,6 +14,7 @@ from typing import Any
 
 from ._attempt import Attempt, Report, StopReason
 from ._caller import to_json
+from ._light_types import LightTypes
 from ._runner import Handler, Runner, is_async, log
 from ._steps import Answered
 from ._workflow import WorkflowSteps
@@ -50,7 +51,12 @@ class Ledger:
         # Each attempt has at most one progress report in the queue, which bounds it while the cluster is away.
         self._reporting: set[str] = set()
         self._is_closed = False
-        self._is_progress_accepted = False
+        self._is_progress_accepted = self._takes_groups = False
+        self._light = LightTypes()
+
+    @property
+    def light_types(self) -> list[str]:
+        return self._light.types if self._takes_groups else []
 
     @property
     def refuses_work(self) -> bool:
@@ -97,6 +103,8 @@ class Ledger:
             self._is_progress_accepted = "progress" in features
             self.offers_steps = self.offers_steps or "steps" in features
             self.has_workflows = "workflows" in features if features else self.has_workflows
+            # With prefetch, the attempts of a group could wait for each other while other workers are idle.
+            self._takes_groups = "light_types" in features and self._slots == self._concurrency
             if "overrun" in features:
                 self.overrun_types = self._async_types
 
@@ -123,6 +131,7 @@ class Ledger:
                     self._report(attempt._ended(outcome, {}, {}))
         with self._changed:
             for token, attempt in [*self._running.items(), *self._waiting.items()]:
+                self._light.running(attempt.job_type, now - (attempt._started_at or now))
                 is_late = now >= attempt._hand_back_at
                 if is_late and token in self._running and not attempt.cancelled and attempt._withdraw():
                     self._report(attempt._declined())
@@ -191,7 +200,9 @@ class Ledger:
     def _ended(self, report: Report) -> None:
         with self._changed:
             self._overrun_ends.pop(report.token, None)
-            if not self._running.pop(report.token)._is_withdrawn:
+            attempt, now = self._running.pop(report.token), time.monotonic()
+            self._light.ended(attempt.job_type, now - (attempt._started_at or now), now)
+            if not attempt._is_withdrawn:
                 self._report(report)
             self._start_waiting()
             self.is_paused = self.is_paused and len(self._running) == self._concurrency

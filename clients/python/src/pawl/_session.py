@@ -153,6 +153,8 @@ class Session:
         features = {"features": ["steps"]} if self._ledger.offers_steps else {}
         if self._ledger.overrun_types:
             features["overrun_types"] = self._ledger.overrun_types
+        if light_types := self._ledger.light_types:
+            features["light_types"] = light_types
         return {**self._description, **features, "newest": str(self._ledger.newest), "leaving": self._ledger.refuses_work}
 
     def _request_with(self, reports: list[Report]) -> bytes:

@@ -1249,6 +1249,7 @@ class _TakeRequestOptional(TypedDict, total=False):
     features: list[str]
     steps: list[TakeRequestStepsItem]
     overrun_types: list[str]
+    light_types: list[str]
     wait: str
     keep_open: bool
     limit: int
