@@ -71,6 +71,15 @@ test("the job limit is critical from the moment that it refuses a job", () => {
   assert.deepEqual(seen.slice(-3), ["note", "warning", "critical"]);
 });
 
+test("a note comes before an audit book drops records", () => {
+  const { state } = new Machine();
+  const noted = [89_999, 90_000].map((count) => {
+    state.audit.last = (book) => (book === "work" ? count : 0);
+    return judged(stateFacts(state)).flatMap(({ code, subject }) => (code === "audit_full" ? subject : []));
+  });
+  assert.deepEqual(noted, [[], ["work"]]);
+});
+
 test("callers and alerts get only the names that they may see", () => {
   const facts = { tokens: [token(365, 20)], withoutNode: [{ namespace: "lab", count: 1, example: { jobId: "train", reason: "gpu" } }] };
   const words = (value: object): string => [...new Set(JSON.stringify(value).match(/\b(token_expires|ci|no_node|lab|train)\b/g))].join(" ");

@@ -104,6 +104,12 @@ export const conditions = {
     find: eachMember(({ id, isDrained }) => (isDrained === true ? [{ text: `${id} is drained`, command: `pawl node resume ${id}` }] : [])),
   },
   token_lapses: { class: "note", command: "pawl token ls", find: (facts) => expiringTokens(facts, false) },
+  audit_full: {
+    class: "note",
+    command: "pawl audit ls --help",
+    find: ({ fullBooks = [] }) =>
+      fullBooks.map((subject) => ({ subject, text: `the audit book ${subject} is over 90% full; export records before they are dropped` })),
+  },
 } as const satisfies Readonly<Record<string, Condition>>;
 
 export type HealthCode = keyof typeof conditions;

@@ -89,6 +89,8 @@ export type HealthFacts = {
   readonly tokens?: readonly TokenFacts[];
   readonly backup?: { readonly state: string; readonly problem?: { readonly text: string; readonly command: string } | undefined };
   readonly hasClusterAlert?: boolean;
+  /** The books of the audit log that drop their oldest records, or soon will. */
+  readonly fullBooks?: readonly string[];
   /** Describes the finished jobs whose bodies fewer than a majority of members have, and those that none has. */
   readonly scarceBodies?: string | undefined;
   readonly lostBodies?: string | undefined;

@@ -5,6 +5,7 @@ import { ownerOf } from "../../definition/queues.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { typesInUse } from "../apply/applysettings.ts";
+import { books } from "../auditrecord.ts";
 import { knownTypes } from "../tables/settings.ts";
 import { rulesOf } from "../versions.ts";
 import { durableMax } from "../capacity.ts";
@@ -42,6 +43,7 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
     deniedCalls: deniedCalls(state),
     tokens: programTokens(state),
     hasClusterAlert: state.alerts.hears("cluster"),
+    fullBooks: books.filter((book) => state.audit.last(book) >= healthLimits.nearShare * limits.auditRecordsMax),
   };
 }
 
