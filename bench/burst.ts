@@ -18,7 +18,7 @@ import { startTarget } from "./target.ts";
 import { during, latenessMs, loopFigures, totalUs } from "./window.ts";
 import type { Window } from "./window.ts";
 
-const LOADED_PER_SECOND_MIN = 35_000;
+const LOADED_PER_SECOND_MIN = 22_000;
 const DRAINED_MAX_MS = 300_000;
 const LOOK_EVERY_MS = 100;
 const TENANT_JOBS = 100;

@@ -11,7 +11,7 @@ import { benches, runsOf } from "./benches.ts";
 import type { Bench } from "./benches.ts";
 import { type Figure, verdict } from "./figure.ts";
 import { factsMarkdown, tableMarkdown } from "./peers/table.ts";
-import { APPLICATION, COMPARISON, FLEET, readComparison, readRecord } from "./record.ts";
+import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, readComparison, readRecord } from "./record.ts";
 import type { BenchRecord, ComparisonRecord } from "./record.ts";
 import { withFigures } from "./summary.ts";
 
@@ -32,6 +32,7 @@ export function rendered(records: Records = readRecord, comparison = readCompari
   const text = filled(readFileSync(join(here, "results.md"), "utf8"), records);
   const beside = readFileSync(join(here, "peers.md"), "utf8")
     .replace("{{fleet}}", () => comparisonOf(readComparison(FLEET)))
+    .replace("{{polling fleet}}", () => comparisonOf(readComparison(POLLING_FLEET)))
     .replace("{{application}}", () => comparisonOf(readComparison(APPLICATION)))
     .replace("{{comparison}}", () => comparisonOf(comparison))
     .trim();

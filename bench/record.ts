@@ -16,6 +16,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 export const COMPARISON = "peers";
 export const APPLICATION = "peers-application";
 export const FLEET = "peers-fleet";
+export const POLLING_FLEET = "peers-fleet-postgres";
 
 export type Machine = {
   readonly processor: string;

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { ApplicationComparison, applicationRows, fullApplication, smokeApplication } from "./application/rows.ts";
 import { applicationPeer, pawlSides } from "./application/sides.ts";
 import { Comparison, ownSides, sidesHere } from "./compare.ts";
-import { APPLICATION, COMPARISON, FLEET, loadNow, stolenSince, ticksNow, writeRecord } from "../record.ts";
+import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, loadNow, stolenSince, ticksNow, writeRecord } from "../record.ts";
 import { positive, refuse, taskArguments } from "../taskarguments.ts";
 import { installPackages } from "./packages.ts";
 import { peers } from "./peers.ts";
@@ -30,8 +30,8 @@ function say(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
-function recordOf(figure: string): string {
-  if (figure.startsWith("Fleet")) return FLEET;
+function recordOf({ figure, of }: Figure): string {
+  if (figure.startsWith("Fleet")) return peerSides.some(({ key, polls }) => key === of && polls === true) ? POLLING_FLEET : FLEET;
   return /^\d/.test(figure) ? COMPARISON : APPLICATION;
 }
 
@@ -146,7 +146,7 @@ if (values.record) {
   const seconds = Math.round((performance.now() - sinceMs) / 1000);
   const scale = values.smoke ? "smoke" : "full";
   const about = { scale, options: {}, loadBefore, stolen: stolenSince(ticks), seconds } as const;
-  for (const [bench, part] of Map.groupBy(figures, ({ figure }) => recordOf(figure))) {
+  for (const [bench, part] of Map.groupBy(figures, recordOf)) {
     const measuredSides = sides.map(({ facts }) => facts).filter(({ name }) => part.some(({ of }) => of === name));
     say(`kept in ${writeRecord({ bench, ...about, own, sides: measuredSides, figures: part })}`);
   }

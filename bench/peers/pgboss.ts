@@ -41,12 +41,15 @@ interface Boss {
 }
 
 type PgBoss = {
-  readonly PgBoss: new (options: { host: string; user: string; database: string; useListenNotify: boolean; max: number }) => Boss;
+  readonly PgBoss: new (options: Readonly<Record<string, string | number | boolean>>) => Boss;
 };
+
+/** By default, a call fails if it waits 10 seconds for a connection, as it can once the database has fallen behind. */
+const POOL_WAIT_MS = 120_000;
 
 async function bossOf(at: string, useListenNotify: boolean, max = POOL): Promise<Boss> {
   const { PgBoss } = await load<PgBoss>("pg-boss");
-  const boss = new PgBoss({ host: at, user: "pawl", database: "postgres", useListenNotify, max });
+  const boss = new PgBoss({ host: at, user: "pawl", database: "postgres", useListenNotify, max, connectionTimeoutMillis: POOL_WAIT_MS });
   boss.on("error", (error) => process.stderr.write(`pg-boss: ${error.message}\n`));
   await boss.start();
   return boss;
