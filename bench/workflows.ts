@@ -21,6 +21,7 @@ const SETTLE_MS = 100;
 /** A node collects the garbage from a busy period only once it is idle. */
 const REST_MS = 40_000;
 const PLAIN_JOBS = 5_000;
+const PLAIN_BATCHES = 5;
 
 /** Starts a run that waits. The function that it returns sends the signal, and gives the time at which the handler went on. */
 type Signalled = { begin(): Promise<() => Promise<number>> };
@@ -142,12 +143,19 @@ async function plainJobs(): Promise<Figure[]> {
   const job = defineJob("plain", { run: (count: number) => void (handled += count) });
   const builds = [join(import.meta.dirname, ".."), builtRelease(BEFORE_WORKFLOWS)];
   const sides = await Promise.all(builds.map((build) => startNode(cleanup, [job], 500, build)));
-  const cost = async ({ node, pawl }: (typeof sides)[number]): Promise<number> => {
-    const total = handled + PLAIN_JOBS;
-    const work = () => pawl.enqueueMany(job, Array<number>(PLAIN_JOBS).fill(1)).then(() => reach(total, () => handled));
+  const cost = ({ cluster, node, pawl }: (typeof sides)[number]): Promise<number> => {
+    const work = async (): Promise<void> => {
+      for (let left = PLAIN_BATCHES; left > 0; left--) {
+        const total = handled + PLAIN_JOBS;
+        await pawl.enqueueMany(job, Array<number>(PLAIN_JOBS).fill(1));
+        await reach(total, () => handled);
+      }
+      // Otherwise it is chance how much of the archiving falls into a turn.
+      await reach(1, async () => Number((await scrape(cluster, node)).get("pawl_jobs_unarchived") === 0));
+    };
     return processorMs(() => [node.pid], work);
   };
-  const [own = [], released = []] = await inTurns(sides, [cost, cost, cost], "full");
+  const [own = [], released = []] = await inTurns(sides, [cost], "full");
   return known([
     {
       figure: "processor time of a plain job, now / 0.4.0",
