@@ -32,7 +32,7 @@ test("the fleet's row counts Pawl's calls", async (t) => {
   t.after(() => application.stop());
   await application.connect(smokeApplication.fleet);
   const figures = await inTurns([application], fleetRow, smokeApplication);
-  assert.equal(figures.length, 7);
+  assert.equal(figures.length, 10);
   for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
 });
 

@@ -383,6 +383,15 @@ test("H29: enqueued jobs wait for the entry before them, so that their own can s
   assert.deepEqual([...proposed, propose(), leading.kinds(1).has(commandKind.startNew)], [true, false, true, true]);
 });
 
+test("H29: no new job starts in its own entry while another is due", () => {
+  const leading = new Leading();
+  leading.machine.entry([{ kind: "raiseVersion", to: 4 }]);
+  leading.machine.create("older", spec(at(NOON)), NOON);
+  leading.submit("new");
+  assert.ok(leading.propose());
+  assert.ok(!leading.kinds(0).has(commandKind.startNew));
+});
+
 test("H29: no new job starts in an entry whose clock is ahead of the wheel", () => {
   const leading = new Leading();
   leading.machine.entry([{ kind: "raiseVersion", to: 4 }]);

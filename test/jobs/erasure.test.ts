@@ -155,7 +155,8 @@ for (const version of [4, 5]) {
     play.cancel("a");
     restore(play);
     machine.entry([{ kind: "raiseVersion", to: 5 }]);
-    play.cancel("ends-later");
+    machine.start(machine.only("ends-later"), machine.up("m"));
+    machine.result(machine.only("ends-later"), "completed");
     erase(play, await planOf(play, "a"));
     await scrub(play);
     assert.deepEqual(await rowsWithSecret(play), details.slice(1));

@@ -36,7 +36,7 @@ export const timelines: readonly string[] = [
   ...lettered("H27", "f"),
   ...lettered("H28", "j"),
   "H28l",
-  ...lettered("H29", "c"),
+  ...lettered("H29", "d"),
   ...lettered("H30", "i"),
   ...lettered("H31", "f"),
   ...lettered("H32", "d"),

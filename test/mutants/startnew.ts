@@ -7,7 +7,7 @@ const file = "src/jobs/apply/startnew.ts";
 const leading = "src/cluster/leading/leadership.ts";
 
 export const newStarts: readonly Mutant[] = [
-  mutant("H29a", "a new job overtakes runs that are waiting", "test/sim/upserts.test.ts", {
+  mutant("H29a", "a new job overtakes runs that are waiting", "test/cluster/leadership.test.ts", {
     file: leading,
     find: "isClear = !hasDue && ",
     put: "isClear = ",

@@ -111,7 +111,7 @@ test("runs that keep being handed back are reported with their reason, also by t
 test("a run that doesn't start beside a free slot is reported, although no condition knows why", async () => {
   const cluster = await Cluster.started(1, 1);
   const { pools } = cluster.head.assembled?.replica.leadership?.planner ?? assert.fail("nobody plans");
-  Object.assign(pools, { take: () => 0, forNewJobs: () => [] });
+  Object.assign(pools, { take: () => 0, forNewJobs: () => ({ sessions: [] }) });
   await cluster.add("report", 2);
   assert.match(
     await cluster.after(healthLimits.stuckMs + 15_000),
