@@ -161,8 +161,8 @@ export class HealthRig {
     });
   }
 
-  /** Causes a problem, sees it on every surface, cures it and sees it go. */
-  async trial(expected: Expected, cause: Step, cure: Step): Promise<void> {
+  /** Causes a problem, sees it on every surface, cures it and sees it go. `renew` brings it back if it has ended by itself. */
+  async trial(expected: Expected, cause: Step, cure: Step, renew?: Step): Promise<void> {
     const { code, text: sentence, alert = sentence, status = sentence } = expected;
     const level = expected.class === "warning" ? 1 : 2;
     const events = (kind: string): string[] =>
@@ -172,6 +172,7 @@ export class HealthRig {
       await cause();
       try {
         await this.eventually(async () => {
+          await renew?.();
           const [exitCode, metrics] = await this.everywhere(({ problems }) => {
             const isShown = problems.some((each) => each.code === code && each.class === expected.class && sentence.test(each.text));
             assert.ok(isShown, JSON.stringify(problems));
@@ -179,8 +180,8 @@ export class HealthRig {
           assert.equal(exitCode, level);
           assert.equal(metrics.includes(`pawl_health_problem{code="${code}"} ${level}`), code !== "no_majority");
           assert.match((await this.pawl("cluster", "status")).stdout, status);
+          if (alert !== null) assert.match(events("cluster").join("\n"), alert);
         });
-        if (alert !== null) await this.eventually(() => assert.match(events("cluster").join("\n"), alert));
       } finally {
         await cure();
       }

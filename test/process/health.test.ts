@@ -199,27 +199,36 @@ async function lostWrites(rig: HealthRig): Promise<void> {
   const [, , n3] = rig.nodes as Three;
   const older = join(rig.folder, "older");
   const isData = (name: string): boolean => /^(?:log-|state-|history)/.test(name);
-  await lead(rig, "n1");
   await n3.kill("SIGTERM");
   cpSync(n3.dataDir, older, { recursive: true });
   await rig.restart(n3);
-  await rig.client.jobs.submit(dueNow());
-  await rig.eventually(async () => {
-    assert.ok((await rig.client.cluster.health()).members.every(({ state, lag }) => state === "up" && lag === 0));
-  });
+  const termNow = async (): Promise<number> => (await rig.client.cluster.status()).term;
+  let lostInTerm = 0;
+  const lose = async (): Promise<void> => {
+    await rig.eventually(() => rig.client.jobs.submit(dueNow()));
+    await lead(rig, "n1");
+    await rig.eventually(async () => {
+      lostInTerm = await termNow();
+      assert.ok((await rig.client.cluster.health()).members.every(({ state, lag }) => state === "up" && lag === 0));
+    });
+    await n3.kill("SIGKILL");
+    for (const name of readdirSync(n3.dataDir).filter(isData)) rmSync(join(n3.dataDir, name), { recursive: true });
+    for (const name of readdirSync(older).filter(isData)) cpSync(join(older, name), join(n3.dataDir, name), { recursive: true });
+    await rig.restart(n3);
+  };
   await rig.trial(
     { code: "member_behind", class: "warning", text: /n3 has lost data and needs a resync/ },
-    async () => {
-      await n3.kill("SIGKILL");
-      for (const name of readdirSync(n3.dataDir).filter(isData)) rmSync(join(n3.dataDir, name), { recursive: true });
-      for (const name of readdirSync(older).filter(isData)) cpSync(join(older, name), join(n3.dataDir, name), { recursive: true });
-      await rig.restart(n3);
-    },
+    lose,
     async () => {
       await n3.kill("SIGTERM");
       const { code, stderr } = await rig.pawl("resync", "--config", n3.configFile, "--discard");
       assert.equal(code, 0, stderr);
       await rig.restart(n3);
+    },
+    // Only the leader that got the confirmation can tell. After an election, the next one just sends the missing entries.
+    async () => {
+      const isNoticed = (await rig.client.cluster.health()).members.some(({ state }) => state === "regressed");
+      if (!isNoticed && (await termNow()) > lostInTerm) await lose();
     },
   );
 }
