@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { GiveUp, Retry, defineJob, type JobContext } from "../../src/library/index.ts";
+import { processLightTypes } from "../../src/library/node/light-types.ts";
 import { limits } from "../../src/limits.ts";
 import { Scripted, type Exchange } from "./support.ts";
 
@@ -57,6 +58,17 @@ test("one request reports a whole round and takes the next, and is repeated unti
   assert.deepEqual([second.server, second.body], ["b", first.body]);
   second.reply(QUIET);
   assert.deepEqual(resultsOf(await cluster.one()), []);
+});
+
+test("a worker names its own light types, and only to a cluster that offers groups", async (t) => {
+  t.mock.property(processLightTypes, "types", ["another worker's", "job"]);
+  t.mock.method(processLightTypes, "ended", () => undefined);
+  const named: unknown[] = [];
+  for (const features of [[], ["light_types"]]) {
+    const { cluster } = await working([() => 1], features);
+    named.push((await cluster.one()).lines[0]?.["light_types"]);
+  }
+  assert.deepEqual(named, [undefined, ["job"]]);
 });
 
 test("during a backlog, taking more attempts doesn't wait for the results", async () => {

@@ -128,6 +128,15 @@ class WorkerTest(unittest.TestCase):
         until(lambda: self.polls and self.polls[-1]["newest"] == "2")
         self.assertNotIn("overrun_types", self.polls[-1])
 
+    def test_light_types_are_named_only_to_a_cluster_that_offers_groups(self):
+        for features, expected in (([], None), (["light_types"], ["t"])):
+            with mock.patch("pawl._ledger.LightTypes", return_value=mock.Mock(types=["t"])):
+                self.start(lambda _: None, {"features": features})
+                until(lambda: len(self.polls) > 1)
+            self.assertEqual(self.polls[1].get("light_types"), expected)
+            self.worker.stop()
+            self.thread.join(60)
+
     def test_a_worker_with_hooks_warns_once_if_the_cluster_does_not_run_them_yet(self):
         for features, count in (([], 1), (["hooks"], 0)):
             with mock.patch("pawl._session.log") as log:
