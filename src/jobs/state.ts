@@ -26,6 +26,7 @@ import type { KeyId } from "./tables/key-ids.ts";
 import { restoreGoneWorker } from "./tables/gone-workers.ts";
 import { Windows } from "./tables/windows.ts";
 import { Departed } from "./tables/departed.ts";
+import { RecentDeletions } from "./tables/recent-deletions.ts";
 import { EndedIds } from "./tables/endedids.ts";
 import { FirstSpaces } from "./tables/legacynamespaces.ts";
 import { FormerNodes } from "./tables/formernodes.ts";
@@ -146,6 +147,7 @@ export class State {
   readonly record = emptyHistoryRow();
   /** Ids of jobs that left lately, by number and generation, to name them in events. Bounded, not state. */
   readonly departed: Departed;
+  readonly recentDeletions = new RecentDeletions();
   /** Of definitions, by number, read lately (definitionrows.ts). Memory of this process, not state. */
   readonly blocks = new Kept<number, Block>(limits.definitionBlocksKeptMaxBytes, ({ weight }) => weight);
 

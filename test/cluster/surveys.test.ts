@@ -242,7 +242,7 @@ test("H42e: a job that finishes during a count is counted once", async () => {
         if (left === 0) return;
         // Some are behind the scan, and some ahead of it.
         const jobId = `Report-${(--left * 7) % 60}`;
-        const isCancelled = left % 3 === 0 && (filter.label ?? filter.search) === undefined;
+        const isCancelled = left % 3 === 0;
         if (isCancelled) machine.clockMs++;
         if (isCancelled) return void play.ask({ kind: "cancel", jobId, running: "leave" });
         machine.fire(jobId, 0, 1);
@@ -256,6 +256,21 @@ test("H42e: a job that finishes during a count is counted once", async () => {
       assert.ok(left < 60 && machine.job("Report-53") === 0);
     }
   }
+});
+
+test("H42e: a job that is deleted behind a count isn't counted again", async () => {
+  const { play, machine, nodes } = new Cluster(Array(60).fill({ ...plain, isOneOff: true, run: "none" }));
+  let total = 0;
+  let cursor: string | undefined;
+  do {
+    const answer = await (nodes[0] as Queries).answer({ kind: "job_counts", filter: { search: "report" }, cursor });
+    assert.ok(answer.kind === "job_counts");
+    [total, cursor] = [total + answer.counts.total, answer.cursor];
+    if (total === 0 || !cursor?.startsWith("n:") || machine.job("Report-0") === 0) continue;
+    machine.clockMs++;
+    play.ask({ kind: "cancel", jobId: "Report-0", running: "leave" });
+  } while (cursor !== undefined);
+  assert.deepEqual([total, machine.job("Report-0")], [60, 0]);
 });
 
 test("nothing is revealed about jobs that the caller may not read", async () => {

@@ -37,4 +37,9 @@ export const keptCounts: readonly Mutant[] = [
     find: "    skipsLater: true,\n",
     put: "",
   }),
+  mutant("H42e", "a job that is deleted ahead of a count is missed", "test/cluster/surveys.test.ts", {
+    file: "src/cluster/answers/search/job-counts.ts",
+    find: "  await addDeleted(counting, ahead);\n",
+    put: "",
+  }),
 ];

@@ -120,11 +120,12 @@ export class JobList {
     return `f:${from}.${lastOrdinal}.${from}`;
   }
 
-  /** Whether the job finished with this record, and fits. */
-  endedWith(jobId: string, ordinal: number, filter: JobFilter): boolean {
+  /** Whether the job finished with this record, or with any if none is given, and fits. */
+  endedWith(jobId: string, ordinal: number | undefined, filter: JobFilter): boolean {
     const ended = jobId.startsWith(filter.prefix ?? "") ? findEnded(this.state, jobId) : undefined;
     let fits = false;
-    if (ended?.ordinal === ordinal) this.addIfFits(ended, filter, { active: () => undefined, ended: () => void (fits = true) });
+    if (ended === undefined || ended.ordinal !== (ordinal ?? ended.ordinal)) return false;
+    this.addIfFits(ended, filter, { active: () => undefined, ended: () => void (fits = true) });
     return fits;
   }
 

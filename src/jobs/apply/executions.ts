@@ -501,6 +501,7 @@ export function retire(state: State, job: number, status: string, definition: De
   const lastEnding = isUntold ? jobs.lastEnding(job) : undefined;
   const facts = { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job), lastEnding };
   addEnded(state, facts, definition, { isNeeded: jobs.has(job, jobFlags.dead) || jobs.liveCount[job] !== 0, sequence });
+  if (status === "cancelled") state.recentDeletions.add({ job, jobId: definition.jobId, atMs: state.clockMs });
   jobs.ids.remove(job);
   state.onRunChange?.(job);
 }

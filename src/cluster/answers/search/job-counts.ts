@@ -5,6 +5,7 @@ import { endings } from "../../../jobs/history.ts";
 import { isAt } from "../../../jobs/places.ts";
 import type { State } from "../../../jobs/state.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
+import type { Deletion } from "../../../jobs/tables/recent-deletions.ts";
 import type { JobFilter, Query } from "../../../jobs/views.ts";
 import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
 import { mayHaveEnded, type JobList } from "../joblist.ts";
@@ -55,29 +56,44 @@ async function count(counting: Counting, cursor: string | undefined): Promise<st
   return undefined;
 }
 
-/** The cursor has the last row scanned, the last record looked at, and where the jobs begin that had finished before the scan. */
+/**
+ * The cursor has the last row scanned, the last record and time looked at, and the cursor for the jobs that had finished before the scan.
+ */
 async function countByScan(counting: Counting, cursor: string | undefined, isFiltered: boolean): Promise<string | undefined> {
   const { state, jobs, filter } = counting;
-  const [, position = cursor ?? "n:0", ordinal = state.lastOrdinal, finished = jobs.finishedCursor(filter)] =
-    /^(n:\d+)\/(\d{1,16})\/(f:[\d.]+)$/.exec(cursor ?? "") ?? [];
+  const parts = /^(n:\d+)\/(\d{1,16})\/(\d{1,16})\/(f:[\d.]+)\/(\d{1,16})$/.exec(cursor ?? "") ?? [];
+  const [, position = cursor ?? "n:0", ordinal = state.lastOrdinal, lookedAtMs = state.clockMs] = parts;
+  const [finished = jobs.finishedCursor(filter), beganAtMs = state.clockMs] = parts.slice(4);
   const passed = new Uint8Array(state.jobs.rows.rowCount()).fill(1, 0, Number(position.slice("n:".length)) + 1);
   const next = await scanTable(counting, position, passed);
   // An older member that began a count without a filter has added the finished jobs.
   if (!isFiltered || !mayHaveEnded(filter) || (next !== undefined && !canExtendCursors(state))) return next;
-  const [upTo, asOfMs] = [Math.max(Number(ordinal), state.lastOrdinal), state.clockMs];
-  await addDeparted(counting, passed, Number(ordinal), upTo);
-  return next === undefined ? scanFinished(counting, finished, asOfMs) : `${next}/${upTo}/${finished}`;
+  const [upTo, nowMs] = [Math.max(Number(ordinal), state.lastOrdinal), Math.max(Number(lookedAtMs), state.clockMs)];
+  const deletions = state.recentDeletions.after(Number(beganAtMs));
+  const ahead = deletions.filter(({ job, atMs }) => atMs > Number(lookedAtMs) && passed[job] === 0);
+  await addDeleted(counting, ahead);
+  await addDeparted(counting, passed, Number(ordinal), upTo, new Set(deletions.map(({ jobId }) => jobId)));
+  return next === undefined ? scanFinished(counting, finished, Number(beganAtMs)) : [next, upTo, nowMs, finished, beganAtMs].join("/");
 }
 
-/** Adds the jobs that finished with one of these records, before the scan came to their rows. */
-async function addDeparted(counting: Counting, passed: Uint8Array, after: number, upTo: number): Promise<void> {
+/** Adds the jobs that were deleted before the scan came to their rows. */
+async function addDeleted({ jobs, read, filter, counts }: Counting, deletions: Deletion[]): Promise<void> {
+  if (deletions.length === 0) return;
+  await read.runToEnd(() => {
+    if (jobs.endedWith((deletions.pop() as Deletion).jobId, undefined, filter)) counts.finished++;
+    return deletions.length === 0;
+  });
+}
+
+/** Adds the other jobs that finished with one of these records, before the scan came to their rows. */
+async function addDeparted(counting: Counting, passed: Uint8Array, after: number, upTo: number, deleted: Set<string>): Promise<void> {
   const { jobs, history, owners, read, filter, counts } = counting;
   let ordinal = Math.max(after, upTo - RECORDS_MAX);
   if (ordinal === upTo) return;
   await read.runToEnd(() => {
     const record = history.record(++ordinal);
     const jobId = record !== undefined && passed[record.job] === 0 ? owners.known(record) : undefined;
-    if (jobId !== undefined && jobs.endedWith(jobId, ordinal, filter)) counts.finished++;
+    if (jobId !== undefined && !deleted.has(jobId) && jobs.endedWith(jobId, ordinal, filter)) counts.finished++;
     return ordinal >= upTo;
   });
 }
