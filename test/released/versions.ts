@@ -1,5 +1,5 @@
 // Lists the storage versions. Each version has a folder of fixtures, and this list names the commit that produced them. Never regenerate or
-// remove fixtures, because Pawl promises to stay compatible with them (docs/compatibility.md).
+// remove fixtures, because Pawl promises to stay compatible with them (docs/upgrades.md).
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

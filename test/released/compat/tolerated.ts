@@ -1,4 +1,4 @@
-// Where today's build may differ from what the last release's tests expect. Only three reasons count (docs/compatibility.md): a message for
+// Where today's build may differ from what the last release's tests expect. Only three reasons count (docs/upgrades.md): a message for
 // people has changed, something was added, or a wrong result was corrected and the changelog says so.
 
 /** `at` is a file and line of the release, or the name of a Python test. `now` is part of the failure, so that another one still counts. */
