@@ -10,14 +10,16 @@ export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
   simulator: ["sim/sim.", "lifecycle/pairs.", "sim/"],
   properties: [
-    ...under("api", "bulk access bulkpause oidc"),
-    ...under("schedule", "oracle schedule days holidays"),
-    ...under("storage", "state freeing historyindex stores"),
-    ...under("planner", "claims burst churn operationcopies"),
-    ...under("cluster", "leadership checkpointer logwriter surveys nomajority"),
-    ...under("jobs", "bulk dependencies finished replicas"),
+    ...under("api", "bulk access bulkpause oidc refusals bulkwindow"),
+    ...under("schedule", "oracle schedule days holidays readings"),
+    ...under("storage", "state freeing historyindex stores disk statecopy scrub"),
+    ...under("planner", "claims burst churn operationcopies duecheck"),
+    ...under("cluster", "leadership checkpointer logwriter surveys nomajority loweredclock textsearch tablesearch endedsearch"),
+    ...under("jobs", "bulk dependencies finished replicas chains"),
+    ...under("library", "children steps"),
+    ...under("cli", "init schedule operation importing/imported-jobs"),
+    "net/frame.",
     "dashboard/codes.",
-    "cli/init.",
   ],
   browser: [
     "dashboard/pages.",
@@ -63,7 +65,7 @@ function eachAlone(files, prefixes) {
 export function quickGroups() {
   const { units = [], others = [] } = Object.groupBy(allFiles().filter(isQuick), (file) => (partOf(file) ? "others" : "units"));
   const byFolder = Object.groupBy(units, (file) => largeFolders.find((folder) => file.startsWith(`${folder}/`)) ?? "other folders");
-  const folders = [...largeFolders, "other folders"].map((name) => ({ name, files: byFolder[name] }));
+  const folders = ["other folders", ...largeFolders].map((name) => ({ name, files: byFolder[name] }));
   return [...folders.slice(0, 3), ...eachAlone(others, quick), ...folders.slice(3)];
 }
 
