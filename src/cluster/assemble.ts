@@ -72,7 +72,7 @@ export type AssembleOptions = {
   readonly certificateOf?: ((id: string) => CertificateEnd | undefined) | undefined;
   readonly healthSources?: HealthSources;
   /** Resolves to false if it has to be tried again. */
-  eraseOutput?(executionIds: readonly string[]): Promise<boolean>;
+  readonly eraseOutput?: WiperParts["eraseOutput"];
   /** Where a member is reached, as this node found it. */
   placeOf?(id: string, isAlone: boolean): Reached | undefined;
 };
@@ -166,7 +166,7 @@ function wiperOf(options: AssembleOptions, stored: WipedStores, replica: () => R
   return new Wiper({
     ...stored,
     system: options.system,
-    eraseOutput: async (executionIds) => (await options.eraseOutput?.(executionIds)) ?? true,
+    eraseOutput: options.eraseOutput ?? (async () => []),
     wake: () => replica().wake(),
     wiped: (index) => (replica().bodies.erasing.wipedIndex = index),
     failed: (error) => replica().fail(error),

@@ -153,7 +153,7 @@ export class Host {
       votes: (voter, found) => this.votes(voter, found),
       certificateOf: this.parts.certificateOf,
       healthSources: this.health,
-      eraseOutput: (executionIds) => this.logs.erase(executionIds),
+      eraseOutput: (erasure) => this.logs.erase(erasure),
       capabilitiesOf: (id) => this.peers.identityOf(id)?.capabilities,
       placeOf: (id, isAlone) => this.peers.placeOf(id, isAlone),
       events: {
@@ -353,7 +353,7 @@ export class Host {
       case "logs":
         return this.logs.ask(message);
       case "output_erased":
-        return this.logs.erased(message.isErased);
+        return this.logs.erased(message.left);
       case "logs_found":
         return this.logs.found(message);
       case "want_events":

@@ -1,6 +1,7 @@
 // Owns: what the core thread and the face say to each other. Batches: one message per turn and direction for changes, one per log entry
 // for starts and results. Plain data that structured cloning carries; errors travel as their parts.
 
+import type { OutputErasure, OutputLeft } from "../worker/types.ts";
 import type { TlsMaterial } from "../net/certificates.ts";
 import type { LinkIdentity } from "../net/identity.ts";
 import { PawlError } from "../base/errors.ts";
@@ -87,7 +88,7 @@ export type FaceToCore =
   | ({ readonly kind: "backup_begin"; readonly id: number } & BackupOptions)
   | { readonly kind: "backup_next"; readonly id: number }
   | { readonly kind: "backup_end"; readonly id: number }
-  | { readonly kind: "output_erased"; readonly isErased: boolean }
+  | { readonly kind: "output_erased"; readonly left: OutputLeft }
   | { readonly kind: "hand_over" }
   /** The job types that this node can't run right now. */
   | { readonly kind: "withdrawn"; readonly types: readonly string[] }
@@ -99,7 +100,7 @@ export type FaceToCore =
 
 export type CoreToFace =
   | { readonly kind: "opened" }
-  | { readonly kind: "erase_output"; readonly executionIds: readonly string[] }
+  | { readonly kind: "erase_output"; readonly erasure: OutputErasure }
   | { readonly kind: "alive" }
   | { readonly kind: "changed"; readonly outcomes: readonly ChangeOutcome[]; readonly replies?: PackedReplies }
   | { readonly kind: "answered"; readonly id: number; readonly answered?: Answered; readonly error?: SentError }

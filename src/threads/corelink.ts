@@ -5,6 +5,7 @@
 //      callers costs one wake of the core.
 // (C3) A chunk of a backup is asked for when the one before was taken: the core makes none that nobody waits for.
 
+import type { OutputErasure } from "../worker/types.ts";
 import { randomBytes } from "node:crypto";
 import type { EventEmitter } from "node:events";
 import type { Worker } from "node:worker_threads";
@@ -179,7 +180,7 @@ export class CoreLink {
       case "logs":
         return this.answer(this.logs, message.id, message);
       case "erase_output":
-        return void (this.outputErased = this.outputErased.then(() => this.eraseOutput(message.executionIds)));
+        return void (this.outputErased = this.outputErased.then(() => this.eraseOutput(message.erasure)));
       case "find_logs":
         return void this.tellLogs(message);
       case "standing":
@@ -242,8 +243,8 @@ export class CoreLink {
     this.post({ kind: "logs_found", peer, id, ...found });
   }
 
-  private async eraseOutput(executionIds: readonly string[]): Promise<void> {
-    this.post({ kind: "output_erased", isErased: (await this.outputs?.erase(new Set(executionIds))) ?? false });
+  private async eraseOutput(erasure: OutputErasure): Promise<void> {
+    this.post({ kind: "output_erased", left: await this.outputs?.erase(erasure) });
   }
 
   private async ownLogs(executionId: string, only?: number): Promise<readonly OutputPart[] | undefined> {

@@ -7,6 +7,8 @@
 //      asks twice a second.
 // (O5) Of a job with `keep_output`, memory shows nothing once that time has passed since the execution last wrote.
 
+import { parseExecutionId } from "../base/token.ts";
+import type { OutputErasure, OutputLeft } from "./types.ts";
 import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
 import type { System } from "../system.ts";
@@ -169,11 +171,17 @@ export class OutputStore {
     return kept.captures.map((capture) => ({ attempt: capture.attempt, stream: capture.stream, data: capture.content() }));
   }
 
-  /** Takes these executions out of memory and files. Resolves to false if a file couldn't be rewritten. */
-  async erase(executionIds: ReadonlySet<string>): Promise<boolean> {
-    const isErased = (await this.files?.erase(executionIds)) ?? true;
-    for (const executionId of executionIds) this.take(executionId);
-    return isErased;
+  /** Takes these runs out of memory and files. */
+  async erase({ idSpace, sequences, listUpTo }: OutputErasure): Promise<OutputLeft> {
+    const [erased, left] = [new Set(sequences), [] as number[]];
+    const takes = (id: string): boolean => {
+      const sequence = parseExecutionId(idSpace, id) ?? Number.POSITIVE_INFINITY;
+      if (sequence <= listUpTo && sequence !== left.at(-1) && !erased.has(sequence)) left.push(sequence);
+      return erased.has(sequence);
+    };
+    const isErased = (await this.files?.erase(takes)) ?? true;
+    for (const id of this.executions.keys()) if (takes(id)) this.take(id);
+    return isErased ? left : undefined;
   }
 
   /** What is still held of an execution, with what only files have. */

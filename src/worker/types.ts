@@ -54,3 +54,8 @@ export type StopBatch = {
   readonly tokens: readonly number[];
   readonly reason: "cancelled" | "void";
 };
+
+/** The runs whose output is to be wiped (H35). */
+export type OutputErasure = { readonly idSpace: string; readonly sequences: readonly number[]; readonly listUpTo: number };
+/** The runs up to `listUpTo` that still have output, or undefined if the wipe has to be tried again. */
+export type OutputLeft = readonly number[] | undefined;

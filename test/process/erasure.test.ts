@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { createClient } from "../../src/client/index.ts";
@@ -132,4 +133,40 @@ test("after an erasure, no file of any member has the text, and other jobs are w
   assert.deepEqual([other.payload, (await client.jobs.get("batch-25")).payload], [{ who: OTHER, fails: true }, batch[25]?.payload]);
   assert.match(other.error ?? "", /no account for grace/);
   assert.match(JSON.stringify(await client.executions.logs(other.execution_id ?? "")), /output for grace/);
+});
+
+test("after a restore, a dead letter is still explained, and an erasure takes the output that has lost its run", async (t) => {
+  const cluster = await layOut(t, ["a"]);
+  const [node] = cluster.nodes as [RealNode];
+  node.start();
+  await node.ready();
+  const jobs = connect({ servers: node.api, token: TOKEN });
+  t.after(() => jobs.close());
+  const working = jobs.work([order]);
+  const done = await jobs.enqueue(order, { who: SECRET });
+  await done.result();
+  const failed = await jobs.enqueue(order, { who: "nobody", fails: true });
+  await assert.rejects(failed.result());
+  const { id } = await jobs.enqueue(order, { who: OTHER, fails: true }, { retry: { attempts: 3, delay: "1h" } });
+  await until("a run waits for its retry", WITHIN_MS, async () => (await jobs.status(id)).lastError !== undefined);
+  const backup = join(cluster.folder, "backup.pawl");
+  await pawl(cluster, "backup", backup);
+  await (await jobs.enqueue(order, { who: SECRET })).result();
+  await Promise.all([jobs.close(), working]);
+  await node.kill("SIGTERM");
+  assert.equal((await ran(["restore", backup, "--replace", "--paused", "--config", node.configFile], WITHIN_MS)).code, 0);
+  // A member that is resynced keeps its output.
+  const [replaced = ""] = readdirSync(node.dataDir).filter((name) => name.startsWith("replaced-"));
+  const output = join(node.dataDir, "output");
+  cpSync(join(node.dataDir, replaced, "output"), output, { recursive: true });
+  node.start();
+  await node.ready();
+
+  const shown = await pawl(cluster, "dead-letter", "show", failed.id);
+  assert.match(shown.stdout + shown.stderr, /no account for nobody.*--resume/s);
+  assert.match((await pawl(cluster, "job", "why", failed.id)).stdout, /The job failed at .*, and is a dead letter/);
+  const found = (): number[] => [SECRET, OTHER].map((text) => filesWith(output, text).length);
+  assert.deepEqual(found(), [1, 1]);
+  assert.match((await pawl(cluster, "job", "erase", done.id, "--now")).stdout, /every member has wiped/);
+  assert.deepEqual(found(), [0, 1]);
 });

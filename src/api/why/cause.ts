@@ -124,6 +124,10 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   if (job.execution?.reason === "upstream") return explainRun(facts, job.execution, job.execution.scheduledAtMs);
   const over = isTimed(schedule) ? explainEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
   if (over !== undefined) return over;
+  if (job.actions?.includes("redrive") === true) {
+    const text = `The job ${status === "unknown" ? "ended with an unknown outcome" : "failed"} at ${clock.at(overMs)}, and is a dead letter.`;
+    return { code: "ended", text, next: `\`pawl dead-letter show ${jobId}\` shows why, and how to run it again` };
+  }
   return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };
 }
 

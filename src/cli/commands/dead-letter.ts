@@ -170,7 +170,7 @@ async function detailsOf(id: string, client: Client): Promise<Details> {
   return {
     dead_letter: letter,
     job,
-    execution: executionId === null ? null : await client.executions.get(executionId),
+    execution: executionId === null ? null : await client.executions.get(executionId).catch(ignoreLostRun),
     output: executionId === null ? [] : await client.executions.logs(executionId).catch(ignoreMissing),
     last_completed: await lastCompleted(id, client),
   };
@@ -180,6 +180,12 @@ async function detailsOf(id: string, client: Client): Promise<Details> {
 async function lastCompleted(id: string, { executions }: Client): Promise<Execution | null> {
   for await (const run of executions.list({ job_id: id, status: "completed", limit: 1 })) return run;
   return null;
+}
+
+/** A dead letter outlasts a restore, but its run's record doesn't. */
+function ignoreLostRun(error: unknown): null {
+  if (error instanceof PawlError && error.code === "not_found") return null;
+  throw error;
 }
 
 function ignoreMissing(error: unknown): readonly Output[] {

@@ -58,6 +58,7 @@ function resumeAdvice(letter: DeadLetter, { steps = [], failed_step: failed }: S
   if (letter.steps === undefined) {
     return failed || letter.workflow ? `\`${command} --resume\` runs it again with the same keys` : `\`${command}\` runs it again`;
   }
+  if (steps.length === 0) return `its steps can't be listed; \`${command} --resume\` continues after them, and --fresh starts over`;
   const at = steps.findIndex(({ name, kind }) => kind === "failure" && name === failed?.name);
   const later = steps.slice(at + 1).flatMap(({ name, kind, wait }) => (kind === "sleep" || wait === "signal" ? [] : plain(name)));
   if (failed === undefined || at === -1 || (letter.workflow && later.length === 0))

@@ -106,7 +106,7 @@ export function planScrub(
   return { keys, lostRuns: doubtful.filter((sequence) => !hasRecord(history, sequence)) };
 }
 
-function hasRecord(history: Pick<HistoryReader, "find">, sequence: number): boolean {
+export function hasRecord(history: Pick<HistoryReader, "find">, sequence: number): boolean {
   let found = history.find(sequence);
   while (found !== undefined && "goOn" in found) found = history.find(sequence, found.goOn);
   return found !== undefined;

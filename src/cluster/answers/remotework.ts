@@ -3,6 +3,7 @@
 // - The number of open requests to each peer is limited. A peer rejects excess requests, and older versions even exit.
 // - Heartbeats aren't acknowledged. If this node has no link to the peer, the heartbeat's sender is told to try another node.
 
+import type { OutputErasure, OutputLeft } from "../../worker/types.ts";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { sendable, type CoreToFace, type FaceToCore, type LogPart } from "../port.ts";
@@ -22,7 +23,7 @@ export class RemoteLogs {
   private waiting: LogsRequest[] = [];
   private last = 0;
   /** The face answers in order. */
-  private readonly erasures: ((isErased: boolean) => void)[] = [];
+  private readonly erasures: ((left: OutputLeft) => void)[] = [];
 
   constructor(io: Io) {
     this.io = io;
@@ -40,14 +41,14 @@ export class RemoteLogs {
     else this.away(request);
   }
 
-  /** Has this node's face wipe the output of these executions. Resolves to false if it has to be tried again. */
-  erase(executionIds: readonly string[]): Promise<boolean> {
-    this.io.post({ kind: "erase_output", executionIds });
+  /** Has this node's face wipe the output of these runs. */
+  erase(erasure: OutputErasure): Promise<OutputLeft> {
+    this.io.post({ kind: "erase_output", erasure });
     return new Promise((resolve) => this.erasures.push(resolve));
   }
 
-  erased(isErased: boolean): void {
-    this.erasures.shift()?.(isErased);
+  erased(left: OutputLeft): void {
+    this.erasures.shift()?.(left);
   }
 
   found({ peer, id, parts, isAway }: Extract<FaceToCore, { kind: "logs_found" }>): void {

@@ -4,7 +4,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Parts } from "../../base/parts.ts";
-import { executionId } from "../../base/token.ts";
+import { lastInheritedSequence } from "../../jobs/apply/applyrestored.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
 import { erasedNote, type Erasure } from "../../jobs/tables/erasures.ts";
@@ -14,6 +14,8 @@ import type { Kv } from "../../storage/disk.ts";
 import type { HistoryStore } from "../../storage/history.ts";
 import type { RaftLog } from "../../storage/log.ts";
 import type { System, Timer } from "../../system.ts";
+import type { OutputErasure, OutputLeft } from "../../worker/types.ts";
+import { hasRecord } from "../answers/erasure-plans.ts";
 import type { Checkpointer } from "../upkeep/checkpointer.ts";
 
 export type WiperParts = {
@@ -25,8 +27,7 @@ export type WiperParts = {
   readonly checkpointer: Pick<Checkpointer, "hurry" | "index">;
   readonly space: { readonly isLow: boolean };
   readonly system: System;
-  /** Resolves to false if it has to be tried again. */
-  eraseOutput(executionIds: readonly string[]): Promise<boolean>;
+  readonly eraseOutput: (erasure: OutputErasure) => Promise<OutputLeft>;
   /** Gives the replica a turn, in which a checkpoint can begin. */
   wake(): void;
   wiped(index: number): void;
@@ -101,11 +102,36 @@ export class Wiper {
     await this.checkpoint();
   }
 
+  /** A member that rejoins a restored cluster brings output of runs without a record. Nobody can tell whose it is, so it goes (H35h). */
   private async wipeOutput(erasures: readonly Erasure[]): Promise<void> {
-    const executionIds = erasures.flatMap(({ sequences }) => sequences.map((sequence) => executionId(this.parts.state.idSpace, sequence)));
-    const erased = (): Promise<boolean> =>
-      this.stoppable((resolve) => void this.parts.eraseOutput(executionIds).then(resolve, (error: unknown) => this.parts.failed(error)));
-    while (!(await erased())) await this.pause(erasureLimits.pollMs);
+    const { state, history } = this.parts;
+    const sequences = erasures.flatMap((each) => each.sequences);
+    const inherited = await this.eraseOutput(sequences, lastInheritedSequence(state));
+    for (let at = 0; at < inherited.length; at += erasureLimits.lostOutputBatch) {
+      const lost: number[] = [];
+      await this.until(() => history.hole === undefined);
+      await this.work(this.findLost(new Set(inherited.slice(at, at + erasureLimits.lostOutputBatch)), lost));
+      if (lost.length > 0) await this.eraseOutput(lost, 0);
+    }
+  }
+
+  private *findLost(sequences: Iterable<number>, lost: number[]): Parts {
+    const { state, history } = this.parts;
+    for (const sequence of sequences) {
+      if (state.live.find(sequence) === 0 && !hasRecord(history, sequence)) lost.push(sequence);
+      yield;
+    }
+  }
+
+  private async eraseOutput(sequences: readonly number[], listUpTo: number): Promise<readonly number[]> {
+    const erasure = { idSpace: this.parts.state.idSpace, sequences, listUpTo };
+    for (;;) {
+      const left = await this.stoppable<OutputLeft>(
+        (resolve) => void this.parts.eraseOutput(erasure).then(resolve, (error: unknown) => this.parts.failed(error)),
+      );
+      if (left !== undefined) return left;
+      await this.pause(erasureLimits.pollMs);
+    }
   }
 
   /**

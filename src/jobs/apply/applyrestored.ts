@@ -4,6 +4,7 @@
 //      nothing fires them.
 // (B2) By force, time went on in the same place: due times are treated as after any other downtime.
 
+import { settingNames } from "../tables/settings.ts";
 import type { ByteReader } from "../../base/bytes.ts";
 import { mayRetry } from "./applyitems.ts";
 import { takeRestored } from "../command.ts";
@@ -15,7 +16,7 @@ import { storeGoneWorker } from "../tables/gone-workers.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { State } from "../state.ts";
 import { makeUnsure } from "../unsure.ts";
-import { PAUSED_BY_RESTORE, endBranch, noteInheritedTokens } from "../lineage.ts";
+import { PAUSED_BY_RESTORE, branchOf, endBranch, noteInheritedTokens } from "../lineage.ts";
 import { noteLostRuns } from "../lost-runs.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { specBytes } from "../../definition/stored.ts";
@@ -87,4 +88,12 @@ function closeSessions(state: State): void {
     state.watcher.sessionClosed(session);
   }
   if (supports(state, "sharedRoom")) for (const row of state.nodes.rows) storeGoneWorker(state, row);
+}
+
+/** No later run can be from before the last restore or recovery. Older state versions didn't record where that was. */
+export function lastInheritedSequence(state: State): number {
+  if (branchOf(state) === 0) return 0;
+  const tokens = state.settings.get(settingNames.inheritedTokens);
+  if (tokens === "") return state.lastSequence;
+  return Math.max(Number(state.settings.get(settingNames.lostRuns)), Math.floor(Number(tokens) / TOKENS_PER_SEQUENCE));
 }

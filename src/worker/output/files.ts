@@ -31,7 +31,7 @@ const ID_LENGTH_BYTES = 4;
 type WriteBuffer = { readonly out: ByteWriter; dataBytes: number };
 type WriteBatch = { readonly untilMs: number; readonly bytes: Uint8Array; readonly dataBytes: number };
 
-type Erasure = { readonly executionIds: ReadonlySet<string>; left?: OutputSegment[]; readonly done: (isErased: boolean) => void };
+type Erasure = { readonly takes: (executionId: string) => boolean; left?: OutputSegment[]; readonly done: (isErased: boolean) => void };
 
 /** A rewritten segment, until it takes the place of the old one. */
 const REWRITTEN = "rewritten.tmp";
@@ -135,10 +135,10 @@ export class OutputFiles {
     return read;
   }
 
-  /** Rewrites the segments that have output of these executions (H35). Resolves to false if that failed. */
-  erase(executionIds: ReadonlySet<string>): Promise<boolean> {
+  /** Rewrites the segments that have output of the executions that it `takes` (H35). Resolves to false if that failed. */
+  erase(takes: Erasure["takes"]): Promise<boolean> {
     return new Promise((done) => {
-      this.erasures.push({ executionIds, done });
+      this.erasures.push({ takes, done });
       this.writing ??= this.write();
     });
   }
@@ -147,7 +147,7 @@ export class OutputFiles {
     const segment = (erasure.left ??= [...this.segments.all]).pop();
     try {
       if (segment === undefined) await syncedTo(this.options.folder, "r");
-      else return await this.rewrite(segment, erasure.executionIds);
+      else return await this.rewrite(segment, erasure.takes);
       erasure.done(true);
     } catch (error) {
       this.options.logger.warn({ why: messageOf(error) }, "erased output couldn't be wiped; trying again");
@@ -157,11 +157,11 @@ export class OutputFiles {
   }
 
   /** What follows a torn frame goes too, since nobody can tell whose it is. */
-  private async rewrite(segment: OutputSegment, executionIds: ReadonlySet<string>): Promise<void> {
+  private async rewrite(segment: OutputSegment, takes: Erasure["takes"]): Promise<void> {
     if (!fs.existsSync(this.fileOf(segment))) return;
     const bytes = await fs.promises.readFile(this.fileOf(segment));
     const isKept = (from: number, to: number): boolean =>
-      hasValidChecksum(bytes, from, to) && !executionIds.has(new ByteReader(bytes, from + ID_OFFSET - ID_LENGTH_BYTES).string());
+      hasValidChecksum(bytes, from, to) && !takes(new ByteReader(bytes, from + ID_OFFSET - ID_LENGTH_BYTES).string());
     const frames = [...frameRanges(bytes)].flatMap(([from, to]) => (isKept(from, to) ? [bytes.subarray(from - HEADER_BYTES, to)] : []));
     const kept = Buffer.concat(frames);
     if (kept.length === bytes.length) return;
