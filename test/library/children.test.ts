@@ -41,6 +41,15 @@ test("a hundred parents finish on one slot, although their namespace has room fo
   await working;
 });
 
+test("a child gets its parent's labels, unless it sets them itself", async () => {
+  const labelled = defineJob("labelled", { run: (_: number, { labels }) => labels });
+  const parent = defineWorkflow("parent", { run: (_: number, { call }) => call("a", labelled, 0, { labels: { tier: "own" } }) });
+  await using pawl = await testPawl({ jobs: [parent, labelled], now });
+  const job = await pawl.enqueue(parent, 0, { labels: { user: "ann", tier: "parent's" } });
+  await pawl.advance("1s");
+  assert.deepEqual(await job.result(), { user: "ann", tier: "own" });
+});
+
 test("a child that doesn't complete throws JobFailed, and a deadline cancels it", async () => {
   await using play = await start(
     async ({ call }, { note }) => {

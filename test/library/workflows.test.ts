@@ -193,7 +193,8 @@ test("a resumed run retries a failure only if nothing followed it, and needs for
     await assert.rejects(play.pawl.set(play.job, undefined, { key: "k" }), /has failed; redrive it/);
     await assert.rejects(deadLetters.redrive(play.id), /say whether to resume/);
     const force = sequel === "outside" || sequel === "hook";
-    if (force) await assert.rejects(deadLetters.redrive(play.id, { steps: "fresh" }), /may have been undone.* It ran charge/);
+    const refusal = sequel === "hook" ? /undone.* It ran charge, ship \(failed\)\./ : /may have been undone.* It ran charge\./;
+    if (force) await assert.rejects(deadLetters.redrive(play.id, { steps: "fresh" }), refusal);
     if (force) assert.equal((await deadLetters.redriveAll([{ job_id: play.id }], { steps: "resume" })).refused[0]?.job_id, play.id);
     await deadLetters.redrive(play.id, { steps: "resume", force });
     await play.pawl.advance();

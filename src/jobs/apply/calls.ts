@@ -1,14 +1,17 @@
 // Applies a workflow's `call`, which creates a child and its wait in one entry (H41).
 
+import { GROUP_LABEL } from "../../base/derived-ids.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { classText } from "../../definition/stored.ts";
 import type { ChildOrder } from "../../definition/workflows.ts";
 import { limits } from "../../limits.ts";
+import { specOf, type Definition } from "../definition.ts";
 import { classFits } from "../policies.ts";
 import type { Reply } from "../reply.ts";
 import { hasRunRoomIn, noRunRoom } from "../run-room.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
+import { findDefinition } from "../tables/definitionrows.ts";
 import { forgetEnded } from "../tables/endedrows.ts";
 import type { Family } from "../tables/families.ts";
 import type { OpenWait, StepLog } from "../tables/steplogs.ts";
@@ -56,8 +59,8 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
   families.write(family);
   log.extras = { ...log.extras, hasFamily: true };
   const call = { jobId, family, link: { root: log.root, name, depth }, deadlineMs };
-  const obstacle =
-    outcome === undefined ? (obstacleTo(state, call, child, log.namespace) ?? beginChild(state, call, child.spec)) : undefined;
+  const spec = withParentLabels(state, slot, child.spec);
+  const obstacle = outcome === undefined ? (obstacleTo(state, call, child, log.namespace) ?? beginChild(state, call, spec)) : undefined;
   if (obstacle !== undefined && "problem" in obstacle) return obstacle.problem;
   const againInMs = Math.min(Math.max(limits.callRepeatMinMs, (clockMs - startAtMs) >> 2), limits.callRepeatMaxMs);
   const untilMs = Math.min(clockMs + againInMs, deadlineMs ?? Number.POSITIVE_INFINITY);
@@ -65,6 +68,13 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
   setWaits(log, [...waitsOf(log).filter((each) => each.kind !== "call" || each.name !== name), own]);
   if (outcome !== undefined) endWait(state, log, own, outcome);
   return undefined;
+}
+
+/** So that a search or an erasure by label finds the whole family. The child's own labels come first. */
+function withParentLabels(state: State, slot: number, spec: JobSpec): JobSpec {
+  const { labels } = specOf(findDefinition(state, state.live.job[slot] as number, state.live.version[slot] as number) as Definition);
+  const inherited = Object.entries(labels).filter(([name]) => name !== GROUP_LABEL && !Object.hasOwn(spec.labels, name));
+  return { ...spec, labels: Object.fromEntries([...Object.entries(spec.labels), ...inherited].slice(0, limits.labelsMax)) };
 }
 
 function obstacleTo(state: State, { family }: Call, { by, denied }: ChildOrder, namespace: string): Obstacle {

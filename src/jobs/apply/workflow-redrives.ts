@@ -19,7 +19,7 @@ export function workflowRedriveProblem(state: State, jobId: string, letter: Dead
   const reason = choice.force === true ? undefined : forceReason(state, letter, choice.isByParent);
   if (reason === undefined) return undefined;
   const stored = letter.steps === undefined ? [] : state.steps.stepsOf(required(state.steps.find(letter.sequence)));
-  const names = stored.flatMap(({ name, kind }) => (isWork(kind) ? name : []));
+  const names = stored.flatMap((step) => (isWork(step.kind) ? `${step.name}${isFailedStep(step) ? " (failed)" : ""}` : []));
   const more = names.length > NAMED_MAX ? `${names.length - NAMED_MAX} others, ` : "";
   const ran = names.length === 0 ? "" : ` It ran ${more}${names.slice(-NAMED_MAX).join(", ")}.`;
   const message = `${jobId} may have been undone, because ${reason}.${ran} Check that, and then redrive it with force`;
