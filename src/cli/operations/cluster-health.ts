@@ -7,6 +7,7 @@ import { everything } from "../../jobs/access.ts";
 import { judgeHealth } from "../../jobs/health/conditions.ts";
 import { summarize, type HealthSummary } from "../../jobs/health/summary.ts";
 import { isInContainer } from "../connect/local-clusters.ts";
+import { withAdvice } from "../connect/tls-fallback.ts";
 import type { Context } from "../context.ts";
 import { counted, plain } from "../output.ts";
 
@@ -87,7 +88,7 @@ async function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
 export function healthWithout(error: PawlError): Verdict {
   const isOutage = error.code === "unavailable" || error.code === "no_quorum" || error.code === "timeout";
   const problem = isOutage ? ({ class: "critical", code: "no_answer" } as const) : ({ class: "unknown", code: "check_failed" } as const);
-  return { class: problem.class, problems: [{ ...problem, text: error.message }] };
+  return { class: problem.class, problems: [{ ...problem, text: withAdvice(error.message) }] };
 }
 
 /** Formats the --check output. `|` is replaced because Nagios treats the text after it as performance data. */
