@@ -177,6 +177,14 @@ test("a job is archived as it ends when the name is another job's, the state is 
   }
 });
 
+test("H2c: finished jobs make room at the cluster's limit, however much room a node has", () => {
+  const machine = newMachine({ jobsMax: 48, liveMax: 10, jobRoom: 100 });
+  machine.entry([batchOf(idsOf(40))]);
+  for (const jobId of idsOf(40)) run(machine, jobId, jobId);
+  machine.entry([batchOf(idsOf(20, 40))]);
+  assert.equal(machine.state.jobs.pool.parkedCount, 28);
+});
+
 test("H16.11: events name a job that has just ended, however many older ones wait to be archived", async () => {
   const backlog = limits.departedMax + 16;
   const machine = newMachine({ jobsMax: backlog + 1, liveMax: 10 });

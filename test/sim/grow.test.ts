@@ -128,6 +128,17 @@ test("H2c: a node that joins with too little room gets no vote until it has enou
   assert.deepEqual([simulation.members.voters.at(-1), limitsOf(simulation).at(-1)], ["n4", ROOM_MIN]);
 });
 
+test("H2c: a learner that reports too little room isn't promoted, even if it is up to date", async () => {
+  const simulation = await startCluster();
+  await submit(simulation, "n1", grow);
+  const n4 = await join(simulation, ROOM_MIN, "learner");
+  await advance(simulation, 4_000);
+  // The running process keeps its room, so it doesn't stop.
+  n4.jobRoom = TOO_LITTLE;
+  await submit(simulation, "n1", { kind: "membership", request: { kind: "promote", id: "n4" } });
+  assert.deepEqual([simulation.members.voters, limitsOf(simulation).at(-1)], [["n1", "n2", "n3"], ROOM_MIN]);
+});
+
 test("H2c: amid crashes and snapshots, a cluster fills up, grows, and holds more jobs than it started with", async () => {
   for (let seed = 1; seed <= 3; seed++) {
     const simulation = new Simulation({ seed, nodes: 3, faults: ["crash", "crash in a snapshot"] });
