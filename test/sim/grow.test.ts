@@ -132,7 +132,8 @@ test("H2c: a learner that reports too little room isn't promoted, even if it is 
   const simulation = await startCluster();
   await submit(simulation, "n1", grow);
   const n4 = await join(simulation, ROOM_MIN, "learner");
-  await advance(simulation, 4_000);
+  for (let seconds = 0; seconds < 30 && limitsOf(simulation).at(-1) !== ROOM_MIN; seconds++) await advance(simulation, 1_000);
+  await advance(simulation, 2_000);
   // The running process keeps its room, so it doesn't stop.
   n4.jobRoom = TOO_LITTLE;
   await submit(simulation, "n1", { kind: "membership", request: { kind: "promote", id: "n4" } });
