@@ -1,7 +1,6 @@
 // Owns: what the core thread and the face say to each other. Batches: one message per turn and direction for changes, one per log entry
 // for starts and results. Plain data that structured cloning carries; errors travel as their parts.
 
-import type { OutputErasure, OutputLeft } from "../worker/types.ts";
 import type { TlsMaterial } from "../net/certificates.ts";
 import type { LinkIdentity } from "../net/identity.ts";
 import { PawlError } from "../base/errors.ts";
@@ -13,7 +12,7 @@ import type { NodeOffer } from "../jobs/tables/nodes.ts";
 import type { Answered, CertificateEnd, ChangeReply, Consistency, MembershipRequest, Query } from "../jobs/views.ts";
 import type { PackedReplies } from "./call-replies.ts";
 import type { FromWorker, ToWorker } from "../worker/remote/messages.ts";
-import type { ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
+import type { OutputErasure, OutputLeft, ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
 import type { ProgressReport } from "../jobs/results.ts";
 import type { NodeSettings } from "../jobs/health/facts.ts";
 import type { BackupOptions } from "../base/backup-address.ts";

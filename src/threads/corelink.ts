@@ -5,7 +5,6 @@
 //      callers costs one wake of the core.
 // (C3) A chunk of a backup is asked for when the one before was taken: the core makes none that nobody waits for.
 
-import type { OutputErasure } from "../worker/types.ts";
 import { randomBytes } from "node:crypto";
 import type { EventEmitter } from "node:events";
 import type { Worker } from "node:worker_threads";
@@ -42,7 +41,7 @@ import type { OutputStore } from "../worker/outputs.ts";
 import type { Runner } from "../worker/runner.ts";
 import type { TlsMaterial } from "../net/certificates.ts";
 import { checkReferences } from "../worker/secrets/references.ts";
-import type { ResultBatch } from "../worker/types.ts";
+import type { OutputErasure, ResultBatch } from "../worker/types.ts";
 import type { CallReply } from "../worker/remote/calls.ts";
 import type { WorkerDoor } from "../worker/remote/backend.ts";
 import type { ToWorker } from "../worker/remote/messages.ts";

@@ -125,7 +125,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const over = isTimed(schedule) ? explainEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
   if (over !== undefined) return over;
   if (job.actions?.includes("redrive") === true) {
-    const text = `The job ${status === "unknown" ? "ended with an unknown outcome" : "failed"} at ${clock.at(overMs)}, and is a dead letter.`;
+    const text = `The job ${status === "unknown" ? "ended as unknown" : "failed"} at ${clock.at(overMs)}, and is a dead letter.`;
     return { code: "ended", text, next: `\`pawl dead-letter show ${jobId}\` shows why, and how to run it again` };
   }
   return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };

@@ -500,8 +500,7 @@ export function retire(state: State, job: number, status: string, definition: De
   const isUntold = status === "completed" && jobs.lastEnding(job) > ending.completed && state.version > 2;
   const lastEnding = isUntold ? jobs.lastEnding(job) : undefined;
   const facts = { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job), lastEnding };
-  addEnded(state, facts, definition, { isNeeded: jobs.has(job, jobFlags.dead) || jobs.liveCount[job] !== 0, sequence });
-  if (status === "cancelled") state.recentDeletions.add({ job, jobId: definition.jobId, atMs: state.clockMs });
+  addEnded(state, facts, definition, { isNeeded: jobs.has(job, jobFlags.dead) || jobs.liveCount[job] !== 0, sequence }, job);
   jobs.ids.remove(job);
   state.onRunChange?.(job);
 }

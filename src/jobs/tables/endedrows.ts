@@ -59,7 +59,7 @@ export function makeRoom(state: State, count: number): void {
 
 function archive(state: State, job: number): void {
   const definition = definitionOf(state, job);
-  addEnded(state, factsOfFinished(state, job), definition);
+  addEnded(state, factsOfFinished(state, job), definition, {}, job);
   state.jobs.ids.remove(job);
   freeNumber(state, job, definition.jobId);
 }
@@ -98,8 +98,9 @@ export function isListedByStatus(status: string): boolean {
 }
 
 /** Of a job that was in the table until now (E2). */
-export function addEnded(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving = {}): void {
+export function addEnded(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job: number): void {
   const { jobId } = definition;
+  if (facts.status === "cancelled") state.recentDeletions.add({ job, jobId, atMs: state.clockMs });
   const row = supports(state, "bodyFiles") ? place(state, facts, definition, leaving) : encodeEndedNow(facts, definition);
   state.cold.add(coldKeys.ended(jobId), row);
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
