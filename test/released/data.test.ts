@@ -18,6 +18,7 @@ import type { Row, Rows, ApiSnapshot } from "./seen.ts";
 import { readRecords, resume } from "./seen2.ts";
 import { readV3 } from "./seen3.ts";
 import { readV4, restoreV4 } from "./seen4.ts";
+import { readV5 } from "./seen5.ts";
 import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
@@ -29,6 +30,7 @@ const definition = [
 const addedInV2 = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert"];
 const addedInV3 = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 const addedInV4 = ["traceparent"];
+const addedInV5 = ["rate", "burst", "keep", "give_up_on_timeout", "lost_if_evicted"];
 
 type Recorded = {
   readonly alone: ApiSnapshot & {
@@ -46,6 +48,9 @@ type Recorded = {
   /** The expected results of `readV4` and `restoreV4`. Recorded only for version 4 and later. */
   readonly fourth?: unknown;
   readonly restored?: unknown;
+  /** The expected results of `readV5`, on the data and on the backup. Recorded only for version 5 and later. */
+  readonly fifth?: unknown;
+  readonly fifthRestored?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
@@ -67,9 +72,9 @@ function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows 
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
 function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): object {
-  const fields = [definition, addedInV2, addedInV3, addedInV4].slice(0, number).flat();
-  // `readV4` sets the debounced jobs again.
-  const untouched = filterMapRows(jobs, (row) => (String(row["job_id"]).endsWith(":debounced") ? undefined : row));
+  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5].slice(0, number).flat();
+  // `readV4` sets the debounced jobs again, and a body with a `keep` is gone by then.
+  const untouched = filterMapRows(jobs, (row) => (/:(?:debounced|note:kept)$/.test(String(row["job_id"])) ? undefined : row));
   const defined = filterMapRows(untouched, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: filterMapRows(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
@@ -85,7 +90,10 @@ test("the README names the commit of each version", () => {
 });
 
 for (const version of versions) {
-  const { alone, member, credentials, records, resumed, third, fourth, restored } = recorded(version, "data") as Recorded;
+  const { alone, member, credentials, records, resumed, third, fourth, restored, fifth, fifthRestored } = recorded(
+    version,
+    "data",
+  ) as Recorded;
 
   test(`data of ${version.commit} open whole, and what ran goes on`, async (t) => {
     const node = await nodeOn(t, version, ids.alone);
@@ -100,6 +108,7 @@ for (const version of versions) {
     }
     if (third !== undefined) assertCompatible(version, "data of a node, what version 3 added", third, await readV3(node));
     if (fourth !== undefined) assertCompatible(version, "data of a node, what version 4 added", fourth, await readV4(node));
+    if (fifth !== undefined) assertCompatible(version, "data of a node, what version 5 added", fifth, await readV5(node));
 
     await node.end("SIGKILL");
     const later = await openLater(node);
@@ -109,7 +118,9 @@ for (const version of versions) {
 
   if (restored !== undefined) {
     test(`a scheduled backup of ${version.commit} is restored, and its runs finish`, async (t) => {
-      assertCompatible(version, "data of a backup", restored, await restoreV4(await nodeOn(t, version, "restored")));
+      const node = await nodeOn(t, version, "restored");
+      assertCompatible(version, "data of a backup", restored, await restoreV4(node));
+      if (fifth !== undefined) assertCompatible(version, "data of a backup, what version 5 added", fifthRestored, await readV5(node));
     });
   }
 

@@ -7,6 +7,7 @@ import { DatedNode } from "./dated.ts";
 import { fillAge, type Age, type Credentials } from "./fill2.ts";
 import { fillV3 } from "./fill3.ts";
 import { fillV4 } from "./fill4.ts";
+import { fillV5 } from "./fill5.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
@@ -122,6 +123,8 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   await firstRun(filler);
   if (version.number > 1) credentials.early = await fillAge(filler, "early");
   if (version.number > 2) await fillV3(filler, "early");
+  // Version 4 comes last, so that its backup has everything.
+  if (version.number > 4) await fillV5(filler, "early");
   if (version.number > 3) await fillV4(filler, "early");
   await node.end("SIGKILL");
   await node.start(on("01:15:00"));
@@ -131,6 +134,7 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   await filler.see({ full: "completed 3" });
   if (version.number > 1) credentials.late = await fillAge(filler, "late");
   if (version.number > 2) await fillV3(filler, "late");
+  if (version.number > 4) await fillV5(filler, "late");
   if (version.number > 3) await fillV4(filler, "late");
   await thirdRun(filler);
   const seen = await inspect(node);

@@ -20,6 +20,7 @@ import { takeSnapshot } from "./seen.ts";
 import { readRecords, resume } from "./seen2.ts";
 import { readV3 } from "./seen3.ts";
 import { readV4, restoreV4 } from "./seen4.ts";
+import { readV5 } from "./seen5.ts";
 import { folderOf, versions, type Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
@@ -42,6 +43,7 @@ async function makeData(version: Version, build: string, folder: string, target:
   const third = version.number > 2 ? { third: await readV3(first) } : {};
   const [restored] = (await DatedNode.cluster(build, again, ["restored"])) as [DatedNode];
   const fourth = isV4 ? { fourth: await readV4(first), restored: await restoreV4(restored) } : {};
+  const fifth = version.number > 4 ? { fifth: await readV5(first), fifthRestored: await readV5(restored) } : {};
   await restored.end("SIGKILL");
   await first.end("SIGKILL");
   const { next } = await openLater(first);
@@ -51,7 +53,14 @@ async function makeData(version: Version, build: string, folder: string, target:
   await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
   const singleNode = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  write(target, "data", { alone: singleNode, ...second, ...third, ...fourth, member: { told: recovered.told, ...recovered.lasting } });
+  write(target, "data", {
+    alone: singleNode,
+    ...second,
+    ...third,
+    ...fourth,
+    ...fifth,
+    member: { told: recovered.told, ...recovered.lasting },
+  });
 }
 
 /** Runs the calls twice. Anything that differs between the runs must be masked in calls/normal.ts. */

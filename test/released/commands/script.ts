@@ -158,6 +158,15 @@ const sinceVersion4: readonly Row[] = [
   "cluster deploy --no-such-flag", "worker remove-pods --no-such-flag",
 ];
 
+// oxfmt-ignore
+const sinceVersion5: readonly Row[] = [
+  "job erasures", "job erase nobody", "job erase upserted", "job erase --label user=nobody", "job erase hello", "job erase hello",
+  "job add --id delayed --at 2096-01-01T00:00:00Z --type noop --keep-failed 1h", "job signal delayed go 1", "job signal nobody go",
+  "job wake --prefix delayed --dry-run", "job wake nobody", "job wake hello", "execution signal aaaaaaaa-1 go",
+  ...["get", "cancel", "summarize"].map((verb) => `group ${verb} noop nobody`),
+  "queue set shop:mail --fair", "namespace set shop --keep-completed 1d", { line: "cluster bodies", compare: "code" },
+];
+
 export const script: readonly Call[] = [
   ...emptyCluster,
   ...missing,
@@ -167,4 +176,5 @@ export const script: readonly Call[] = [
   ...access,
   ...cluster,
   ...sinceVersion4,
+  ...sinceVersion5,
 ].map((row) => (typeof row === "string" ? { line: row } : row));

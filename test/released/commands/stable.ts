@@ -4,7 +4,7 @@
 /** Fields whose values are random, measured, or written for people. Their type is still compared. */
 const UNSTABLE: ReadonlySet<string> = new Set([
   "operation_id", "id", "token", "link", "number", "hash", "previous", "head", "memory_mb", "peak_memory_mb",
-  "text", "next_step", "notes", "runs", "where", "schedule_text", "receipt",
+  "text", "next_step", "notes", "runs", "where", "schedule_text", "receipt", "erasure_id",
 ]);
 /** The arrays in these fields are compared as sets, so that later releases can add items. */
 const SETS: ReadonlySet<string> = new Set(["may", "may_everywhere"]);

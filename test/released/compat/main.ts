@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { known, refuse, taskArguments } from "../../../bench/taskarguments.ts";
 import { root } from "../../support/processes.ts";
-import { versions, type Version } from "../versions.ts";
+import { LAST_RELEASE } from "../versions.ts";
 import { builtRelease } from "./builds.ts";
 import { judge, type Run } from "./judge.ts";
 import { catchesMutants } from "./mutants.ts";
@@ -15,7 +15,7 @@ const { values, positionals: names } = taskArguments({
   ci: { type: "boolean" },
   mutants: { type: "boolean" },
   pairing: { type: "string" },
-  release: { type: "string", default: (versions.at(-1) as Version).commit },
+  release: { type: "string", default: LAST_RELEASE },
 });
 const only = values.pairing ?? (names.length > 0 ? "upgraded" : undefined);
 if (only !== undefined)
