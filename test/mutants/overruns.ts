@@ -3,13 +3,12 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const units = "test/cluster/overruns.test.ts";
-const simulator = "test/sim/overruns.test.ts";
 const member = "src/cluster/assignments.ts";
 const leader = "src/planner/deadlines.ts";
 
 // oxfmt-ignore
 export const overruns: readonly Mutant[] = [
-  mutant("H7e", "a member ends an attempt whose handler is still executing", simulator, {
+  mutant("H7e", "a member ends an attempt whose handler is still executing", units, {
     file: member, find: "overrunTypes.includes(jobType)", put: "false",
   }),
   mutant("H7e", "the leader isn't told that a worker waits for its handlers", units, {
