@@ -343,7 +343,10 @@ test("H28g: a job can be paused although a set of it is always in flight", () =>
   for (let round = 0; answer === ""; round++) {
     const answered = (reply: object): void => void (answer = "status" in reply ? String(reply.status) : "refused");
     if (round === 1) proposals.submit({ kind: "pause", jobId: "j" }, undefined, 300, leading.nowMs, answered);
-    proposals.submit(batchOf({ ifExists: "replace" }, ["j", spec(at(NOON + HOUR))]), undefined, 300, leading.nowMs, () => undefined);
+    // A small entry would hold back the next one anyway.
+    const large = spec(at(NOON + HOUR), {}, { payload: "x".repeat(limits.bulkSmallMaxBytes) });
+    const set = batchOf({ ifExists: "replace" }, ["j", large]);
+    proposals.submit(set, undefined, limits.bulkSmallMaxBytes + 300, leading.nowMs, () => undefined);
     leading.propose();
     if (!leading.leadership.isHeld) continue;
     const replies = applyEntry(machine.state, machine.state.appliedIndex + 1, entries[applied++] as Uint8Array);

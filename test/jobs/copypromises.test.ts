@@ -293,11 +293,13 @@ test("H25h: a replacement keeps a skip for the nodes that jitter makes later tha
 });
 
 test("H26i: the run of a deleted copy doesn't wait for a node that may never return", () => {
-  const play = new Play(["a"]);
-  play.add("j", everywhere(hourly));
-  startNext(play);
-  play.ask({ kind: "cancel", jobId: "j", running: "leave" });
-  play.lose("a");
-  const { state, history } = play.machine;
-  assert.deepEqual([state.live.pool.count, state.jobs.pool.count, history.at(-1)?.how], [0, 0, "cancelled"]);
+  for (const version of [4, 5]) {
+    const play = new Play(["a"], undefined, version);
+    play.add("j", everywhere(hourly));
+    startNext(play);
+    play.ask({ kind: "cancel", jobId: "j", running: "leave" });
+    play.lose("a");
+    const { state, history } = play.machine;
+    assert.deepEqual([state.live.pool.count, state.jobs.pool.count, history.at(-1)?.how], [0, 0, "cancelled"]);
+  }
 });

@@ -71,7 +71,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H9a", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
     file: "src/jobs/breaks.ts", find: "!(isAway || isInPausedQueue(state, job))", put: "!isAway",
   }),
-  mutant("H26k", "a copy counts its runs from zero", "test/sim/conversions.test.ts", editJob("carryRuns(state, copy, runCount);", "")),
+  mutant("H26k", "a copy counts its runs from zero", promises, editJob("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
     file: "src/jobs/apply/admission.ts", find: 'supports(version, "everyNodeConversion")', put: "false",
   }),
