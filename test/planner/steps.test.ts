@@ -196,7 +196,7 @@ test("H30h: runs that wait for their namespace's quota leave the live table to o
   const play = new StepPlay(["a"], 2);
   play.set(QUOTA, { stepRuns: 1 });
   for (const jobId of ["a", "b", "c", "d"]) play.askForRoom(play.run(jobId, SHOP));
-  assert.equal(play.machine.stateOf(play.run("other")), "running");
+  for (const jobId of ["other", "another"]) assert.equal(play.machine.stateOf(play.run(jobId)), "running");
 });
 
 test("H30h: runs that wake together take turns with new jobs, and with another namespace's sleepers", () => {
