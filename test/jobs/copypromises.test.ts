@@ -75,6 +75,16 @@ test("H26h: a node that waits for room answers for every run after a resume, eve
   assert.deepEqual(play.records("j@c"), ["13 missed 1", "14 completed"]);
 });
 
+test("H26h: resuming a job that isn't paused doesn't forget what a waiting node is owed", () => {
+  const play = withQuota(3);
+  play.add("j", everywhere(hourly));
+  advanceHours(play, 2);
+  play.machine.entry(play.commands({ kind: "resume", jobId: "j" }));
+  play.set(settingNames.namespace("default"), undefined);
+  play.pass(SECOND);
+  assert.deepEqual(play.records("j@c"), ["13 missed 1", "14 completed"]);
+});
+
 test("H26h: a node that boots without room for its copy runs the job once there is room", () => {
   const runsAt = (version: number, meanwhile?: (play: Play) => void): number[] => {
     const play = new Play([], undefined, version);

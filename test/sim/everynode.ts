@@ -63,6 +63,7 @@ class Machine {
   /** When its wait for a copy began. This is a range if it was left to a leader to note the wait, which causes no event. */
   wait: OwedSince = {};
   isUp = false;
+  readonly upTimesMs = new Set<number>();
   bootId: string | undefined;
   /** It booted while there was no room for its copy of the at-boot job. */
   isOwedBoot = false;
@@ -151,6 +152,7 @@ export class EveryNode {
   private nodeChanged(name: string, isUp: boolean, atMs: number): void {
     const machine = this.machine(name);
     machine.isUp = isUp;
+    if (isUp) machine.upTimesMs.add(atMs);
     if (isUp) open(machine.there, atMs);
     else if (isWorker(name)) close(machine.there, atMs);
     this.beginWait(name, atMs, true);
@@ -253,7 +255,7 @@ export class EveryNode {
 
   private bootedWithJob(name: string): boolean {
     const job = findJob(this.state, BOOTED);
-    return job !== 0 && this.machine(name).there.some(({ fromMs }) => fromMs === definitionOf(this.state, job).createdAtMs);
+    return job !== 0 && this.machine(name).upTimesMs.has(definitionOf(this.state, job).createdAtMs);
   }
 }
 

@@ -474,7 +474,7 @@ export function resumeRow(state: State, job: number, nextDueMs: number): void {
   }
   state.armJob(job);
   setHold(state, job, false);
-  if (state.everyNode.isParent(job)) copier.resumeCopies(state, job);
+  if (state.everyNode.isParent(job)) copier.resumeCopies(state, job, wasPaused);
   if (state.links.isReleased(job)) release(state, job);
   jobEvent(state, eventCode["job.resumed"], job);
   if (jobs.has(job, jobFlags.follows)) closeIfOver(state, job);

@@ -199,11 +199,12 @@ export class Copier {
     }
   }
 
-  resumeCopies(state: State, parent: number): void {
+  resumeCopies(state: State, parent: number, wasPaused: boolean): void {
     const { everyNode } = state;
     clearSchedule(state, parent);
     // Forget which nodes were waiting for a copy. Nothing was due during the pause, so they have no runs to catch up on.
-    if (everyNode.parents.get(parent)?.waiting !== undefined) everyNode.changeParent(parent, { waiting: undefined, boots: undefined });
+    const forgets = (wasPaused || !supports(state, "owedToWaitingNodes")) && everyNode.parents.get(parent)?.waiting !== undefined;
+    if (forgets) everyNode.changeParent(parent, { waiting: undefined, boots: undefined });
     for (const node of supports(state, "owedToWaitingNodes") ? state.nodes.rows : []) {
       if (node.session !== 0 && lacksCopy(state, parent, node)) noteWaiting(state, parent, node.id);
     }
