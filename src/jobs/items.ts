@@ -3,7 +3,7 @@
 
 import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
 
-export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9 } as const;
+export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10 } as const;
 
 /** Bytes of each plan item, type byte included. */
 const DUE_BYTES = 31;
@@ -20,6 +20,7 @@ const planBytes: ReadonlyMap<number, number> = new Map([
   [planType.owed, DUE_BYTES],
   [planType.yield, YIELD_BYTES],
   [planType.paused, RANGE_BYTES],
+  [planType.skip, DUE_BYTES],
 ]);
 
 /** Which types of plan items there are, as bits 1 << type; undefined when one is not known or not whole. */
@@ -56,7 +57,7 @@ export class PlanWriter {
     this.fire(planType.owed, job, generation, revision, scheduledAtMs, nextDueMs, 0);
   }
 
-  private fire(
+  protected fire(
     type: number,
     job: number,
     generation: number,
@@ -180,7 +181,7 @@ export class PlanCursor {
       this.at = at + YIELD_BYTES;
       return true;
     }
-    if (this.type === planType.due || this.type === planType.turn || this.type === planType.owed) {
+    if (this.type === planType.due || this.type === planType.turn || this.type === planType.owed || this.type === planType.skip) {
       this.nextDueMs = view.getFloat64(at + 19, true);
       this.session = view.getUint32(at + 27, true);
       this.at = at + DUE_BYTES;

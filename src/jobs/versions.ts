@@ -62,7 +62,7 @@ export const ownVersions: Versions = {
     .set(commandKind.carryBody, introducedIn.bodyFiles).set(commandKind.giveUpBodies, introducedIn.bodyFiles)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
-    .set(planType.paused, introducedIn.lifeCycleRules),
+    .set(planType.paused, introducedIn.lifeCycleRules).set(planType.skip, introducedIn.lifeCycleRules),
 };
 
 /** For the handshake: a leader raises the state's version to the lowest of all members'. */

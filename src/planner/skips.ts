@@ -1,6 +1,7 @@
 // Writes the plan items for skipped runs. A skipped due time gets its own record, needs no slot, and is never a catch-up run (H27).
 
-import { PlanWriter } from "../jobs/items.ts";
+import { supports } from "../base/state-versions.ts";
+import { PlanWriter, planType } from "../jobs/items.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { State } from "../jobs/state.ts";
 import { NEXT_RUN } from "../jobs/tables/skips.ts";
@@ -41,10 +42,11 @@ export class SkipAwareWriter extends PlanWriter {
     return this.state.skips.has(job) && this.instants(job).includes(dueMs);
   }
 
-  /** Plans a skipped run as an ordinary due run with no slot. If the skip is undone before the item is applied, the run is queued. */
+  /** Older state versions plan an ordinary due run with no slot, which is queued if the skip is undone before it is applied. */
   skip(job: number, dueMs: number): void {
     const { generation, revision } = this.state.jobs;
-    this.due(job, generation[job] as number, revision[job] as number, dueMs, this.book.next(job, dueMs), 0);
+    const type = supports(this.state, "lifeCycleRules") ? planType.skip : planType.due;
+    this.fire(type, job, generation[job] as number, revision[job] as number, dueMs, this.book.next(job, dueMs), 0);
   }
 
   /**

@@ -6,7 +6,9 @@ import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
+import { planChange } from "../../src/planner/changes.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
+import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { skippingOf } from "../../src/planner/upcoming.ts";
 import { at, NOON } from "../jobs/machine.ts";
 import { Bench, MINUTE, minute } from "./onerun.ts";
@@ -190,4 +192,24 @@ test("skips, inputs and after_end wait until every member knows them", () => {
     ["skip", "inputs", "schedule.after_end", "inputs"],
   );
   assert.equal(upgradePending(2, { kind: "trigger", jobId: "a" }), undefined);
+});
+
+test("a skip that is undone after it was planned leaves the run to its misfire policy", () => {
+  const recordsAfter = (isUndone: boolean): string[] => {
+    const bench = new Bench(5).add("a", tenMinutes, misfire("skip"));
+    const { leader, machine } = bench;
+    bench.skip("a", 10);
+    leader.pass(15 * MINUTE);
+    leader.servedSinceMs = minute(15);
+    const planned = leader.plan();
+    // An undo from an earlier entry, which had no due time to settle yet.
+    const undo = planChange(machine.state, new ScheduleBook(machine.state), { kind: "skip", jobId: "a", isUndo: true }, undefined, NOON);
+    machine.clockMs = NOON;
+    if (isUndone) machine.entry([undo.command]);
+    machine.clockMs = minute(15);
+    leader.apply(planned);
+    bench.at(16);
+    return bench.records();
+  };
+  assert.deepEqual([recordsAfter(false), recordsAfter(true)], [["10 skipped: by admin"], ["10 missed: misfire"]]);
 });

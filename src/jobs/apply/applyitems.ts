@@ -55,12 +55,18 @@ export function applyPlan(state: State, items: Uint8Array): void {
     if (at % PREFETCH_ITEMS === 0) prefetchPlan(state, ahead);
     if (item.type === planType.start) applyStart(state, item);
     else if (item.type === planType.due || item.type === planType.turn || item.type === planType.owed) applyDue(state, item);
+    else if (item.type === planType.skip) applySkipped(state, item);
     else if (item.type === planType.range) applyUnrun(state, item, "missed", "misfire");
     else if (item.type === planType.paused) applyUnrun(state, item, "missed", "paused");
     else if (item.type === planType.passed) applyUnrun(state, item, "skipped", "overlap");
     else if (item.type === planType.yield) applyYield(state, item);
     else applyUnrun(state, item, "unknown", "restore");
   }
+}
+
+/** If the skip was undone meanwhile, the job stays due, so that its misfire policy decides. */
+function applySkipped(state: State, item: PlanCursor): void {
+  if (isDue(state, item)) skipped(state, item);
 }
 
 /**
