@@ -11,7 +11,7 @@ export const versions: readonly Version[] = [
   { number: 2, commit: "c831a5e" },
   { number: 3, commit: "4ac0644d" },
   { number: 4, commit: "5a88416f" },
-  { number: 5, commit: "c31cd3f6" },
+  { number: 5, commit: "6f398f45" },
 ];
 
 /** The release whose tests judge this build. */
