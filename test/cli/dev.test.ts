@@ -43,7 +43,7 @@ test("the settings that it writes are accepted, and nodes share members and toke
 
 test("a folder that was kept keeps its ports, its token and its number of nodes", async (t) => {
   const dir = folder(t);
-  const before = await planDev({ nodes: 2, port: 19_000 + 2 * (process.pid % 300), dataDir: dir, shell: false });
+  const before = await planDev({ nodes: 2, port: 9_300 + 2 * (process.pid % 300), dataDir: dir, shell: false });
   await before.release();
   const after = await planDev({ nodes: 2, dataDir: dir, shell: false });
   await after.release();

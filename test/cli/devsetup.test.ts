@@ -16,7 +16,7 @@ import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const TOKEN = "the-token-of-pawl-dev-0123456789";
 /** The first port to use. It is below the ephemeral range, and depends on the PID so that concurrent test runs don't collide. */
-const FIRST = 10_000 + 30 * (process.pid % 300);
+const FIRST = 30_000 + 30 * (process.pid % 90);
 const ranges = [FIRST, FIRST + 10];
 
 async function occupy(t: TestContext, port: number): Promise<void> {
@@ -51,6 +51,14 @@ test("two instances get different port ranges, and a third gets any free ports (
     all.map(({ taken }) => taken),
     [undefined, first, first],
   );
+});
+
+test("instances that start together share no port, and use none that the system gives to other programs (P2)", async () => {
+  const all = await Promise.all(Array.from({ length: 40 }, () => choosePorts({ nodes: 7, port: 0 })));
+  await Promise.all(all.map((each) => each.release()));
+  const ports = all.flatMap((each) => each.ports.flatMap(({ api, peer }) => [api, peer]));
+  assert.equal(new Set(ports).size, 40 * 14);
+  assert.ok(Math.max(...ports) < 32_768, `${Math.max(...ports)} is an ephemeral port`);
 });
 
 test("an existing data directory can change its API ports, but not its peer ports", async (t) => {

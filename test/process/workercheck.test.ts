@@ -44,18 +44,18 @@ test("the help lists the cases that the program runs", async () => {
 test("pawl worker check", { concurrency: 2 }, async (t) => {
   await Promise.all([
     t.test("passes a correct worker", async () => {
-      const { code, stdout } = await ran(["worker", "check", "--", process.execPath, reference], 120_000);
-      assert.deepEqual([code, stdout.match(/^pass /gm)?.length], [0, Object.keys(workerCases).length], stdout);
+      const { code, stdout, stderr } = await ran(["worker", "check", "--", process.execPath, reference], 120_000);
+      assert.deepEqual([code, stdout.match(/^pass /gm)?.length], [0, Object.keys(workerCases).length], stdout + stderr);
     }),
     t.test("skips the cases for steps, hooks and workflows if the worker has none, unless they are asked for", async () => {
       const command = ["--", process.execPath, reference, "no-steps"];
       const optional = Object.keys({ ...stepCases, ...hookCases, ...workflowCases });
       const others = Object.keys(workerCases).filter((name) => name !== "result" && !optional.includes(name));
-      const { code, stdout } = await ran(["worker", "check", "--skip", others.join(), ...command], 120_000);
-      assert.deepEqual([code, stdout.match(/(?<=^skip {2})[a-z-]+/gm)], [0, optional], stdout);
+      const { code, stdout, stderr } = await ran(["worker", "check", "--skip", others.join(), ...command], 120_000);
+      assert.deepEqual([code, stdout.match(/(?<=^skip {2})[a-z-]+/gm)], [0, optional], stdout + stderr);
       assert.match(stdout, /^1 passed, 0 failed$/m);
       const asked = await ran(["worker", "check", "--only", "sleep", ...command], 120_000);
-      assert.equal(asked.code, 1);
+      assert.equal(asked.code, 1, asked.stderr);
       assert.match(asked.stdout, /^FAIL {2}sleep: the worker doesn't send `steps`/);
     }),
     t.test("fails each mistake in its case", async () => {
@@ -63,8 +63,8 @@ test("pawl worker check", { concurrency: 2 }, async (t) => {
       const arms = Object.entries(mistakes).map(([name, [mistake]]) => `${name}) m=${mistake};;`);
       const pick = `case $PAWL_WORKER_NAME in ${arms.join(" ")} esac`;
       const command = ["sh", "-c", `${pick}; exec "$0" "$1" $m`, process.execPath, reference];
-      const { code, stdout } = await ran(["worker", "check", "--only", Object.keys(mistakes).join(), "--", ...command], 120_000);
-      assert.equal(code, 1);
+      const { code, stdout, stderr } = await ran(["worker", "check", "--only", Object.keys(mistakes).join(), "--", ...command], 120_000);
+      assert.equal(code, 1, stderr);
       for (const [name, [, why]] of Object.entries(mistakes)) assert.match(stdout, new RegExp(`^FAIL  ${name}: .*${why.source}`, "m"));
     }),
   ]);

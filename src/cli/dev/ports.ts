@@ -1,7 +1,9 @@
 // Picks ports for `pawl dev`. It tries the range that starts at 7500, then 7510, and so on. As a last resort, it takes any free ports.
 // (P1) Nodes take a moment to bind their ports, so two instances of `pawl dev` could pick the same range. To prevent that, each instance
 //      claims its range by listening on the range's last port for as long as it runs.
+// (P2) Any program may be given an ephemeral port during that moment, so "any free port" comes from a claimed block below that range.
 
+import { randomBytes } from "node:crypto";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { PawlError, messageOf } from "../../base/errors.ts";
 
@@ -10,7 +12,7 @@ export type ChosenPorts = {
   readonly ports: readonly Ports[];
   /** The preferred API ports. Set only if one of them was in use. */
   readonly taken: readonly number[] | undefined;
-  /** Frees the range for another `pawl dev` (P1). */
+  /** Frees the claims for another `pawl dev` (P1, P2). */
   release(): Promise<void>;
 };
 export type PortOptions = {
@@ -22,14 +24,50 @@ export type PortOptions = {
   /** The first port of each range to try. */
   readonly ranges?: readonly number[] | undefined;
 };
+type Block = { readonly claim: readonly Server[]; readonly spare: readonly number[] };
 
 const RANGE_SIZE = 10;
 const RANGES = Array.from({ length: 10 }, (_, at) => 7_500 + RANGE_SIZE * at);
 const ANY = 0;
+const BLOCKS_FROM = 10_000;
+const BLOCK_SIZE = 50;
+const BLOCK_COUNT = 400;
 
 /** Throws a "config" error if a required port is in use. */
-export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortOptions): Promise<ChosenPorts> {
-  const from = (first: number): number[] => Array.from({ length: nodes }, (_, at) => (first === ANY ? ANY : first + at));
+export async function choosePorts(options: PortOptions): Promise<ChosenPorts> {
+  const { nodes, port = ANY, before = [] } = options;
+  const required = [port, port + nodes - 1, ...before.flatMap(({ api, peer }) => [api, peer])];
+  const { claim, spare } = await claimBlock(2 * nodes, required);
+  try {
+    const chosen = await chooseWith(spare, options);
+    return { ...chosen, release: async () => void (await Promise.all([chosen.release(), closeAll(claim)])) };
+  } catch (error) {
+    await closeAll(claim);
+    throw error;
+  }
+}
+
+/** Claims a block by its first port (P2). The choice is random, to avoid the peer ports of a data folder that isn't in use now. */
+async function claimBlock(count: number, required: readonly number[]): Promise<Block> {
+  for (let tries = 0; tries < BLOCK_COUNT; tries++) {
+    const block = BLOCKS_FROM + BLOCK_SIZE * randomBelow(BLOCK_COUNT);
+    if (required.some((port) => port >= block && port < block + BLOCK_SIZE)) continue;
+    const first = block + 1 + randomBelow(BLOCK_SIZE - count);
+    const spare = Array.from({ length: count }, (_, at) => first + at);
+    const held = await listenOnAll([block, ...spare]).catch(() => undefined);
+    if (held === undefined) continue;
+    await closeAll(held.slice(1));
+    return { claim: held.slice(0, 1), spare };
+  }
+  return { claim: [], spare: Array.from({ length: count }, () => ANY) };
+}
+
+function randomBelow(bound: number): number {
+  return randomBytes(2).readUInt16BE() % bound;
+}
+
+async function chooseWith(spare: readonly number[], { nodes, port, before, ranges = RANGES }: PortOptions): Promise<ChosenPorts> {
+  const from = (first: number): number[] => (first === ANY ? spare.slice(nodes) : Array.from({ length: nodes }, (_, at) => first + at));
   // If the previous ports were custom, try them first, since scripts may rely on them. Otherwise start from the first range.
   const kept = before === undefined || ranges.includes(before[0]?.api ?? ANY) ? [] : [before.map(({ api }) => api)];
   const usual = [...kept, ...ranges.map(from), from(ANY)];
@@ -44,7 +82,7 @@ export async function choosePorts({ nodes, port, before, ranges = RANGES }: Port
     });
     if (held === undefined) continue;
     const apis = held.slice(claims.length);
-    const peers = await listenOnAll(before?.map(({ peer }) => peer) ?? from(ANY)).catch(async (error: unknown) => {
+    const peers = await listenOnAll(before?.map(({ peer }) => peer) ?? spare.slice(0, nodes)).catch(async (error: unknown) => {
       await closeAll(held);
       const need = "the nodes in this folder need that port to reach each other; free the port, or use another folder";
       throw new PawlError("config", `--data-dir: ${messageOf(error)}; ${need}`, { cause: error });

@@ -24,7 +24,7 @@ type CaseVerdict = {
   readonly output?: string;
 };
 
-/** Lets the system pick a port, so the default ports stay free for `pawl dev`. */
+/** Asks for any free ports, so the default ports stay free for `pawl dev`. */
 const ANY_PORT = 0;
 
 export async function checkWorker(command: readonly string[], options: WorkerCheckOptions, context: Context): Promise<void> {
