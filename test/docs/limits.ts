@@ -89,6 +89,7 @@ export const bounds: readonly Bound[] = [
   bound("values of a run's signals", "signalsMaxBytes", "capacity"),
   bound("topics per wait", "topicsPerWaitMax", { text: "the run fails" }),
   bound("levels of children", "childDepthMax", { text: "the calling run fails" }),
+  bound("a child's labels, including its parent's", "labelsMax", { text: "the calling run fails" }),
   bound("attempts per run", "attemptsMax", "invalid"),
   bound("uncounted attempts lost with their node", "lossesMax", { text: "the run fails" }),
   bound("concurrent runs per node", "slotsMax", { text: "`worker.slots` can't be higher" }),

@@ -50,6 +50,16 @@ test("a child gets its parent's labels, unless it sets them itself", async () =>
   assert.deepEqual(await job.result(), { user: "ann", tier: "own" });
 });
 
+test("a call fails if the child has no room for its parent's labels", async () => {
+  const parent = defineWorkflow("parent", { run: (name: string, { call }) => call("a", echo, "done", { labels: { [name]: "own" } }) });
+  await using pawl = await testPawl({ jobs: [parent, echo], now });
+  const labels = Object.fromEntries(Array.from({ length: limits.labelsMax }, (_, at) => [`label${at}`, "x"]));
+  const [fits, overflows] = [await pawl.enqueue(parent, "label0", { labels }), await pawl.enqueue(parent, "extra", { labels })];
+  await pawl.advance("1s");
+  assert.equal(await fits.result(), "done");
+  await assert.rejects(overflows.result(), /a child can have 32 labels, including its parent's/);
+});
+
 test("a child that doesn't complete throws JobFailed, and a deadline cancels it", async () => {
   await using play = await start(
     async ({ call }, { note }) => {

@@ -39,6 +39,8 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
   const { parent } = state.ties.of(live.job[slot] as number);
   const depth = (parent?.depth ?? 0) + 1;
   if (depth > limits.childDepthMax) return `children can be nested ${limits.childDepthMax} levels deep`;
+  const spec = withParentLabels(state, slot, child.spec);
+  if (Object.keys(spec.labels).length > limits.labelsMax) return `a child can have ${limits.labelsMax} labels, including its parent's`;
   const fresh = {
     root: log.root,
     parent: parent?.root ?? 0,
@@ -59,7 +61,6 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
   families.write(family);
   log.extras = { ...log.extras, hasFamily: true };
   const call = { jobId, family, link: { root: log.root, name, depth }, deadlineMs };
-  const spec = withParentLabels(state, slot, child.spec);
   const obstacle = outcome === undefined ? (obstacleTo(state, call, child, log.namespace) ?? beginChild(state, call, spec)) : undefined;
   if (obstacle !== undefined && "problem" in obstacle) return obstacle.problem;
   const againInMs = Math.min(Math.max(limits.callRepeatMinMs, (clockMs - startAtMs) >> 2), limits.callRepeatMaxMs);
@@ -74,7 +75,7 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
 function withParentLabels(state: State, slot: number, spec: JobSpec): JobSpec {
   const { labels } = specOf(findDefinition(state, state.live.job[slot] as number, state.live.version[slot] as number) as Definition);
   const inherited = Object.entries(labels).filter(([name]) => name !== GROUP_LABEL && !Object.hasOwn(spec.labels, name));
-  return { ...spec, labels: Object.fromEntries([...Object.entries(spec.labels), ...inherited].slice(0, limits.labelsMax)) };
+  return { ...spec, labels: Object.fromEntries([...Object.entries(spec.labels), ...inherited]) };
 }
 
 function obstacleTo(state: State, { family }: Call, { by, denied }: ChildOrder, namespace: string): Obstacle {
