@@ -18,7 +18,6 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
@@ -165,20 +164,12 @@ function strip(file) {
   if (error !== undefined) process.stderr.write(`pawl: strip is missing (package binutils): the executable is 18 MB larger than need be\n`);
 }
 
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  server.close();
-  await once(server, "close");
-  return port;
-}
-
 /** Runs a node until it is ready and has saved its code cache. */
 async function runNode(file) {
   const token = join(work, "token");
   writeFileSync(token, "of-this-build-alone-and-never-used", { mode: 0o600 });
-  const [api, peer] = [await freePort(), await freePort()];
+  const { choosePorts } = await import("../dist/cli/dev/ports.js");
+  const [{ api, peer }] = (await choosePorts({ nodes: 1, port: 0 })).ports;
   const settings = {
     NODE_ID: "a",
     CLUSTER_NAME: "build",
