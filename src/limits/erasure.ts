@@ -16,6 +16,6 @@ export const erasureLimits = {
   /** A member's wipe works for this long at a time, and then pauses for as long. */
   sliceMs: 5,
   waitMs: 200,
-  /** How many runs from before a restore lose their output in one pass over the files. */
+  /** How many runs without a record can lose their output in one pass over the files. */
   lostOutputBatch: 500_000,
 } as const;

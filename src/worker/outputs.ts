@@ -172,16 +172,23 @@ export class OutputStore {
   }
 
   /** Takes these runs out of memory and files. */
-  async erase({ idSpace, sequences, listUpTo }: OutputErasure): Promise<OutputLeft> {
-    const [erased, left] = [new Set(sequences), [] as number[]];
+  async erase({ idSpace, sequences, list }: OutputErasure): Promise<OutputLeft> {
+    const erased = new Set(sequences);
+    let [left, upTo] = [[] as number[], list.upTo];
+    const trim = (): number[] => {
+      left = left.sort((a, b) => a - b).filter((each, at) => each !== left[at - 1]).slice(0, list.limit);
+      upTo = left[list.limit - 1] ?? upTo;
+      return left;
+    };
     const takes = (id: string): boolean => {
       const sequence = parseExecutionId(idSpace, id) ?? Number.POSITIVE_INFINITY;
-      if (sequence <= listUpTo && sequence !== left.at(-1) && !erased.has(sequence)) left.push(sequence);
-      return erased.has(sequence);
+      if (erased.has(sequence)) return true;
+      if (sequence > list.after && sequence <= upTo && left.push(sequence) > 2 * list.limit) trim();
+      return false;
     };
     const isErased = (await this.files?.erase(takes)) ?? true;
     for (const id of this.executions.keys()) if (takes(id)) this.take(id);
-    return isErased ? left : undefined;
+    return isErased ? trim() : undefined;
   }
 
   /** What is still held of an execution, with what only files have. */

@@ -56,6 +56,10 @@ export type StopBatch = {
 };
 
 /** The runs whose output is to be wiped (H35). */
-export type OutputErasure = { readonly idSpace: string; readonly sequences: readonly number[]; readonly listUpTo: number };
-/** The runs up to `listUpTo` that still have output, or undefined if the wipe has to be tried again. */
+export type OutputErasure = {
+  readonly idSpace: string;
+  readonly sequences: readonly number[];
+  readonly list: { readonly after: number; readonly upTo: number; readonly limit: number };
+};
+/** The first runs in the range of `list` that still have output, in order, or undefined if the wipe has to be tried again. */
 export type OutputLeft = readonly number[] | undefined;

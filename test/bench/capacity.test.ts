@@ -35,7 +35,8 @@ test("a peak is based on the burst benchmark", () => {
 test("a load too large for one cluster is split over several", () => {
   const large = estimateNeeds({ ...idle, jobs: 150_000_000 });
   assert.deepEqual(large, { ...estimateNeeds({ ...idle, jobs: 75_000_000 }), clusters: 2 });
-  assert.equal(estimateNeeds({ ...idle, runsPerDay: 125_000 * 86_400 }).clusters, 3);
+  const sustained = Number(readRecord("sustained")?.figures.find(({ figure }) => figure === "due")?.value);
+  assert.equal(estimateNeeds({ ...idle, runsPerDay: 2.5 * sustained * 86_400 }).clusters, 3);
 });
 
 test("a missing benchmark result is named", () => {

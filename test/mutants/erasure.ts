@@ -49,7 +49,12 @@ export const erasure: readonly Mutant[] = [
   }),
   mutant("H35h", "an erasure takes the details of a run that ended after the restore", stateTest, {
     file: "src/cluster/answers/erasure-plans.ts",
-    find: "doubtful.filter((sequence) => !hasRecord(history, sequence))",
+    find: "doubtful.filter((sequence) => recordOfRun(history, sequence) === undefined)",
     put: "doubtful",
+  }),
+  mutant("H35h", "the output of an expired run outlives an erasure", "test/cluster/output-wipe.test.ts", {
+    file: "src/cluster/bodies/output-wipe.ts",
+    find: "state.historyFromDay > 0 ? state.lastSequence : inherited",
+    put: "inherited",
   }),
 ];

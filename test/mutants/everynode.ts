@@ -51,6 +51,9 @@ export const everyNode: readonly Mutant[] = [
     file: "src/planner/copies.ts", find: "Math.min(nowMs, skipMs - 1)", put: "nowMs",
   }),
   mutant("H27e", "a resumed copy is due while it runs", combined, editCopy("  holdInterval(state, copy);\n", "")),
+  mutant("H26h", "a needless resume forgets the nodes that wait", promises, {
+    file: "src/jobs/apply/everynode.ts", find: "const forgets = (wasPaused ||", put: "const forgets = (true ||",
+  }),
   mutant("H26h", "a parent ends while nodes wait for room", promises, {
     file: "src/jobs/tables/everynode.ts", find: '!supports(version, "trackedCopies")', put: "true",
   }),

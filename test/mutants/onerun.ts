@@ -15,6 +15,9 @@ export const oneRun: readonly Mutant[] = [
   mutant("H27a", "a range that was planned before a skip swallows it", skips, {
     file: items, find: "coversSkip(state, item) || ", put: "",
   }),
+  mutant("H27b", "a skip that is undone late bypasses the misfire policy", skips, {
+    file: "src/planner/skips.ts", find: "? planType.skip :", put: "? planType.due :",
+  }),
   mutant("H27b", "a skipped time is the one that catches up", skips, {
     file: "src/planner/schedulebook.ts", find: "return endsInSkip ?", put: "return false ?",
   }),

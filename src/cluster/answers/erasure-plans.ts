@@ -5,6 +5,7 @@ import { findJob } from "../../jobs/apply/applychanges.ts";
 import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
 import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
+import type { HistoryRow } from "../../jobs/history.ts";
 import { possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
@@ -103,13 +104,13 @@ export function planScrub(
   const doubtful = rows.flatMap(([key, value]) => possiblyLostRun(state, key, value) ?? []);
   if (doubtful.length > 0 && state.historySink.hole !== undefined) return undefined;
   const keys = rows.filter(([key, value]) => scrubbedRow(state, key, value) !== undefined).map(([key]) => key);
-  return { keys, lostRuns: doubtful.filter((sequence) => !hasRecord(history, sequence)) };
+  return { keys, lostRuns: doubtful.filter((sequence) => recordOfRun(history, sequence) === undefined) };
 }
 
-export function hasRecord(history: Pick<HistoryReader, "find">, sequence: number): boolean {
+export function recordOfRun(history: Pick<HistoryReader, "find">, sequence: number): HistoryRow | undefined {
   let found = history.find(sequence);
   while (found !== undefined && "goOn" in found) found = history.find(sequence, found.goOn);
-  return found !== undefined;
+  return found?.row;
 }
 
 async function rowsUnder(cold: ColdPages, prefix: string): Promise<[string, Uint8Array][]> {

@@ -4,7 +4,6 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Parts } from "../../base/parts.ts";
-import { lastInheritedSequence } from "../../jobs/apply/applyrestored.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
 import { erasedNote, type Erasure } from "../../jobs/tables/erasures.ts";
@@ -15,8 +14,8 @@ import type { HistoryStore } from "../../storage/history.ts";
 import type { RaftLog } from "../../storage/log.ts";
 import type { System, Timer } from "../../system.ts";
 import type { OutputErasure, OutputLeft } from "../../worker/types.ts";
-import { hasRecord } from "../answers/erasure-plans.ts";
 import type { Checkpointer } from "../upkeep/checkpointer.ts";
+import { wipeOutput } from "./output-wipe.ts";
 
 export type WiperParts = {
   readonly state: State;
@@ -102,29 +101,14 @@ export class Wiper {
     await this.checkpoint();
   }
 
-  /** A member that rejoins a restored cluster brings output of runs without a record. Nobody can tell whose it is, so it goes (H35h). */
-  private async wipeOutput(erasures: readonly Erasure[]): Promise<void> {
+  private wipeOutput(erasures: readonly Erasure[]): Promise<void> {
     const { state, history } = this.parts;
-    const sequences = erasures.flatMap((each) => each.sequences);
-    const inherited = await this.eraseOutput(sequences, lastInheritedSequence(state));
-    for (let at = 0; at < inherited.length; at += erasureLimits.lostOutputBatch) {
-      const lost: number[] = [];
-      await this.until(() => history.hole === undefined);
-      await this.work(this.findLost(new Set(inherited.slice(at, at + erasureLimits.lostOutputBatch)), lost));
-      if (lost.length > 0) await this.eraseOutput(lost, 0);
-    }
+    const search = (parts: Parts): Promise<void> => this.until(() => history.hole === undefined).then(() => this.work(parts));
+    const erased = erasures.flatMap((each) => each.sequences);
+    return wipeOutput({ state, history, search, erase: (erasure) => this.eraseOutput(erasure) }, erased);
   }
 
-  private *findLost(sequences: Iterable<number>, lost: number[]): Parts {
-    const { state, history } = this.parts;
-    for (const sequence of sequences) {
-      if (state.live.find(sequence) === 0 && !hasRecord(history, sequence)) lost.push(sequence);
-      yield;
-    }
-  }
-
-  private async eraseOutput(sequences: readonly number[], listUpTo: number): Promise<readonly number[]> {
-    const erasure = { idSpace: this.parts.state.idSpace, sequences, listUpTo };
+  private async eraseOutput(erasure: OutputErasure): Promise<readonly number[]> {
     for (;;) {
       const left = await this.stoppable<OutputLeft>(
         (resolve) => void this.parts.eraseOutput(erasure).then(resolve, (error: unknown) => this.parts.failed(error)),
