@@ -2,7 +2,7 @@
 // measured, what is not) and the figures that were kept in docs/benchmarks/. Nothing in it is written by hand elsewhere.
 // docs/benchmarks/parts.md is made of bench/parts.md in the same way, and docs/benchmarks.md of bench/summary.md.
 //   node bin/run.mjs bench:docs
-// (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machine of most of them, {{benches}} the
+// (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machine of the newest, {{benches}} the
 //      names of all and {{sections}} the texts of all in the order of bench/benches.ts; {{comparison}} the table beside other schedulers.
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -72,10 +72,10 @@ function filled(text: string, records: Records): string {
 
 function machine(records: Records): string {
   const all = benches.flatMap(runsOf).flatMap(({ name }) => records(name) ?? []);
-  const [usual, ...rest] = [...Map.groupBy(all, (each) => JSON.stringify(each.machine)).values()].sort((a, b) => b.length - a.length);
-  if (usual?.[0] === undefined) return "No figures are recorded.";
-  const { processor, cores, memoryGib, system, node } = usual[0].machine;
-  const others = rest.flat().map(({ bench }) => bench);
+  const [newest] = all.toSorted((a, b) => b.date.localeCompare(a.date));
+  if (newest === undefined) return "No figures are recorded.";
+  const { processor, cores, memoryGib, system, node } = newest.machine;
+  const others = all.filter((each) => JSON.stringify(each.machine) !== JSON.stringify(newest.machine)).map(({ bench }) => bench);
   const elsewhere = others.length === 0 ? "" : ` These were measured on another machine: ${others.join(", ")}.`;
   return `${processor}, ${cores} cores, ${memoryGib} GiB, ${system}, Node ${node}.${elsewhere}`;
 }
@@ -89,13 +89,13 @@ function figuresOf(name: string, record: BenchRecord | undefined): string {
 
 type Captioned = Omit<BenchRecord, "figures">;
 
-function caption({ bench, commit, date, seconds, loadBefore, loadAfter, stolen, scale, options }: Captioned): string {
+function caption({ bench, commit, date, seconds, loadBefore, loadAfter, stolen, scale, options, machine: { processor } }: Captioned): string {
   const { nodes: _, ...sizes } = options;
   const asked = Object.entries(sizes).map(([option, value]) => `--${option} ${value}`).join(" ");
   const small = scale === "smoke" ? "**smoke test only, not a real measurement**; " : asked === "" ? "" : `**with ${asked}**; `;
   const taken = stolen === undefined ? "" : `, steal ${stolen} %`;
   const load = `load ${loadBefore} → ${loadAfter}${taken}`;
-  return `*${bench}: ${small}${date.slice(0, 10)}, commit ${commit}, ${seconds} s, ${load}.*`;
+  return `*${bench}: ${small}${date.slice(0, 10)}, commit ${commit}, ${processor}, ${seconds} s, ${load}.*`;
 }
 
 /** Figures of things alike, by their columns: one table for each set of columns. */

@@ -29,7 +29,7 @@ const made: BenchRecord = {
 
 test("a record is told with its date, commit and load; figures of things alike are a table; what misses its aim is bold", () => {
   const text = [rendered, renderedParts].map((page) => page((name) => (name === "wheel" ? made : undefined))).join();
-  assert.ok(text.includes("*wheel: 2026-11-21, commit abc, 7 s, load 0.5 → 1.*"));
+  assert.ok(text.includes("*wheel: 2026-11-21, commit abc, P, 7 s, load 0.5 → 1.*"));
   assert.ok(text.includes("| turn | **7 ms** | < 5 | missed |"));
   assert.ok(text.includes("| | p95, ms |\n| --- | --- |\n| minute 1 | 1.25 |\n| minute 2 | 12,345 |"), text);
   assert.ok(text.includes("P, 2 cores, 8 GiB, Linux 6.1, Node 24.0.0."));
