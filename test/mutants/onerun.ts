@@ -11,7 +11,7 @@ const executions = "src/jobs/apply/executions.ts";
 
 // oxfmt-ignore
 export const oneRun: readonly Mutant[] = [
-  mutant("H27a", "a run starts although it was skipped", SEEDS, { file: items, find: "  if (skipped(state, item)) return;\n", put: "" }),
+  mutant("H27a", "a run starts although it was skipped", skips, { file: items, find: "  if (skipped(state, item)) return;\n", put: "" }),
   mutant("H27a", "a range that was planned before a skip swallows it", skips, {
     file: items, find: "coversSkip(state, item) || ", put: "",
   }),
