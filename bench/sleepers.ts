@@ -10,7 +10,7 @@ import { scrape } from "./scrape.ts";
 
 const PROBE_EVERY_MS = 100;
 /** The time allowed for putting each run to sleep. If loading is slower than this, the runs wake before they are measured. */
-const LOAD_MS_PER_RUN = 0.13;
+const LOAD_MS_PER_RUN = 0.23;
 const STALL_MS = 60_000;
 
 const probe = defineJob("probe", { run: (sentMs: number) => performance.now() - sentMs });
