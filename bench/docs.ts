@@ -89,13 +89,13 @@ function figuresOf(name: string, record: BenchRecord | undefined): string {
 
 type Captioned = Omit<BenchRecord, "figures">;
 
-function caption({ bench, commit, date, seconds, loadBefore, loadAfter, stolen, scale, options, machine: { processor } }: Captioned): string {
+function caption({ bench, commit, date, seconds, loadBefore, loadAfter, stolen, scale, options, ...rest }: Captioned): string {
   const { nodes: _, ...sizes } = options;
   const asked = Object.entries(sizes).map(([option, value]) => `--${option} ${value}`).join(" ");
   const small = scale === "smoke" ? "**smoke test only, not a real measurement**; " : asked === "" ? "" : `**with ${asked}**; `;
   const taken = stolen === undefined ? "" : `, steal ${stolen} %`;
   const load = `load ${loadBefore} → ${loadAfter}${taken}`;
-  return `*${bench}: ${small}${date.slice(0, 10)}, commit ${commit}, ${processor}, ${seconds} s, ${load}.*`;
+  return `*${bench}: ${small}${date.slice(0, 10)}, commit ${commit}, ${rest.machine.processor}, ${seconds} s, ${load}.*`;
 }
 
 /** Figures of things alike, by their columns: one table for each set of columns. */
