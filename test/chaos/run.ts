@@ -99,8 +99,8 @@ async function reportOf(stage: Stage, load: Load, features: Features, trials: re
   await pause(DUE_AT_MOST_MS);
   await whole(stage);
   await until("nothing runs any more", SETTLE_WITHIN_MS, async () => {
-    const pages = (["queued", "running"] as const).map((status) => stage.client.executions.page({ status }));
-    return (await Promise.all(pages)).every(({ items }) => items.length === 0) && features.isAtRest();
+    const lists = (["queued", "running"] as const).map((status) => Array.fromAsync(stage.client.executions.list({ status })));
+    return (await Promise.all(lists)).every((runs) => runs.length === 0) && features.isAtRest();
   });
   const { jobs, executions } = await everything(stage);
   const lines = load.journals.map((journal) => journal.lines);

@@ -172,8 +172,8 @@ function figures({ asked, accepted }: Ledger, counts: readonly number[], gapsMs:
 }
 
 async function nothingLive(client: Client): Promise<boolean> {
-  const pages = (["queued", "running"] as const).map((status) => client.executions.page({ status }));
-  return (await Promise.all(pages)).every((page) => page.items.length === 0);
+  const lists = (["queued", "running"] as const).map((status) => Array.fromAsync(client.executions.list({ status })));
+  return (await Promise.all(lists)).every((runs) => runs.length === 0);
 }
 
 test("the leader is killed again and again: nothing is lost, nothing is done twice, every due time is told", async (t) => {

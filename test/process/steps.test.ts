@@ -60,7 +60,7 @@ test("sleeping orders keep their steps and keys through a restore and a deployme
   b.start();
   await b.ready();
   shop.deploy("w", [b], 2);
-  const { items } = await restored.client.executions.page({ status: "sleeping" });
+  const items = await Array.fromAsync(restored.client.executions.list({ status: "sleeping" }));
   assert.equal(items.length, jobs.length);
   for (const { execution_id: id } of items) await restored.client.executions.wake(id as string);
 

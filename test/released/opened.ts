@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { Pawl, until } from "../support/processes.ts";
 import { DatedNode, fakeClockEnv } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
-import { stableSnapshot, resendKeyed, takeSnapshot, type Row, type ApiSnapshot } from "./seen.ts";
+import { fetchRows, stableSnapshot, resendKeyed, takeSnapshot, type Row, type ApiSnapshot } from "./seen.ts";
 
 /** How long a node may take to settle after starting, even on a busy machine. */
 const SETTLED_MAX_MS = 30_000;
@@ -58,8 +58,8 @@ export async function openLater(
   // The clock has jumped far ahead, so we have to confirm to the leader that the time is correct.
   await node.ask({ method: "POST", path: "/api/v1/cluster/clock/confirm" });
   await until("all due times since then are accounted for", SETTLED_MAX_MS, async () => {
-    const { body } = await node.ask({ method: "GET", path: "/api/v1/jobs?limit=1000" });
-    return (body as readonly Row[]).every(({ next_run: next }) => next === null || Date.parse(String(next)) > laterMs);
+    const jobs = await fetchRows(node, "/api/v1/jobs?limit=1000");
+    return jobs.every(({ next_run: next }) => next === null || Date.parse(String(next)) > laterMs);
   });
   const seen = await takeSnapshot(node);
   // Compare only UTC schedules, because a future change to time zone rules could move the others.

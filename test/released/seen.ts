@@ -10,6 +10,7 @@ export type ApiSnapshot = { readonly jobs: Rows; readonly executions: Rows; read
 /** An upper bound on the time it takes to start a node and query it. */
 export const OPENING_MS = 400_000;
 
+/** Follows every link, because a busy node may return a short or empty page. */
 export async function fetchRows(node: DatedNode, path: string): Promise<readonly Row[]> {
   const found: Row[] = [];
   for (let next: string | undefined = path; next !== undefined;) {

@@ -56,12 +56,12 @@ async function finishWork(filler: Filler, age: string): Promise<Row> {
   const results: Record<string, unknown> = {};
   for (const name of ["saving", "secret", "diamond", "join", "alert", "dead"]) {
     await filler.see({ [`${age}-${name}`]: "completed" });
-    const executions = await filler.send<readonly Row[]>("GET", `/jobs/${age}-${name}/executions`);
+    const executions = await fetchRows(filler.node, `/api/v1/jobs/${age}-${name}/executions`);
     const { result } = await filler.send<Row>("GET", `/executions/${String(executions[0]?.["execution_id"])}`);
     results[name] = { statuses: executions.map(({ status }) => status), result };
   }
   await filler.see({ [`${age}-backfilled`]: "completed 3" });
-  const backfilled = await filler.send<readonly Row[]>("GET", `/jobs/${age}-backfilled/executions`);
+  const backfilled = await fetchRows(filler.node, `/api/v1/jobs/${age}-backfilled/executions`);
   return { ...results, backfilled: backfilled.map((row) => row["scheduled_at"]) };
 }
 

@@ -4,13 +4,13 @@ import { until } from "../support/processes.ts";
 import type { DatedNode } from "./dated.ts";
 import { appliedItems } from "./fill3.ts";
 import { Filler, WAIT_MAX_MS } from "./filler.ts";
-import type { Row } from "./seen.ts";
+import { fetchRows, type Row } from "./seen.ts";
 
 const ages = ["early", "late"] as const;
 
 async function resultOf(filler: Filler, jobId: string): Promise<unknown> {
   await filler.see({ [jobId]: "completed" });
-  const executions = await filler.send<readonly Row[]>("GET", `/jobs/${jobId}/executions`);
+  const executions = await fetchRows(filler.node, `/api/v1/jobs/${jobId}/executions`);
   const { result } = await filler.send<Row>("GET", `/executions/${String(executions[0]?.["execution_id"])}`);
   return { statuses: executions.map(({ status }) => status), result };
 }

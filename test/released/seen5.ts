@@ -4,12 +4,12 @@ import { until } from "../support/processes.ts";
 import type { DatedNode } from "./dated.ts";
 import { openOffice, type Office } from "./fill5.ts";
 import { Filler, WAIT_MAX_MS } from "./filler.ts";
-import type { Row } from "./seen.ts";
+import { fetchRows, type Row } from "./seen.ts";
 
 async function readStored(filler: Filler, { pawl, namespace }: Office): Promise<Row> {
   const seen: Record<string, unknown> = {};
   for (const key of ["labelled", "kept", "erased"]) {
-    const found = await filler.send<Row[]>("GET", `/jobs?namespace=${namespace}&label=customer%3D${key}`);
+    const found = await fetchRows(filler.node, `/api/v1/jobs?namespace=${namespace}&label=customer%3D${key}`);
     const { result = null } = await filler.send<Row>("GET", `/jobs/${namespace}:note:${key}/result`);
     seen[key] = { found: found.map((job) => job["job_id"]), result };
   }
@@ -18,7 +18,7 @@ async function readStored(filler: Filler, { pawl, namespace }: Office): Promise<
 }
 
 async function finishWorkflows(filler: Filler, { pawl, namespace, hooks, claim }: Office): Promise<Row> {
-  const [child] = await filler.send<Row[]>("GET", `/jobs?namespace=${namespace}&job_type=review`);
+  const [child] = await fetchRows(filler.node, `/api/v1/jobs?namespace=${namespace}&job_type=review`);
   await filler.send("POST", `/jobs/${String(child?.["job_id"])}/signal`, { topic: "verdict", value: "fine" });
   const seen: Record<string, unknown> = { repeated: await pawl.signal(claim, "waiting", "paid", "again", { id: "once" }) };
   for (const key of ["waiting", "failing"]) await pawl.signal(claim, key, "approved", "late");
