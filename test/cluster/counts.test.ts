@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS, MINUTE_MS } from "../../src/base/duration.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
+import { Slices } from "../../src/cluster/answers/slices.ts";
+import { TableCounts } from "../../src/cluster/answers/stats/table-counts.ts";
 import type { ColdPages } from "../../src/cluster/answers/stores.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { DeadLetterQuery, FailureSummary } from "../../src/jobs/followups.ts";
@@ -191,4 +193,27 @@ test("the largest group is found even if there are more kinds of errors than are
   await node.counts();
   for (const id of ["a1", "a2"]) node.run(id, "failed", "down");
   assert.partialDeepStrictEqual(await node.failures(true), { matching: limits.errorKindsMax + 3, failures: [{ error: "down", count: 2 }] });
+});
+
+test("a large table that hasn't changed takes one pass", async (t) => {
+  const jobsMax = 1_100_000;
+  const { state } = new Machine({ jobsMax, liveMax: 100 });
+  state.jobs.rows.touch(jobsMax);
+  const slices = new Slices(realSystem);
+  const tables = new TableCounts(state, slices, { wallMs: () => NOON });
+  const { mock: passes } = t.mock.method(slices, "run");
+  await tables.catchUp();
+  assert.equal(passes.callCount(), 2, "rows may have changed during the first count");
+  await tables.catchUp();
+  assert.equal(passes.callCount(), 3);
+});
+
+test("jobs from state version 1 that share a class are counted in their own namespaces", () => {
+  const machine = new Machine();
+  for (const jobId of ["known", "unknown", "unknown-too"]) machine.create(jobId, spec(at(NOON + HOUR)), NOON + HOUR);
+  const { state } = new Node(5, machine).machine;
+  state.firstSpaces.upTo = 1;
+  const tallies = new TableCounts(state, new Slices(realSystem), { wallMs: () => NOON }).tallies();
+  const counts = Object.fromEntries(tallies.map(({ place, jobs }) => [place.namespace, jobs]));
+  assert.deepEqual(counts, { default: 1, [state.spaceOf(2).name]: 2 });
 });

@@ -120,13 +120,10 @@ export class TableCounts {
   /** Does most of the work of the next `tallies` in short steps. */
   async catchUp(read = this.slices.begin(Number.POSITIVE_INFINITY)): Promise<void> {
     const counter = (this.counter ??= new Counter(this.state));
-    for (let passes = 0, steps = 2; passes < PASSES_MAX && steps > 1; passes++) {
-      const pass = counter.pass(this.nowMs());
-      steps = 0;
-      await read.run(() => {
-        steps++;
-        return pass.next().done === true;
-      });
+    for (let passes = 0; passes < PASSES_MAX; passes++) {
+      const [pass, before] = [counter.pass(this.nowMs()), counter.rowWork];
+      await read.run(() => pass.next().done === true);
+      if (counter.rowWork - before < STEP_WORK) return;
     }
   }
 
@@ -140,6 +137,8 @@ export class TableCounts {
 
 class Counter {
   readonly byPlace = new Map<string, PlaceTally>();
+  /** All work so far, except on unchanged blocks, which no further pass would save. */
+  rowWork = 0;
   private readonly state: State;
   private readonly columns: Columns;
   private readonly touchedJobs: Int32Array;
@@ -147,6 +146,7 @@ class Counter {
   /** Number 0 stays unused. */
   private readonly byNumber: (PlaceTally | undefined)[] = [undefined];
   private readonly freeNumbers: number[] = [];
+  /** The tally that each class was last counted in. */
   private readonly byClass = new WeakMap<ShardClass, PlaceTally>();
   private nowMs = 0;
   private knownSpacesUpTo: number;
@@ -240,13 +240,13 @@ class Counter {
     const name = countOfRun(state, slot);
     if (name !== undefined) {
       const job = live.job[slot] as number;
-      if (live.version[slot] !== state.jobs.revision[job]) this.work += READ_WORK;
+      if (live.version[slot] !== state.jobs.revision[job]) this.spend(READ_WORK);
       const tally = this.tallyOf(job, state.classOfLive(slot).jobType);
       this.columns.cells[item] = tally.number * CELLS + kinds[name];
       addCell(tally, kinds[name], slot, 1);
       if (name === "queued") tally.waitingSince.add(item, waitingSinceMs(state, slot));
       if (name === "retrying") {
-        if (live.needsSteps(slot)) this.work += READ_WORK;
+        if (live.needsSteps(slot)) this.spend(READ_WORK);
         tally.retryingSince.add(item, retryingSinceMs(state, slot));
         tally.latestRetries.add(slot, -(live.token[slot] as number));
       }
@@ -256,9 +256,14 @@ class Counter {
     this.dropIfEmpty(before);
   }
 
+  private spend(work: number): void {
+    this.work += work;
+    this.rowWork += work;
+  }
+
   /** `slot` is 0 for a job. Returns the tally that the item was in. */
   private uncount(item: number, slot: number): PlaceTally | undefined {
-    this.work += ROW_WORK;
+    this.spend(ROW_WORK);
     const cell = this.columns.cells[item] as number;
     if (cell === 0) return undefined;
     const tally = this.byNumber[Math.floor(cell / CELLS)] as PlaceTally;
@@ -274,13 +279,13 @@ class Counter {
   private tallyOf(job: number, jobType: string): PlaceTally {
     const { state, byNumber } = this;
     const shared = state.classOf(job);
-    const isOfClass = jobType === shared.spec.jobType && state.tellsSpace(shared);
-    let tally = isOfClass ? this.byClass.get(shared) : undefined;
-    if (tally !== undefined && byNumber[tally.number] === tally) return tally;
-    const place = { namespace: state.spaceOf(job).name, jobType, queue: shared.queue.name };
+    const namespace = state.spaceOf(job).name;
+    let tally = this.byClass.get(shared);
+    if (tally?.place.jobType === jobType && tally.place.namespace === namespace && byNumber[tally.number] === tally) return tally;
+    const place = { namespace, jobType, queue: shared.queue.name };
     tally = this.byPlace.get(placeKey(place)) ?? new PlaceTally(place, this.freeNumbers.pop() ?? byNumber.length, this.columns);
     this.byPlace.set(placeKey(place), (byNumber[tally.number] = tally));
-    if (isOfClass) this.byClass.set(shared, tally);
+    this.byClass.set(shared, tally);
     return tally;
   }
 
