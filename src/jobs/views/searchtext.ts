@@ -26,6 +26,9 @@ type StoredFields = Omit<SearchableFields, "class"> & { readonly type: string };
 
 const PAYLOAD_KEYS = ["url", "image", "entrypoint", "argv", "command"] as const;
 const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS.join("|")})":`);
+/** These match only top-level fields: no other object opens before the type, and none closes after the namespace. */
+const OWN_TYPE = /^\{[^{]*?,"type":"([^"\\]*)"/;
+const OWN_NAMESPACE = /^,"namespace":"([^"\\]*)"[^}]*\}$/;
 
 const NOT_ASCII = /[\u0080-\uffff]/;
 /** Combining accents, except U+0338, which is the stroke in "≠". */
@@ -97,8 +100,16 @@ export function storedTexts({ jobId, specJson }: Definition, error?: string): Se
   const json = utf8Text(specJson);
   const fields = HAS_MORE_THAN_ID.test(json) ? (JSON.parse(json) as StoredFields) : undefined;
   let text: string | undefined;
-  const shown = ({ type, namespace } = fields ?? (JSON.parse(json) as StoredFields)): string => shownText(jobId, type, namespace, error);
+  const shown = ({ type, namespace } = fields ?? typeAndNamespace(json)): string => shownText(jobId, type, namespace, error);
   return searchedTexts(jobId, fields ?? {}, error, () => (text ??= shown()));
+}
+
+/** Parses the JSON only if it must, because that would take most of a search's time. */
+function typeAndNamespace(json: string): StoredFields {
+  const type = OWN_TYPE.exec(json)?.[1];
+  const at = json.indexOf('namespace":');
+  const namespace = at < 0 ? "default" : OWN_NAMESPACE.exec(json.slice(at - ',"'.length))?.[1];
+  return type === undefined || namespace === undefined ? (JSON.parse(json) as StoredFields) : { type, namespace };
 }
 
 function payloadText(payload: unknown): string {
