@@ -8,6 +8,8 @@ export function summarize(output, exitCode, isCi) {
   const passed = count("pass");
   const isBroken = exitCode !== 0 || passed + skips.length === 0;
   const failed = Math.max(count("fail") + count("cancelled"), Number(isBroken)) + (isCi ? skips.length : 0);
-  const details = isBroken ? lines.filter((line) => !/^ *[✔▶] /.test(line)) : skips;
+  const details = isBroken
+    ? lines.filter((line) => !/^ *[✔▶] /.test(line))
+    : [...skips, ...lines.filter((line) => line.startsWith("left out: "))];
   return { passed, failed, skipped: isCi ? 0 : skips.length, details };
 }

@@ -10,8 +10,9 @@ import { describe, test } from "node:test";
 import { ADMIN, Lan, lanObstacle, type LanOutput } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
 import { commandsOf, matchesOutput, withOutputs, type ShownCommand } from "./console.ts";
-import { blocksOf, manualPages, pageAt, root, type Page } from "./pages.ts";
+import { pageAt, root } from "./pages.ts";
 import { setupOf, Terminal } from "./terminal.ts";
+import { jobsOf, pages } from "./typed-pages.ts";
 import { noObstacle, requires } from "../support/requires.ts";
 import { seaweedfs } from "../support/s3.ts";
 
@@ -49,12 +50,6 @@ async function checkCommand(terminal: Terminal, { line, printed, code }: ShownCo
   return result.text.replaceAll(/ *\r*\n/g, "\n").replace(/(?<=[^\n])$/, "\n");
 }
 
-function jobsOf(page: Page): string[] {
-  return blocksOf(page, "json")
-    .flatMap((block) => block.split("\n"))
-    .filter((line) => /^\{.*"job_type": "(?!container).*\}$/.test(line));
-}
-
 /** Submits the job paused, so that it never runs. */
 async function submit(terminal: Terminal, job: string): Promise<void> {
   const { job_id: _, ...fields } = JSON.parse(job) as Record<string, unknown>;
@@ -65,20 +60,9 @@ async function submit(terminal: Terminal, job: string): Promise<void> {
 }
 
 const chosen = process.env["PAWL_PAGES"]?.split(",");
-const testedElsewhere = ["docs/three-machines.md", "docs/node.md", "docs/docker.md", "docs/kubernetes.md"];
-const pages = manualPages().filter((page) => commandsOf(page).length + jobsOf(page).length > 0 && !testedElsewhere.includes(page.path));
 
-test("output comparison ignores times and ids, but nothing else", () => {
-  assert.ok(pages.length >= 6);
-  assert.ok(matchesOutput("a\r\nb\r\nrun 9g64nd2p-1  took 3 ms\r\n", "...\nrun k3x9a2bq-7f took 1.2 s\n"));
-  for (const text of ["", "submitted 3\n", "submitted 2\nwarning\n"]) assert.ok(!matchesOutput(text, "submitted 2\n"), text);
-  assert.ok(!matchesOutput("warning\n", ""));
-  assert.ok(matchesOutput("token pawl_x7Yq\n", "token pawl_…\n") && !matchesOutput("token pawl_x\nmore\n", "token pawl_…\n"));
-});
-
-// Test pages concurrently, since they mostly wait for elections and jobs. Start from the manual's end, where the slowest ones are.
-describe("each page works as it is written", { concurrency: 4 }, () => {
-  for (const page of pages.toReversed().filter(({ path }) => chosen?.includes(basename(path, ".md")) ?? true)) {
+describe("each page works as it is written", () => {
+  for (const page of pages.filter(({ path }) => chosen?.includes(basename(path, ".md")) ?? true)) {
     test(page.path, async (t) => {
       const lines = [setupOf(page), ...commandsOf(page).map(({ line }) => line)].join("\n");
       const missing = PROGRAMS.find((name) => lines.includes(`${name} `) && !existsSync(`/usr/bin/${name}`));

@@ -19,13 +19,15 @@ export { freePorts };
 
 export const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const LOOK_EVERY_MS = 25;
+const LOOK_PAUSE_MAX_MS = 1_000;
 const LOG_TAIL_LINES = 12;
 
 export const TOKEN = "token-of-the-process-tests-0123456789";
 
 /**
  * What `look` gives as soon as that is neither undefined nor false; fails with `what` after `withinMs`, or later on a busy machine.
- * A read that an election interrupts counts as "not yet".
+ * A read that an election interrupts counts as "not yet". The pauses grow with the wait, up to four times as long as a look takes:
+ * a look that starts a process takes processor time from what it waits for, while a cheap one must not miss a passing state.
  */
 export async function until<T>(
   what: string, withinMs: number, look: () => T | undefined | false | Promise<T | undefined | false>, everyMs = LOOK_EVERY_MS,
@@ -43,7 +45,8 @@ export async function until<T>(
       cause = error;
     }
     if (waitedMs > underLoad(withinMs)) throw new Error(`not within ${waitedMs} ms: ${what}`, { cause });
-    await pause(everyMs);
+    const lookMs = performance.now() - beganMs - waitedMs;
+    await pause(Math.max(everyMs, Math.min(waitedMs / 2, 4 * lookMs, LOOK_PAUSE_MAX_MS)));
   }
 }
 

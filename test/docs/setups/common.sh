@@ -5,9 +5,10 @@ set_up() { one_node; }
 # Gets each command before it is typed, to make something happen in between, such as a crash.
 before() { :; }
 
-# Repeats a command until it succeeds.
+# Repeats a command until it succeeds. The pauses grow, because each try takes processor time from what it waits for.
 await() {
-  for _ in $(seq 600); do "$@" > /tmp/awaited 2>&1 && return; sleep 0.1; done
+  local pause
+  for pause in 0.2 0.4 0.6 0.8 $(yes 1 | head -n 120); do "$@" > /tmp/awaited 2>&1 && return; sleep $pause; done
   echo "never succeeded: $*"; cat /tmp/awaited; return 1
 }
 
