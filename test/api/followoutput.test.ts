@@ -49,7 +49,7 @@ test("successive polls return exactly what was written, except for dropped outpu
       }
       assert.equal(offset, all.length);
     }),
-    { seed: 20261220, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

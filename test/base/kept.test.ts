@@ -33,7 +33,7 @@ test("beside a map that forgets nothing: every answer is right, the weight is bo
     for (const key of all.keys()) sum += kept.get(key)?.weight ?? 0;
     assert.ok(sum <= max, `${sum}`);
   });
-  fc.assert(property, { numRuns: 200, seed: Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31), verbose: 1 });
+  fc.assert(property, { numRuns: 200, verbose: 1 });
 });
 
 test("what is asked for again and again stays, and what is too heavy is not taken", () => {

@@ -9,11 +9,12 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem } from "../../src/system.ts";
 import { hourly, Machine, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";
+import { SEED } from "../support/seeds.ts";
 import { coldOf, historyOf } from "./answering.ts";
 
 const JOBS = 900;
 const WORDS = ["", "report", "repository", "backup"] as const;
-const seed = Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31);
+const seed = SEED;
 
 class Archive {
   readonly machine = new Machine({ jobsMax: 2 * JOBS, liveMax: 100 });

@@ -12,6 +12,7 @@ import { realSystem } from "../../src/system.ts";
 import type { Record as Ended } from "../jobs/machine.ts";
 import { everySecond, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Crashable, randomOf } from "../storage/bench.ts";
+import { seeds } from "../support/seeds.ts";
 
 const types = ["http", "noop", "shell"];
 
@@ -99,7 +100,7 @@ class World {
 const noRetry = { maxAttempts: 1, backoff: "fixed", initialMs: SECOND, maxMs: SECOND, multiplier: 1, jitter: 0 } as const;
 
 test("the records of a job, by random filters and shares of a turn, are those of a list", async (context) => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of seeds(3)) {
     context.diagnostic(`seed ${seed}`);
     const world = new World(seed);
     for (let job = 0; job < 8; job++) world.create(`job-${job}`);

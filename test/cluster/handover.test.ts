@@ -13,6 +13,7 @@ import { at, spec } from "../jobs/machine.ts";
 import { Network } from "../sim/network.ts";
 import { SimNode } from "../sim/node.ts";
 import { WALL_START_MS, World } from "../sim/world.ts";
+import { seeds } from "../support/seeds.ts";
 
 const ids = ["a", "b", "c"];
 const none = (): void => undefined;
@@ -49,7 +50,7 @@ function ask(replica: Replica, jobId: string, answer: (outcome: unknown) => void
 }
 
 test("a leaving leader is needed until another one leads, which takes no election timeout, and no change is lost", async () => {
-  for (let seed = 1; seed <= 8; seed++) {
+  for (const seed of seeds(8)) {
     const { world, replicas, leader } = await running(seed);
     assert.equal(leader.isNeeded, true);
     const followers = replicas.filter((replica) => replica !== leader);

@@ -11,6 +11,7 @@ import type { CopySink, SnapshotEnd } from "../../src/cluster/snapshots/snapshot
 import { SnapshotSender } from "../../src/cluster/snapshots/snapshotsender.ts";
 import { limits } from "../../src/limits.ts";
 import { generator } from "../raft/cluster.ts";
+import { seeds } from "../support/seeds.ts";
 
 const CHUNKS = 12;
 const end: SnapshotEnd = { index: 100, term: 3, members: ["a", "b"] };
@@ -114,7 +115,7 @@ class Pair {
 }
 
 test("53 chunks arrive once and in order over a link that loses, repeats and breaks, and over restarts of the receiver", async () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const pair = new Pair(seed);
     pair.loss = 0.3;
     pair.sender.need("b");

@@ -118,7 +118,7 @@ test("a search matches a full scan, whatever changed since the last one", async 
       }
     }
   });
-  await fc.assert(property, { numRuns: 10, seed: Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31) });
+  await fc.assert(property, { numRuns: 10 });
 });
 
 test("a search doesn't reread a part's definitions until one of them is written", async () => {

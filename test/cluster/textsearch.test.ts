@@ -20,10 +20,11 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem } from "../../src/system.ts";
 import { daily, HOUR, hourly, Machine, NOON, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";
+import { SEED } from "../support/seeds.ts";
 import { coldOf, queriesOf } from "./answering.ts";
 
 const JOBS = 600;
-const seed = Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31);
+const seed = SEED;
 /** Each principal's grants, indexed by principal number. Principal 0 is the admin. */
 const GRANTS = [["admin@*"], ["viewer@*", "jobs:write@*"], ["submitter@a"], ["submitter@a", "viewer@b", "jobs:write@b"]] as const;
 const [ADMIN, NO_PAYLOADS, ONLY_A, PAYLOADS_IN_A] = [0, 1, 2, 3];

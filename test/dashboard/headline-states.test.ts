@@ -10,8 +10,8 @@ import { pathsOf, randomSequence } from "../lifecycle/sequences.ts";
 import { SimulatedJob } from "../lifecycle/simulated.ts";
 import { stateOf } from "../lifecycle/views.ts";
 import { sized } from "../support/depth.ts";
+import { SEED } from "../support/seeds.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 1_235_904_783);
 const STATES = "cancelled,completed,dead letter,expired,failed,held,overrunning,queued,retrying,running,scheduled,sleeping";
 
 /** For each sentence, whether the headline must have it. Undefined allows both, as other jobs of a chain or group can make it true. */

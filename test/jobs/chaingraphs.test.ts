@@ -10,6 +10,7 @@ import { drawGraph, FIRST_JOB, pick, type Graph } from "../sim/chaingraph.ts";
 import { ChainJudge } from "../sim/chainjudge.ts";
 import { recordsByEvent } from "../sim/followers.ts";
 import { sized } from "../support/depth.ts";
+import { seeds } from "../support/seeds.ts";
 import { fieldsOf, Machine, planOf, SECOND } from "./machine.ts";
 
 const GRAPHS = Number(process.env["PAWL_TEST_GRAPHS"] ?? sized(30, 120));
@@ -69,14 +70,13 @@ function play(seed: number): number {
 }
 
 test(`in ${GRAPHS} random graphs each run follows its run`, () => {
-  const replayed = process.env["PAWL_SEED"];
   let joinRuns = 0;
-  for (const seed of replayed === undefined ? Array.from({ length: GRAPHS }, (_, i) => i + 1) : [Number(replayed)]) {
+  for (const seed of seeds(GRAPHS)) {
     try {
       joinRuns += play(seed);
     } catch (error) {
       throw new Error(`replay with PAWL_SEED=${seed}`, { cause: error });
     }
   }
-  assert.ok(replayed !== undefined || joinRuns > 3 * GRAPHS, `only ${joinRuns} runs of joins`);
+  assert.ok(joinRuns > 3 * GRAPHS, `only ${joinRuns} runs of joins`);
 });

@@ -4,11 +4,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EndedIds } from "../../src/jobs/tables/endedids.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
+import { SEED } from "../support/seeds.ts";
 
 const MAX = 5_000;
 
 test("beside a set: whatever ends, is forgotten, and is read meanwhile", () => {
-  const seed = Date.now() % 2 ** 31;
+  const seed = SEED;
   const random = seeded(seed);
   const hash = (): number => (random() < 0.3 ? Math.floor(random() * 300) : Math.floor(random() * 2 ** 32));
   let ids = new EndedIds(MAX);

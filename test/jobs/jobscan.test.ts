@@ -83,7 +83,7 @@ test("a scan finds the rows that fit, and no other", () => {
     const numbers = Array.from({ length: machine.state.capacity.jobsMax }, (_, i) => i + 1);
     for (const asked of filters) assert.deepEqual(found(machine, asked), numbers.filter((number) => fits(machine, number, asked)));
   });
-  fc.assert(property, { seed: 20261121, numRuns: 60 });
+  fc.assert(property, { numRuns: 60 });
 });
 
 test("a class that comes up between two steps is looked for as well", () => {

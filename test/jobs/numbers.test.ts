@@ -37,7 +37,7 @@ test("the pool is a sorted set: take, add, free and walk agree with a model", ()
       assert.deepEqual(walked, [...model].sort((a, b) => a - b));
       assert.equal(pool.count, model.size);
     }),
-    { seed: 11, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 
@@ -58,7 +58,7 @@ test("numbers that are added together are found and removed as those added one b
         index.remove(gone);
       }
     }),
-    { seed: 12, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 
@@ -98,7 +98,7 @@ test("the index finds every number under its hash, whatever was added and remove
         }
       }
     }),
-    { seed: 12, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 

@@ -8,6 +8,7 @@ import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import { everySecond, at, entryOf, fieldsOf, hourly, Machine, NOON, planOf, SECOND, spec } from "./machine.ts";
 import { applyEntry } from "../../src/jobs/apply/apply.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
+import { seeds } from "../support/seeds.ts";
 
 const ids = ["a", "b"];
 const specs: readonly JobSpec[] = [
@@ -109,7 +110,7 @@ const steps = fc.array(
   { minLength: 100, maxLength: 160, size: "max" },
 );
 
-for (const seed of [1, 2, 3]) {
+for (const seed of seeds(3)) {
   test(`H2a, H14: a replica that restarts at any time stays equal to one that never does (seed ${seed})`, () => {
     fc.assert(
       fc.property(steps, (list) => {

@@ -2,11 +2,11 @@
 
 import { test } from "node:test";
 import { seeded } from "../../src/testing/eventqueue.ts";
+import { SEED } from "../support/seeds.ts";
 import { assertAgreement } from "./compare.ts";
 import { kinds } from "./model.ts";
 import { allPairs, randomSequence } from "./sequences.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 1);
 const stride = process.env["PAWL_TEST_ALL_PAIRS"] === "1" ? 1 : 32;
 
 // A sample gives hooks to one of the two subjects of each kind.

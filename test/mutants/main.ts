@@ -1,12 +1,12 @@
 // Owns: `npm run mutants`: puts each mutant back into a copy of the code and lets its killer look for it. One line each: rules, killed or
 // alive, name, and which test or seed found it. Exits with 1 when one stays alive, or when something is wrong with the list or the code.
 //   npm run mutants -- [TEXT] [--only TEXT] [--sample N] [--workers W] [--json]
-// TEXT picks those with this rule, or with this text in the name or a file. --sample takes up to N of them, other ones at each commit.
+// TEXT picks those with this rule, or with this text in the name or a file. --sample takes up to N of them, other ones for each source.
 
-import { spawnSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { positive, refuse, taskArguments } from "../../bench/taskarguments.ts";
+import { shuffled } from "../support/seeds.ts";
 import { Copies } from "./copies.ts";
 import { mutants } from "./list.ts";
 import type { Mutant } from "./mutant.ts";
@@ -41,12 +41,9 @@ function has({ rules, name, edits }: Mutant, text: string): boolean {
   return hasRule || name.includes(text) || edits.some(({ file }) => file.includes(text));
 }
 
-/** Every nth mutant, starting at the number of commits, so that consecutive commits cover all of them. */
 function sampled(all: readonly Mutant[]): readonly Mutant[] {
   if (values.sample === undefined) return all;
-  const stride = Math.ceil(all.length / positive("--sample", values.sample));
-  const commits = Number(spawnSync("git", ["rev-list", "--count", "HEAD"], { cwd: import.meta.dirname, encoding: "utf8" }).stdout ?? 0);
-  return all.filter((_, at) => at % stride === commits % stride);
+  return shuffled(all, ({ name }) => name).slice(0, positive("--sample", values.sample));
 }
 
 /** What kills mutants must let the code pass as it is: each test file, and as many seeds. */

@@ -13,6 +13,8 @@ import type { Killer } from "./mutant.ts";
 export type Verdict = { readonly outcome: "killed" | "alive" | "broken"; readonly by: string };
 
 const TEST_TIMEOUT_MS = 30_000;
+/** Whether a mutant is caught must not depend on the seeds that its own source draws. */
+const SOURCE_SEED = "20261121";
 const CLEARING_UP_MS = 1_000;
 const OUTPUT_KEPT = 100_000;
 const FAILED_TEST = /^ *not ok \d+ - (.*)\n/m;
@@ -53,7 +55,7 @@ function reason(output: string): string {
 /** The code is that of the process; null when it was ended because `found` is in its output (R2). */
 function run(copy: string, args: readonly string[], found: RegExp): Promise<{ code: number | null; output: string }> {
   return new Promise((resolve) => {
-    const env = { ...process.env, NODE_COMPILE_CACHE: join(copy, "compiled") };
+    const env = { ...process.env, PAWL_SOURCE_SEED: SOURCE_SEED, NODE_COMPILE_CACHE: join(copy, "compiled") };
     const child = spawn(process.execPath, args, { cwd: copy, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
     running.add(child);
     let output = "";

@@ -7,8 +7,7 @@ import { Packr } from "msgpackr";
 import { BugError, PawlError } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
 import { FrameReader, decodeMessage, encodeFrame } from "../../src/net/frame.ts";
-
-const SEED = 20_261_121;
+import { SEED } from "../support/seeds.ts";
 
 const { message } = fc.letrec<{ value: unknown; message: unknown[] }>((tie) => ({
   value: fc.oneof(

@@ -11,6 +11,7 @@ import { at, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { pick } from "../sim/chaingraph.ts";
 import { waitersIn } from "../sim/turns.ts";
 import { sized } from "../support/depth.ts";
+import { seeds } from "../support/seeds.ts";
 import { cpu, Crowd, type CrowdNode, type Stream } from "./crowd.ts";
 
 const MINUTE = 60 * SECOND;
@@ -288,14 +289,13 @@ function playMix(seed: number): number {
 }
 
 test(`in ${MIXES} random mixes of keys, processors, priorities, queues, rates and pauses the oldest run always starts`, () => {
-  const replayed = process.env["PAWL_SEED"];
   let counted = 0;
-  for (const seed of replayed === undefined ? Array.from({ length: MIXES }, (_, i) => i + 1) : [Number(replayed)]) {
+  for (const seed of seeds(MIXES)) {
     try {
       counted += playMix(seed);
     } catch (error) {
       throw new Error(`replay with PAWL_SEED=${seed}`, { cause: error });
     }
   }
-  assert.ok(replayed !== undefined || counted > MIXES, `only ${counted} later starts were counted`);
+  assert.ok(counted > MIXES, `only ${counted} later starts were counted`);
 });

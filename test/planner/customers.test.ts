@@ -17,6 +17,7 @@ import { seeded } from "../../src/testing/eventqueue.ts";
 import { at, HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Fairness } from "../sim/fairness.ts";
 import { sized } from "../support/depth.ts";
+import { seeds } from "../support/seeds.ts";
 import { Leader } from "./leader.ts";
 
 const MINUTE = 60 * SECOND;
@@ -381,10 +382,9 @@ function playFairly(seed: number): number {
 test("in random fair queues, no key starts twice while another waits", (t) => {
   lowerOpenKeys(t, limits.openKeyLinesMax);
   const usual = limits.openKeyLinesMax;
-  const seeds =
-    process.env["PAWL_SEED"] === undefined ? Array.from({ length: sized(2, 12) }, (_, i) => i + 1) : [Number(process.env["PAWL_SEED"])];
+  const fixed = sized(2, 12);
   let counted = 0;
-  for (const seed of seeds) {
+  for (const seed of seeds(fixed)) {
     Object.assign(limits, { openKeyLinesMax: [1, usual, 2][seed % 3] });
     try {
       counted += playFairly(seed);
@@ -392,5 +392,5 @@ test("in random fair queues, no key starts twice while another waits", (t) => {
       throw new Error(`replay with PAWL_SEED=${seed}`, { cause: error });
     }
   }
-  assert.ok(counted > 10 * seeds.length, `only ${counted} starts were checked`);
+  assert.ok(counted > 10 * fixed, `only ${counted} starts were checked`);
 });

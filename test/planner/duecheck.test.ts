@@ -10,9 +10,9 @@ import { DueCheck } from "../../src/planner/duecheck.ts";
 import { firstDue, ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { seeded } from "../schedule/random.ts";
+import { SEED } from "../support/seeds.ts";
 import { Leader } from "./leader.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const DAY = 24 * HOUR;
 
 const daily = (zone: string, hour = 2): ScheduleSpec => ({

@@ -11,9 +11,9 @@ import { specBytes } from "../../src/definition/stored.ts";
 import { calendarsOf } from "../../src/cluster/answers/calendars.ts";
 import { HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { seeded } from "../schedule/random.ts";
+import { SEED } from "../support/seeds.ts";
 import { Leader } from "./leader.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_220);
 const DAY = 24 * HOUR;
 const DAYS = 12;
 

@@ -16,8 +16,8 @@ import { differences, expectedViews } from "../lifecycle/views.ts";
 import { python, pythonEnv } from "../python/python.ts";
 import { layOut, root, TOKEN, until, type RealCluster } from "../support/processes.ts";
 import { installed, requires } from "../support/requires.ts";
+import { SEED } from "../support/seeds.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 1);
 const MOVES = 120;
 const libraryCalls: readonly MoveName[] = [
   "enqueue again",

@@ -12,9 +12,9 @@ import { ignoreErrors } from "../../src/base/fallbacks.ts";
 import { connect, defineWorkflow } from "../../src/library/index.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { TOKEN, layOut, until } from "../support/processes.ts";
+import { SEED } from "../support/seeds.ts";
 
 const ORDERS = Number(process.env["PAWL_TEST_ORDERS"] ?? 1_000);
-const SEED = Number(process.env["PAWL_SEED"] ?? Date.now() % 1_000_000);
 const KILLS = 4;
 const timeout = "10m";
 const order = defineWorkflow<{ id: string }>("order", { retry: { attempts: 10, delay: 100, maxDelay: 1_000 } });

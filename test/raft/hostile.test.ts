@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Entry, EntryKind, Message } from "../../src/raft/types.ts";
+import { seeds } from "../support/seeds.ts";
 import { generator, SimCluster, type SimNode } from "./cluster.ts";
 
 class Hostile {
@@ -60,7 +61,7 @@ class Hostile {
 }
 
 test("no message fails an assertion, whatever it claims", () => {
-  for (let seed = 1; seed <= 400; seed++) {
+  for (const seed of seeds(400)) {
     const cluster = new SimCluster({ voters: [["1", "2", "3"]], learners: ["4"] }, seed, { logCacheMaxBytes: 40 });
     cluster.checked = false;
     const hostile = new Hostile(seed);

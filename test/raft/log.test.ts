@@ -6,6 +6,7 @@ import type { Entry } from "../../src/raft/types.ts";
 import { limits } from "../../src/limits.ts";
 import { nobody } from "../../src/raft/membership.ts";
 import { RaftLog } from "../../src/raft/log.ts";
+import { seeds } from "../support/seeds.ts";
 import { generator } from "./cluster.ts";
 import { SimDisk } from "./sim-disk.ts";
 
@@ -99,7 +100,7 @@ class Model {
 }
 
 test("the log equals its model after every step", () => {
-  for (let seed = 1; seed <= 300; seed++) {
+  for (const seed of seeds(300)) {
     const model = new Model(seed);
     try {
       for (let step = 0; step < 150; step++) model.step();

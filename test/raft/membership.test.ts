@@ -10,9 +10,10 @@ import { decodeMembership, encodeMembership, isJoint, isWellFormed } from "../..
 import { Memberships, nobody, stepTowards, withoutLeft } from "../../src/raft/membership.ts";
 import { tally } from "../../src/raft/quorum.ts";
 import type { Entry, Membership, MembershipTarget, NodeId, PeerStatus } from "../../src/raft/types.ts";
+import { SEED } from "../support/seeds.ts";
 import { SimCluster } from "./cluster.ts";
 
-const seed = 20_261_121;
+const seed = SEED;
 const ids = ["a", "b", "c", "d", "e", "f"];
 const set = fc.uniqueArray(fc.constantFrom(...ids), { minLength: 1, maxLength: 6 });
 const target: fc.Arbitrary<MembershipTarget> = fc.tuple(set, fc.subarray(ids), fc.subarray(ids)).map(([voters, some, placed]) => {

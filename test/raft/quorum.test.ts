@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "../support/fc.ts";
 import { reachedByQuorum, tally, type VoterSets } from "../../src/raft/quorum.ts";
+import { SEED } from "../support/seeds.ts";
 
-const seed = 20_261_121;
+const seed = SEED;
 const ids = ["a", "b", "c", "d", "e", "f", "g"];
 const set = fc.uniqueArray(fc.constantFrom(...ids), { maxLength: 7 });
 const sets: fc.Arbitrary<VoterSets> = fc.array(set, { minLength: 0, maxLength: 2 });

@@ -7,10 +7,9 @@ import { test } from "node:test";
 import type { MembershipAt, NodeId } from "../../src/raft/types.ts";
 import { decodeMembership } from "../../src/raft/membership.ts";
 import { sized } from "../support/depth.ts";
+import { seeds } from "../support/seeds.ts";
 import { type Flying, SimCluster, type SimNode } from "./cluster.ts";
 
-const SEEDS = Number(process.env["RAFT_SEEDS"] ?? sized(80, 400));
-const FIRST = Number(process.env["RAFT_SEED"] ?? 1);
 const STEPS = 2000;
 
 type Pending = { readonly node: NodeId; readonly index: number; readonly term: number; readonly data: number };
@@ -269,13 +268,13 @@ function seedOf(value: number): number {
 }
 
 test("random runs keep every invariant and recover", () => {
-  for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
+  for (const seed of seeds(sized(80, 400))) {
     const run = new RandomRun(seed);
     try {
       for (let step = 0; step < STEPS; step++) run.step();
       run.finish();
     } catch (error) {
-      throw new Error(`seed ${seed} (replay with RAFT_SEED=${seed} RAFT_SEEDS=1)`, { cause: error });
+      throw new Error(`seed ${seed} (replay with PAWL_SEED=${seed})`, { cause: error });
     }
   }
 });

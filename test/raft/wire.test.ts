@@ -7,8 +7,9 @@ import { Packr } from "msgpackr";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Message } from "../../src/raft/types.ts";
 import { decodeMessage, encodeMessage } from "../../src/raft/wire.ts";
+import { SEED } from "../support/seeds.ts";
 
-const seed = 20_261_121;
+const seed = SEED;
 const natural = fc.maxSafeNat();
 const index = fc.nat(2 ** 40);
 const entryKind = fc.constantFrom("command" as const, "membership" as const);

@@ -5,9 +5,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
+import { SEED } from "../support/seeds.ts";
 import { pick, seeded, type Random } from "./random.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const DAY_MS = 86_400_000;
 const FROM = Date.UTC(2024, 0, 1);
 const UNTIL = Date.UTC(2064, 0, 1);

@@ -8,10 +8,10 @@ import { aroundHolidays, calendarDays, holidayPolicies, weekdayNames } from "../
 import type { CalendarDays, HolidayPolicy, WeekdayName } from "../../src/schedule/holidays.ts";
 import { compileSchedule, fieldsOf, type DueTimes, type ScheduleSpec } from "../../src/schedule/schedule.ts";
 import type { CronSpec } from "../../src/definition/spec.ts";
+import { SEED } from "../support/seeds.ts";
 import { changesOf, clockOf } from "./oracle.ts";
 import { expression, pick, seeded, type Random } from "./random.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_220);
 const DAY = 86_400_000;
 const MINUTE = 60_000;
 /** Skip schedules with more runs than this, because the reference would be too slow. */

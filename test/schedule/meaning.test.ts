@@ -10,8 +10,9 @@ import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { scheduleInWords } from "../../src/schedule/words.ts";
 import { sized } from "../support/depth.ts";
 import fc from "../support/fc.ts";
+import { SEED } from "../support/seeds.ts";
 
-const seed = Number(process.env["PAWL_SEED"] ?? 20_270_105);
+const seed = SEED;
 const NOW_MS = Date.parse("2027-01-01T00:00:00Z") - 1;
 const DAY_MS = 86_400_000;
 

@@ -7,10 +7,10 @@ import type { GapPolicy, OverlapPolicy } from "../../src/definition/spec.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { compileSchedule, type DueTimes } from "../../src/schedule/schedule.ts";
 import { sized } from "../support/depth.ts";
+import { SEED } from "../support/seeds.ts";
 import { changesOf, clockOf, dueIn, scan, type Scan } from "./oracle.ts";
 import { expression, pick, type Random, seeded } from "./random.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const FROM = Date.UTC(2015, 0, 1) / 1000;
 const UNTIL = Date.UTC(2031, 0, 1) / 1000;
 const HOUR = 3600;

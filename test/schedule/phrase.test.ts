@@ -12,9 +12,9 @@ import { sameTimes } from "../../src/schedule/fields.ts";
 import { compileSchedule, fieldsOf } from "../../src/schedule/schedule.ts";
 import { scheduleInWords } from "../../src/schedule/words.ts";
 import { sized } from "../support/depth.ts";
+import { SEED } from "../support/seeds.ts";
 import { expression, pick, seeded } from "./random.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_270_104);
 /** A Monday. */
 const NOW_MS = Date.parse("2027-01-04T10:00:00Z");
 const EPOCH = "1970-01-01T00:00:00.000Z";

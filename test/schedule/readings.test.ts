@@ -12,9 +12,9 @@ import { sameTimes, type CronFields } from "../../src/schedule/fields.ts";
 import { firstReading } from "../../src/schedule/firstreading.ts";
 import { changedWhenSaved, withoutStars } from "../../src/schedule/resaved.ts";
 import { parseCron } from "../../src/schedule/schedule.ts";
+import { SEED } from "../support/seeds.ts";
 import { pick, seeded, type Random } from "./random.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const TEXTS = 6_000;
 
 const MONTHS = ["jan", "FEB", "mar", "dec", "JANUARY", "sept"];

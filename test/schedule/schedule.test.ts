@@ -9,9 +9,9 @@ import { limits } from "../../src/limits.ts";
 import { compileSchedule, countBetween, parseCron, type DueTimes } from "../../src/schedule/schedule.ts";
 import type { OverlapPolicy, ScheduleSpec } from "../../src/definition/spec.ts";
 import { localText, zoneOf } from "../../src/schedule/zone.ts";
+import { SEED } from "../support/seeds.ts";
 import { expression, pick, seeded } from "./random.ts";
 
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 const NOW = Date.parse("2026-11-21T12:34:56.789Z");
 
 function cron(text: string, timezone = "UTC"): DueTimes {

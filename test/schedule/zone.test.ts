@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { instantOfLocal, zoneOf } from "../../src/schedule/zone.ts";
+import { SEED } from "../support/seeds.ts";
 import { clockOf } from "./oracle.ts";
 import { seeded } from "./random.ts";
-
-const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
 
 test("in far years every zone has the offsets that Intl has (Z5)", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);

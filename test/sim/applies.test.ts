@@ -20,6 +20,7 @@ import { runCountOf } from "../../src/jobs/tables/runcounts.ts";
 import type { Change, StepChange } from "../../src/jobs/views.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { sized } from "../support/depth.ts";
+import { seeds } from "../support/seeds.ts";
 import { demand } from "./oracle.ts";
 import { Simulation } from "./run.ts";
 
@@ -154,7 +155,7 @@ function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount
 
 test("I22: only the newest of racing applies takes effect, and replacements keep skips, mutes and counts", async () => {
   const outcomes = new Map<string, number>();
-  for (let seed = 1; seed <= sized(1, 12); seed++) {
+  for (const seed of seeds(sized(1, 12))) {
     const simulation = new Simulation({ seed, nodes: 3, stormMs: sized(8_000, 20_000) });
     watch(simulation);
     for (let count = 0; count < APPLIERS; count++) applier(simulation, outcomes);

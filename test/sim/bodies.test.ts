@@ -1,5 +1,5 @@
 // Plays of H34 in a whole simulated cluster: members that join late, removals that must wait, bodies that nobody has, and days that
-// expire during faults. PAWL_TEST_BODY_SEEDS sets how many storms there are.
+// expire during faults.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -13,12 +13,12 @@ import type { HoldersView } from "../../src/jobs/health/holders-view.ts";
 import type { MembershipRequest } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { at, spec } from "../jobs/machine.ts";
+import { seeds } from "../support/seeds.ts";
 import { bodiesAgree } from "./bodies.ts";
 import { capacity, ROOM_MIN, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
 const JOBS = 30;
-const STORM_SEEDS = Number(process.env["PAWL_TEST_BODY_SEEDS"] ?? 1);
 
 /** One member with finished jobs, and a second one that has joined by snapshot but gets no batches of bodies. */
 async function joinedWithoutBodies(seed: number): Promise<{ simulation: Simulation; old: SimNode; joined: SimNode; allow: () => void }> {
@@ -148,7 +148,7 @@ function keepEnqueuing(simulation: Simulation, number = 0): void {
 
 test("H34: days expire during power cuts, full disks, damage and snapshots, and all members keep the same bodies", async () => {
   const seen = { expired: 0, kept: 0 };
-  for (let seed = 1; seed <= STORM_SEEDS; seed++) {
+  for (const seed of seeds(1, { lacksCase: () => seen.expired === 0 || seen.kept === 0 })) {
     const faults = ["power cut", "crash at an operation", "crash in a snapshot", "outage", "disk nearly full", "damage", "members"];
     const simulation = new Simulation({ seed, nodes: 3, faults, stormMs: 24_000 });
     const { world, history, judge } = simulation;
@@ -162,5 +162,5 @@ test("H34: days expire during power cuts, full disks, damage and snapshots, and 
     seen.expired += judge.reference.droppedAt > 0 ? 1 : 0;
     seen.kept += segments.size;
   }
-  assert.ok(2 * seen.expired >= STORM_SEEDS && seen.kept >= STORM_SEEDS, `too little happened: ${JSON.stringify(seen)}`);
+  assert.ok(seen.expired > 0 && seen.kept > 0, `too little happened: ${JSON.stringify(seen)}`);
 });

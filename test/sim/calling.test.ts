@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeds } from "../support/seeds.ts";
 import { runSeed } from "./run.ts";
 
 test("HTTP workers keep every invariant although their calls are lost, repeated and reordered", async () => {
   let [started, left] = [0, 0];
-  for (let seed = 1; seed <= 4; seed++) {
+  for (const seed of seeds(4)) {
     const { faults } = await runSeed({ seed, calling: 2, attached: 0, everyNode: false });
     started += faults["started by an HTTP worker"] ?? 0;
     left += faults["an HTTP worker left"] ?? 0;

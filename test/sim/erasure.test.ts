@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Answer } from "../../src/jobs/views.ts";
 import { at, spec } from "../jobs/machine.ts";
+import { seeds } from "../support/seeds.ts";
 import { erasureHolds, placesOf } from "./erasure.ts";
 import { ROOM_MIN, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
@@ -43,7 +44,7 @@ async function eraseOne(simulation: Simulation, away: SimNode): Promise<number> 
   return [...simulation.judge.reference.state.erasures.rows.keys()][0] as number;
 }
 
-for (let seed = 1; seed <= Number(process.env["PAWL_TEST_ERASURE_SEEDS"] ?? 1); seed++) {
+for (const seed of seeds(1)) {
   test(`H35f, H35g: an erasure waits for every member, and a power cut during a wipe loses nothing else (seed ${seed})`, async () => {
     const simulation = new Simulation({ seed, nodes: 3, faults: [] });
     const { nodes, world, judge } = simulation;

@@ -8,6 +8,7 @@ import type { Order } from "../../src/cluster/leading/proposals.ts";
 import { ownVersions } from "../../src/jobs/versions.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { at, HOUR, spec } from "../jobs/machine.ts";
+import { seeds } from "../support/seeds.ts";
 import { settle } from "./ending.ts";
 import { capacity, ROOM_MIN, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
@@ -141,7 +142,7 @@ test("H2c: a learner that reports too little room isn't promoted, even if it is 
 });
 
 test("H2c: amid crashes and snapshots, a cluster fills up, grows, and holds more jobs than it started with", async () => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (const seed of seeds(3)) {
     const simulation = new Simulation({ seed, nodes: 3, faults: ["crash", "crash in a snapshot"] });
     const { world, nodes, judge } = simulation;
     simulation.callers.stop();

@@ -8,10 +8,10 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { healthLimits } from "../../src/limits/health.ts";
 import { at, HOUR, spec } from "../jobs/machine.ts";
+import { seeds } from "../support/seeds.ts";
 import { OFFER, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
-const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 1);
 const LOOK_MS = 2_000;
 
 class Cluster extends Simulation {
@@ -83,7 +83,7 @@ const loads: Readonly<Record<string, (cluster: Cluster) => Promise<void>>> = {
 
 for (const [what, load] of Object.entries(loads)) {
   test(`a busy cluster stays OK while ${what}`, async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of seeds(1)) {
       const cluster = await Cluster.started(seed, what.includes("limits") ? 3 : 1);
       Object.assign(cluster.face, { slowRate: 1, slowMs: 1_000_000 });
       await load(cluster);

@@ -2,14 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeds } from "../support/seeds.ts";
 import { Simulation } from "./run.ts";
-
-const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 1);
-const SEEDS_MAX = 8;
 
 test("H7: an attempt stays open while its handler overruns, also through a failover", async (t) => {
   let [late, failedOver] = [0, 0];
-  for (let seed = 1; seed <= SEEDS || (seed <= SEEDS_MAX && Math.min(late, failedOver) < 3); seed++) {
+  for (const seed of seeds(1, { lacksCase: () => Math.min(late, failedOver) < 3 })) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 3, calling: 2, everyNode: false, overruns: true, stormMs: 20_000 });
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
     late += simulation.judge.overruns?.counts.pastUsualDeadline ?? 0;

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { describe, it } from "node:test";
 import { limits } from "../../src/limits.ts";
+import { SEED, seeds } from "../support/seeds.ts";
 import { isolate } from "./faults/cuts.ts";
 import { runAll } from "./pool.ts";
 import { runSeed, Simulation } from "./run.ts";
@@ -11,14 +12,15 @@ import type { Order } from "./worker.ts";
 import { WALL_START_MS } from "./world.ts";
 
 const SEEDS = 40;
+const FRESH_SEEDS = 40;
 /** Clocks that were saved at times, in 2099, and in 1970. */
 const EDGE_SEEDS = [33, 41, 52];
 const STORM_MS = 20_000;
 describe("simulation", () => {
-  it(`finds no violation in ${SEEDS} seeds`, async (t) => {
-    const seeds = Array.from({ length: SEEDS }, (_, i) => SEEDS - i);
+  it(`finds no violation in ${SEEDS} fixed and ${FRESH_SEEDS} fresh seeds`, async (t) => {
+    const waiting = [...seeds(SEEDS, { fresh: FRESH_SEEDS })];
     const next = (): Order | undefined => {
-      const seed = seeds.pop();
+      const seed = waiting.shift();
       return seed === undefined ? undefined : { seed, stormMs: STORM_MS, twice: false };
     };
     const startedMs = performance.now();
@@ -40,14 +42,14 @@ describe("simulation", () => {
   });
 
   it("finds none in some days of one node on a small machine, whose power and clock come and go", async () => {
-    const seeds = [...EDGE_SEEDS];
+    const waiting = [...EDGE_SEEDS, SEED];
     const next = (): Order | undefined => {
-      const seed = seeds.pop();
+      const seed = waiting.pop();
       return seed === undefined ? undefined : { seed, edge: true, stormMs: 45_000, twice: false };
     };
     const { totals, failure } = await runAll(1, next);
     if (failure) assert.fail(`${failure.text}\nreplay: npm run sim -- --edge --seed ${failure.seed} --storm 45`);
-    assert.ok(totals.sum("occurrences") > 1_000 && totals.count("power cut") > 5 && totals.count("network") === EDGE_SEEDS.length);
+    assert.ok(totals.sum("occurrences") > 1_000 && totals.count("power cut") > 5 && totals.count("network") >= EDGE_SEEDS.length);
   });
 
   it("replays bit for bit", async () => {

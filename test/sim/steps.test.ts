@@ -2,15 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeds } from "../support/seeds.ts";
 import { Simulation } from "./run.ts";
-
-const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 2);
-/** If some case that the test counts hasn't occurred after `SEEDS` seeds, more seeds are tried, up to this total. */
-const SEEDS_MAX = 12;
 
 test("H30: no attempt runs a step that was stored before it began, and every run finishes", async (t) => {
   const sums = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS || (seed <= SEEDS_MAX && [...sums.values()].includes(0)); seed++) {
+  for (const seed of seeds(2, { lacksCase: () => [...sums.values()].includes(0) })) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 0, calling: 5, everyNode: false, steps: true, stormMs: 30_000 });
     const { steps, reference } = simulation.judge;
     let snapshotFramesWithSteps = 0;

@@ -2,13 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeds } from "../support/seeds.ts";
 import { Simulation } from "./run.ts";
-
-const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 4);
 
 test("H28: the last set of a job is followed by a run with its payload", async (t) => {
   const sums = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(3, { lacksCase: () => [...sums.values()].includes(0) })) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 0, upserts: true, stormMs: 40_000 });
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
     assert.deepEqual(simulation.judge.upserts?.owed, [], `seed ${seed}`);

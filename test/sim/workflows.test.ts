@@ -2,25 +2,21 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeds } from "../support/seeds.ts";
 import { Simulation } from "./run.ts";
 
-const FIRST_SEED = Number(process.env["PAWL_SEED"] ?? 1);
-const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 1);
-/** If some case that the test counts hasn't occurred after `SEEDS` seeds, more seeds are tried, up to this total. */
-const SEEDS_MAX = 4;
 /** A short run must have only these cases, since many seeds lack one of the others. */
 const COMMON = ["replays", "refunds", "wonByStep", "wonBySleep", "completedChildren", "hooks", "missedOutcomes", "early", "reported"];
 
 test("H39 to H41: no run takes both branches, no signal is lost, no child is orphaned, and each cancellation gets its hook", async (t) => {
   const sums = new Map<string, number>();
-  for (let done = 0; done < SEEDS || (done < SEEDS_MAX && [...sums.values()].includes(0)); done++) {
-    const seed = FIRST_SEED + done;
+  for (const seed of seeds(1, { lacksCase: () => [...sums.values()].includes(0) })) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 0, calling: 5, everyNode: false, workflows: true, stormMs: 25_000 });
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
     const { workflows } = simulation.judge;
     const counts = { ...workflows?.counts, ...workflows?.ledger.counts, ...workflows?.ledger.signals.counts };
     for (const [name, count] of Object.entries(counts))
-      if (SEEDS >= 20 || COMMON.includes(name)) sums.set(name, (sums.get(name) ?? 0) + count);
+      if (Number(process.env["PAWL_SEEDS"]) >= 20 || COMMON.includes(name)) sums.set(name, (sums.get(name) ?? 0) + count);
   }
   t.diagnostic(JSON.stringify([...sums]));
   for (const [name, count] of sums) assert.ok(count > 0, `no ${name}, which proves nothing`);

@@ -7,6 +7,7 @@ import { ApartKv } from "../../src/storage/state/apartkv.ts";
 import { Crashable, isQuarantine, levelBench, options, put, randomOf, simBench, write } from "./bench.ts";
 import { kvContract, kvModel } from "./contract.ts";
 import type { Disk, Kv, KvOp } from "../../src/storage/disk.ts";
+import { seeds } from "../support/seeds.ts";
 import type { MakeBench } from "./bench.ts";
 
 const sizes = { valueApartBytes: 1, valueFileBytes: 120, valueSalvageBytes: 40 };
@@ -75,7 +76,7 @@ async function cutOff(crashable: Crashable, kv: Kv, ops: readonly KvOp[], steps:
 
 test("a write that the power cuts off at any step is there as a whole or not at all (A1)", async () => {
   const outcomes = new Set<string>();
-  for (let seed = 1; seed <= 150; seed++) {
+  for (const seed of seeds(150)) {
     const random = randomOf(seed);
     const crashable = new Crashable(seed);
     let model = new Map<string, Uint8Array>();

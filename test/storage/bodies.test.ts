@@ -14,6 +14,7 @@ import { seeded } from "../../src/testing/eventqueue.ts";
 import { MemoryRows } from "../../src/testing/memory.ts";
 import { sized } from "../support/depth.ts";
 import { SimStorage, type SimDisk } from "../support/simdisk.ts";
+import { seeds } from "../support/seeds.ts";
 import { isQuarantine } from "./bench.ts";
 
 const NOW = { clockMs: 0, lastSequence: 0 };
@@ -124,7 +125,7 @@ test("H34a: a power cut keeps what the checkpoint named, and what came later can
 });
 
 test("H34a: the history's flush makes the bodies durable too", async () => {
-  for (let seed = 1; seed <= 8; seed++) {
+  for (const seed of seeds(8)) {
     const storage = new SimStorage(seeded(seed));
     const open = (marks: HistoryMarks): HistoryStore => HistoryStore.open(storage.disk((_, run) => run()).files, 0, marks);
     const [history, body] = [open(noHistory), bodyOf(seed)];

@@ -6,6 +6,7 @@ import { HashSum } from "../../src/jobs/tables/hashsum.ts";
 import { ColdRows } from "../../src/storage/state/coldrows.ts";
 import type { Kv, KvOp } from "../../src/storage/disk.ts";
 import { sealIn } from "../../src/storage/quarantine.ts";
+import { seeds } from "../support/seeds.ts";
 import { randomOf } from "./bench.ts";
 
 const bytes = (count: number, value = 0): Uint8Array => new Uint8Array(count).fill(value);
@@ -125,7 +126,7 @@ test("what replaces a row that was read lately looks for nothing, and the sum is
 });
 
 test("whatever is read, added, changed and removed around checkpoints, rows and sum are right", () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (const seed of seeds(60)) {
     const next = randomOf(seed);
     const random = (bound: number): number => Math.floor(next() * bound);
     const kv = new CountingKv();

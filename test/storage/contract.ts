@@ -130,7 +130,7 @@ export function kvModel(name: string, make: MakeBench, numRuns: number): void {
         await bench.end();
       }
     });
-    await fc.assert(property, { numRuns, seed: 20_261_121 });
+    await fc.assert(property, { numRuns });
   });
 }
 

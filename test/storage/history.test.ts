@@ -15,6 +15,7 @@ import { Replica, momentAt } from "./tables.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import type { FindAt, HistoryQuery } from "../../src/storage/history/historysearch.ts";
 import type { DayMark, HistoryMarks } from "../../src/storage/history/historymarks.ts";
+import { seeds } from "../support/seeds.ts";
 import type { MakeBench } from "./bench.ts";
 
 const DAY_MS = 86_400_000;
@@ -139,11 +140,11 @@ test("any rows come back out of a block as they went in", () => {
     assert.deepEqual(rows.map((_, at) => rowAt(block, at)), rows);
     assert.deepEqual(rows.map((_, at) => rowAt(tail, at)), rows);
   });
-  fc.assert(property, { numRuns: 400, seed: 20_261_121 });
+  fc.assert(property, { numRuns: 400 });
 });
 
 test("what a crash leaves is cut to the marks, and the log brings it again", () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (const seed of seeds(30)) {
     const crashable = new Crashable(seed);
     const random = randomOf(seed);
     const rows: HistoryRow[] = [];
@@ -273,7 +274,7 @@ describe("history and checkpoint (P1, P2)", () => {
   };
 
   test("at whatever step the power is cut, the state names only history that is there, and as of its own turn", async () => {
-    for (let seed = 1; seed <= 60; seed++) {
+    for (const seed of seeds(60)) {
       const crashable = new Crashable(seed);
       const random = randomOf(seed);
       let { replica, history } = await openAll(crashable);
@@ -293,7 +294,7 @@ describe("history and checkpoint (P1, P2)", () => {
 
   test("the wrong order is noticed: a checkpoint whose history was not synced", async () => {
     let noticed = 0;
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seeds(20)) {
       const crashable = new Crashable(seed);
       const { replica, history } = await openAll(crashable);
       history.append(drawn(randomOf(seed), 1, START_MS, 1000));

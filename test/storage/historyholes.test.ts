@@ -11,6 +11,7 @@ import { HistoryStore } from "../../src/storage/history.ts";
 import { decodeBatch, encodeBatch } from "../../src/storage/history/historybatch.ts";
 import { noHistory, ownAfterSnapshot } from "../../src/storage/history/historymarks.ts";
 import type { HistoryMarks } from "../../src/storage/history/historymarks.ts";
+import { seeds } from "../support/seeds.ts";
 import { Crashable, isQuarantine, randomOf } from "./bench.ts";
 
 const DAY_MS = 86_400_000;
@@ -115,7 +116,7 @@ test("a node that lacks everything, or the newest records, refuses too", () => {
 });
 
 test("holes are filled over crashes and further snapshots, and then both histories are the same", () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const random = randomOf(seed);
     const whole = new Node(seed + 1000);
     const node = new Node(seed);

@@ -10,6 +10,7 @@ import { Crashable, isQuarantine, levelBench, randomOf, simBench } from "./bench
 import type { Entry, HardState, LogWrite } from "../../src/raft/types.ts";
 import type { LogPosition, RaftLog } from "../../src/storage/log.ts";
 import type { SimStore } from "../support/simdisk.ts";
+import { seeds } from "../support/seeds.ts";
 import type { Bench, MakeBench } from "./bench.ts";
 
 function contract(name: string, make: MakeBench): void {
@@ -128,7 +129,7 @@ function check(log: RaftLog, model: Model, note: string): void {
 }
 
 test("random writes, crashes and restarts agree with a list; only the write in flight may be lost", async () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (const seed of seeds(60)) {
     const random = randomOf(seed);
     const crashable = new Crashable(seed);
     let log = await openLog(crashable.disk, sizesOf(seed));

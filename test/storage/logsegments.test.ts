@@ -15,6 +15,7 @@ import { Crashable, atOnce, finished, isQuarantine, levelBench, simBench } from 
 import { hard, logWrite, range, small } from "./entries.ts";
 import type { Disk } from "../../src/storage/disk.ts";
 import type { LogPosition, RaftLog } from "../../src/storage/log.ts";
+import { seeds } from "../support/seeds.ts";
 import type { Bench, MakeBench } from "./bench.ts";
 
 test("a node that is given less memory for its log has smaller segments; without a word they are as ever", () => {
@@ -147,7 +148,7 @@ describe("a lost segment is known (H8)", () => {
 
   test("the write that lets a segment go is lost: none is gone", async () => {
     let lost = 0;
-    for (let seed = 1; seed <= 12; seed++) {
+    for (const seed of seeds(12)) {
       crashable = new Crashable(seed);
       const log = await reopened();
       for (let i = 0; i < 9; i++) await written(log);

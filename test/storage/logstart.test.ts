@@ -12,6 +12,7 @@ import type { Entry, HardState, LogWrite } from "../../src/raft/types.ts";
 import type { KvOp } from "../../src/storage/disk.ts";
 import type { LogPosition, RaftLog } from "../../src/storage/log.ts";
 import type { SimStore } from "../support/simdisk.ts";
+import { seeds } from "../support/seeds.ts";
 import type { Bench, MakeBench } from "./bench.ts";
 
 function contract(name: string, make: MakeBench): void {
@@ -253,7 +254,7 @@ class Life {
 }
 
 test("random writes, marks, other states and crashes agree with a list, and the furthest cut is found", async () => {
-  for (let seed = 1; seed <= 80; seed++) {
+  for (const seed of seeds(80)) {
     const life = await Life.begin(seed);
     for (let step = 0; step < 60; step++) await life.step(`seed ${seed}, step ${step}`);
   }

@@ -12,6 +12,7 @@ import { Replica } from "./tables.ts";
 import type { RaftLog } from "../../src/storage/log.ts";
 import type { LogSizes } from "../../src/storage/log/logsegments.ts";
 import type { SimStore } from "../support/simdisk.ts";
+import { seeds } from "../support/seeds.ts";
 import type { MakeBench } from "./bench.ts";
 
 /** A replica whose completions and slices run when the test says so, after some checkpoints. */
@@ -99,7 +100,7 @@ contract("leveldisk", levelBench);
 contract("simdisk", simBench);
 
 test("checkpoints at any point of a round, begun or finished between any two steps, are no damage", async () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (const seed of seeds(60)) {
     const rig = await Rig.make(seed, 1 + (seed % 7));
     let busy = false;
     for (let steps = 0; rig.scrub.rounds < 3; steps++) {
@@ -185,7 +186,7 @@ function everyDamage(): Record<string, (rig: Rig) => void> {
 describe("every kind of damage is found", () => {
   for (const [what, damage] of Object.entries(everyDamage())) {
     test(what, async () => {
-      for (let seed = 1; seed <= 8; seed++) {
+      for (const seed of seeds(8)) {
         const rig = await Rig.make(seed, 6);
         await rig.round();
         damage(rig);

@@ -13,6 +13,7 @@ import { Crashable, atOnce, finished, isQuarantine, levelBench, options, randomO
 import { Replica, emptyModel, logAt, momentAt } from "./tables.ts";
 import type { Kv, KvOp } from "../../src/storage/disk.ts";
 import type { SimStore } from "../support/simdisk.ts";
+import { seeds } from "../support/seeds.ts";
 import type { MakeBench } from "./bench.ts";
 import type { Model } from "./tables.ts";
 
@@ -84,7 +85,7 @@ class Rig {
 }
 
 test("random changes, checkpoints and crashes: the newest durable checkpoint is loaded, whole", async () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const rig = await Rig.make(seed);
     const random = randomOf(seed + 1000);
     let durable = emptyModel;

@@ -2,7 +2,8 @@
 // only comes with a hundred is then never seen.
 
 import fc from "fast-check";
+import { SEED } from "./seeds.ts";
 
-fc.configureGlobal({ ...fc.readConfigureGlobal(), defaultSizeToMaxWhenMaxSpecified: true });
+fc.configureGlobal({ ...fc.readConfigureGlobal(), defaultSizeToMaxWhenMaxSpecified: true, seed: SEED });
 
 export default fc;

@@ -5,6 +5,7 @@ import { describe, test } from "node:test";
 import fc from "../support/fc.ts";
 import { limits } from "../../src/limits.ts";
 import { Wheel } from "../../src/wheel/wheel.ts";
+import { SEED } from "../support/seeds.ts";
 import { Beside, LANES } from "./beside.ts";
 
 /** 2026-11-21T00:00:00Z, not on the edge of any slot. */
@@ -77,7 +78,7 @@ describe("the wheel beside a model", () => {
         beside.advanceFully(YEAR_9999_MS);
         assert.equal(beside.wheel.nextWakeMs(), Infinity);
       });
-      fc.assert(property, { seed: 20261121 + movesMax, numRuns: 150 });
+      fc.assert(property, { seed: SEED + movesMax, numRuns: 150 });
     });
   }
 

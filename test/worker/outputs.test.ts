@@ -41,7 +41,7 @@ test("a long stream keeps its beginning and its end, in whatever pieces it comes
     const [read] = outputs.read("x");
     assert.equal(read?.text ?? "", expected);
     assert.equal(read?.bytes ?? 0, whole.length);
-  }), { seed: 7, numRuns: 500 });
+  }), { numRuns: 500 });
 });
 
 test("all together stay within the bound; the oldest go, and what they still write goes nowhere (O2)", () => {

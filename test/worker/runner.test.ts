@@ -284,7 +284,7 @@ test("over random orders of starts, stops, ends and time every token taken is re
     await settled();
     assert.deepEqual(rows().map((row) => row.token).sort((a, b) => a - b), Array.from({ length: token }, (_, n) => n + 1));
     assert.deepEqual(runner.held(), []);
-  }), { seed: 20261121, numRuns: 200 });
+  }), { numRuns: 200 });
 });
 
 test("the hot path stays cheap: a no-op costs microseconds at most", () => {

@@ -13,6 +13,7 @@ import { realSystem } from "../../../src/system.ts";
 import fc from "../../support/fc.ts";
 import { requires } from "../../support/requires.ts";
 import { busyboxImage, control, engineControl, kubeconfig } from "../engines.ts";
+import { SEED } from "../../support/seeds.ts";
 import { eventually, PodRig, reviveKubernetes } from "./pod-rig.ts";
 
 const RUNS = Number(process.env["PAWL_POD_RUNS"] ?? 200);
@@ -95,7 +96,7 @@ function checkRun(job: Job, run: Execution, ledger: readonly string[][], { inter
 
 test("no attempt gets two pods and no pod is left, whatever is killed", async (t) => {
   if (!requires(t, kubeconfig, busyboxImage, engineControl)) return;
-  const seed = Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31);
+  const seed = SEED;
   t.diagnostic(`replay with PAWL_SEED=${seed}`);
   const anyJob = fc.record({ isAtMostOnce: fc.boolean(), code: fc.constantFrom(0, 0, 0, 7), seconds: fc.constantFrom(0, 0, 1, 3) });
   const jobs = fc.sample(anyJob, { seed, numRuns: RUNS });
