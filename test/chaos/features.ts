@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Execution, NewJob } from "../../src/client/index.ts";
 import { seeded } from "../schedule/random.ts";
+import { listed } from "../support/listed.ts";
 import { root, until } from "../support/processes.ts";
 import { ALERT, diamond, keyLimits, type FeatureEvidence } from "./featurejudge.ts";
 import { acknowledged } from "./load.ts";
@@ -48,9 +49,7 @@ export class Features {
     if (!this.isOn || options.from === undefined || nodes.some(({ program }) => program !== root)) return;
     await until("the join has a run with for_run", RAISED_WITHIN_MS, () =>
       acknowledged(async () => {
-        const {
-          items: [newest],
-        } = await client.executions.page({ job_id: diamond.join, limit: 1 });
+        const [newest] = await listed(client.executions, { job_id: diamond.join }, 1);
         const id = newest?.execution_id ?? null;
         return id !== null && (await client.executions.get(id)).for_run !== undefined;
       }),

@@ -6,6 +6,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { sized } from "../support/depth.ts";
+import { listed } from "../support/listed.ts";
 import { layOut, Pawl, program, until, type RealNode } from "../support/processes.ts";
 import { after, Project, yearly } from "./project.ts";
 
@@ -218,7 +219,7 @@ async function rights(project: Project): Promise<void> {
   assert.match(await project.apply(1, "--check"), /payload.data: "hush" -> \(not set\)/);
   await as("stranger", "admin@other");
   assert.match(await project.apply(1, "--check"), /manages objects that you can't access/);
-  const audit = (await client.audit.page({ book: "work", principal: "deploy" })).items.map(({ action }) => action);
+  const audit = (await listed(client.audit, { book: "work", principal: "deploy" })).map(({ action }) => action);
   assert.ok(audit.includes("apply.begin"), audit.join());
 }
 

@@ -13,6 +13,7 @@ import { realSystem } from "../../src/system.ts";
 import { ranWith, type Ran } from "../cli/helpers.ts";
 import { gauge, layOut, ran, temporaryFolder, TOKEN, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { requires } from "../support/requires.ts";
+import { listed } from "../support/listed.ts";
 import { seaweedfs, startS3 } from "../support/s3.ts";
 
 const yearly = { cron: "0 6 1 1 *" };
@@ -76,7 +77,7 @@ async function reportsWaiting(cluster: RealCluster): Promise<void> {
   expect(await pawl("backup schedule --now --wait 1ms"), 5, /can't start yet: no free slot/);
   await client.jobs.cancel("hog", { running: "cancel" });
   await until("the waiting backups are taken", 30_000, async () => {
-    return (await client.executions.page({ job_id: BACKUP_JOB })).items.every(({ end_time: end }) => end !== null);
+    return (await listed(client.executions, { job_id: BACKUP_JOB })).every(({ end_time: end }) => end !== null);
   });
 }
 
@@ -201,7 +202,7 @@ test("scheduled backups to S3 on three members", async (t) => {
   await t.test("finish on another member when the leader is killed in the middle of one", async () => {
     const [isHeld, command] = [relay.hold(), pawl("backup schedule --now")];
     await isHeld;
-    const [run] = (await client.executions.page({ job_id: BACKUP_JOB, status: "running" })).items;
+    const [run] = await listed(client.executions, { job_id: BACKUP_JOB, status: "running" });
     const victim = nodes.find(({ id }) => id === run?.node_id) as RealNode;
     await client.cluster.transfer(victim.id);
     await victim.kill("SIGKILL");

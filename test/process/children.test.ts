@@ -21,6 +21,7 @@ import { test, type TestContext } from "node:test";
 import type { Client, NewJob } from "../../src/client/index.ts";
 import { underLoad } from "../support/load.ts";
 import { TOKEN, launcher, layOut, processesNaming, program, root, temporaryFolder, until, type RealNode } from "../support/processes.ts";
+import { listed } from "../support/listed.ts";
 import { installed, requires, rootUser } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
@@ -73,7 +74,7 @@ function assertNotPassedOn(parent: number, children: readonly number[]): void {
 async function outputOf(client: Client, job: NewJob): Promise<string> {
   const { job_id } = await client.jobs.submit({ ...job, schedule_time: new Date().toISOString() });
   const { execution_id } = await until(`${job.job_type} has run`, 60_000, async () => {
-    return (await client.executions.page({ job_id })).items.find(({ status }) => status === "completed");
+    return (await listed(client.executions, { job_id })).find(({ status }) => status === "completed");
   });
   return until("its output is there", 20_000, async () => {
     return (
@@ -173,8 +174,8 @@ test("a program that embeds a node passes on the descriptors that it lists, and 
     const node = await createNode({ dataDir: ${JSON.stringify(temporaryFolder(t))} });
     for (const stdio of [[0, 1, 2], [0, 1, 2, 1]]) execSync("${LIST}", { stdio });
     await node.stop();`;
-  const listed = execFileSync(process.execPath, [writeModule(t, text)], bounded);
-  assert.equal(String(listed), `${STREAMS}\n${STREAMS}, 3\n`);
+  const printed = execFileSync(process.execPath, [writeModule(t, text)], bounded);
+  assert.equal(String(printed), `${STREAMS}\n${STREAMS}, 3\n`);
 });
 
 function writeModule(t: TestContext, text: string): string {
@@ -216,7 +217,7 @@ test("a worker's commands run as --shell-user, with results and checkpoints, and
       assert.match(await outputOf(client, { job_type: "shell", payload: { command: who } }), /^nobody\nCapEff:\s+0+\nclosed$/);
       const command = "test -s $PAWL_CHECKPOINT || { echo 7 > $PAWL_CHECKPOINT; exit 1; }; tee $PAWL_RESULT < $PAWL_CHECKPOINT";
       assert.equal(await outputOf(client, { job_id: "twice", job_type: "shell", keep_result: true, payload: { command } }), "7");
-      const [run] = (await client.executions.page({ job_id: "twice" })).items;
+      const [run] = await listed(client.executions, { job_id: "twice" });
       assert.equal((await client.executions.get(run?.execution_id ?? "")).result, 7);
       const seconds = `600.${process.pid}`;
       await client.jobs.submit({ job_type: "shell", payload: { argv: ["sleep", seconds] }, schedule_time: new Date().toISOString() });

@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { listed } from "../support/listed.ts";
 import { Pawl, TOKEN, layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 
 type Credential = Readonly<Record<string, string>>;
@@ -106,9 +107,7 @@ class AuthFixture {
   }
 
   async newestRecord(): Promise<string> {
-    const {
-      items: [record],
-    } = await this.cluster.client.audit.page({ book: "access", limit: 1 });
+    const [record] = await listed(this.cluster.client.audit, { book: "access" }, 1);
     return [record?.action, record?.principal, record?.via].join(" ").trim();
   }
 

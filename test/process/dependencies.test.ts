@@ -8,6 +8,7 @@ import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Client, Execution } from "../../src/client/index.ts";
 import { underLoad } from "../support/load.ts";
+import { listed } from "../support/listed.ts";
 import { layOut, TOKEN, until, type RealCluster } from "../support/processes.ts";
 
 const FAN = 3_000;
@@ -100,9 +101,7 @@ test("leaders die during a fan-out: each dependant runs once, each failure is re
       ["completed"],
       jobId,
     );
-  const {
-    items: [first],
-  } = await client.executions.page({ job_id: "first" });
+  const [first] = await listed(client.executions, { job_id: "first" });
   const [one] = ended.get("after-7") as [Execution];
   const { upstream } = await client.executions.get(one.execution_id as string);
   assert.deepEqual(

@@ -6,11 +6,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { createClient } from "../../src/client/index.ts";
 import type { Client } from "../../src/client/index.ts";
+import { listed } from "../support/listed.ts";
 import { Pawl, processesNaming, temporaryFolder, until } from "../support/processes.ts";
 
 async function firedAfter(client: Client, sinceMs: number): Promise<boolean> {
-  const found = await client.executions.page({ status: "completed", from: new Date(sinceMs).toISOString() }).catch(() => undefined);
-  return new Set(found?.items.map((execution) => execution.job_id)).size >= 2;
+  const found = await listed(client.executions, { status: "completed", from: new Date(sinceMs).toISOString() }).catch(() => undefined);
+  return new Set(found?.map((execution) => execution.job_id)).size >= 2;
 }
 
 async function workerToken(client: Client): Promise<string> {

@@ -12,6 +12,7 @@ import type { DiskFault } from "../chaos/shim/diskfaults.ts";
 import { ask, leaderAmong, leadsByItself, yearly } from "../support/asking.ts";
 import { Ledger } from "../support/ledger.ts";
 import { gauge, layOut, until } from "../support/processes.ts";
+import { listed } from "../support/listed.ts";
 import type { RealCluster, RealNode } from "../support/processes.ts";
 
 const skip = noDiskFaults() ?? false;
@@ -135,7 +136,7 @@ test("nearly full disks: growth is refused where it would end, all else goes on,
   setFree(second, 0);
   await answers(leader, "507 disk_full rejected");
   for (const node of nodes) assert.equal(await answerOf(node), "507 disk_full rejected");
-  const ran = async (): Promise<number> => (await client.executions.page({ job_id: "tick", limit: 100 })).items.length;
+  const ran = async (): Promise<number> => (await listed(client.executions, { job_id: "tick" }, 100)).length;
   const before = await ran();
   await until("what is due goes on", 5_000, async () => (await ran()) > before + 1);
   assert.equal((await ask(first, "DELETE", "/jobs/old"))?.status, 200);

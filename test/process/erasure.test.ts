@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { createClient } from "../../src/client/index.ts";
 import { connect, defineJob, type JobHandle, type PawlConnection } from "../../src/library/index.ts";
 import { layOut, ran, TOKEN, until, type RealCluster, type RealNode } from "../support/processes.ts";
+import { listed } from "../support/listed.ts";
 import { filesWith } from "../support/stored-text.ts";
 
 const SECRET = "ada.lovelace@example.org";
@@ -72,7 +73,7 @@ async function leaveTraces({ client }: RealCluster, jobs: PawlConnection): Promi
   await until(
     "the hooks have run",
     WITHIN_MS,
-    async () => (await client.jobs.page({ job_type: "order~onFailure", status: "completed" })).items.length === 2,
+    async () => (await listed(client.jobs, { job_type: "order~onFailure", status: "completed" })).length === 2,
   );
   return { failed, kept, batch };
 }
@@ -101,7 +102,7 @@ test("after an erasure, no file of any member has the text, and other jobs are w
     assert.ok(before.includes(kind), `${kind} in ${before.join()}`);
 
   assert.equal((await jobs.erase(failed)).erased.length, 2, "the job and its hook");
-  const [run] = (await client.executions.page({ job_id: failed.id })).items;
+  const [run] = await listed(client.executions, { job_id: failed.id });
   assert.deepEqual([run?.error, (await client.jobs.get(failed.id)).removed], ["erased", "erased"]);
   await assert.rejects(client.executions.logs(run?.execution_id ?? ""), { code: "not_found" });
   await jobs.erase({ label: `user=${SECRET}` });

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import type { Execution } from "../../src/client/index.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { realSystem } from "../../src/system.ts";
+import { listed } from "../support/listed.ts";
 import { Pawl, TOKEN, gauge, layOut, until, type RealNode } from "../support/processes.ts";
 
 const PATIENCE_MS = 30_000;
@@ -25,7 +26,7 @@ test("exit codes decide on a worker, and a warning shows everywhere", async (t) 
   };
   const ended = (id: string): Promise<Execution> =>
     until(`${id} has ended`, PATIENCE_MS, async () => {
-      const [run] = (await client.executions.page({ job_id: id })).items;
+      const [run] = await listed(client.executions, { job_id: id });
       return run?.end_time ? run : undefined;
     });
   await client.jobs.submit({ job_id: "tell", job_type: "shell", payload: { command: 'echo "$PAWL_DETAILS"' }, alert: { on: ["warned"] } });
@@ -66,5 +67,5 @@ test("exit codes decide on a worker, and a warning shows everywhere", async (t) 
   ]) {
     assert.match(await pawl(...list, "--status", "warned"), /^RUN .*\n\S+ +odd .* warned .* exit code 1\n$/);
   }
-  assert.equal((await client.executions.page({ job_id: "fine", status: "warned" })).items.length, 0);
+  assert.equal((await listed(client.executions, { job_id: "fine", status: "warned" })).length, 0);
 });

@@ -11,6 +11,7 @@ import { createNode } from "../../src/index.ts";
 import { connect, defineJob, toHandlers, type PawlConnection } from "../../src/library/index.ts";
 import { python, pythonEnv } from "../python/python.ts";
 import { gauge, layOut, Pawl, root, temporaryFolder, TOKEN, until, type RealCluster, type RealNode } from "../support/processes.ts";
+import { listed } from "../support/listed.ts";
 import { installed, requires } from "../support/requires.ts";
 
 /** How many runs are meant to fail or to be cancelled. */
@@ -158,7 +159,7 @@ async function withOldWorkers(shop: Shop, { client, folder }: RealCluster): Prom
 
   shop.start("node1");
   const prefix = `${id}~onFailure.`;
-  const hook = await until("the hook has failed", WITHIN_MS, async () => (await client.deadLetters.page({ prefix })).items[0]);
+  const hook = await until("the hook has failed", WITHIN_MS, async () => (await listed(client.deadLetters, { prefix }))[0]);
   assert.match(await why(id), /hook has failed: the hook is broken[^]*pawl job redrive \S+~onFailure\S+ runs only the hook again/);
   assert.match(await why(hook.job_id), new RegExp(`It is a hook of ${id}\\. Its last run failed`));
   writeFileSync(brokenUnless, "");

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { listed } from "../support/listed.ts";
 import { Pawl, TOKEN, layOut, until } from "../support/processes.ts";
 
 const LINES = 24_000;
@@ -20,7 +21,7 @@ test("kill -9 in the middle of an import: it goes on by itself, and every line i
   const env = { PAWL_SERVER: node.api, PAWL_TOKEN: TOKEN };
   const first = new Pawl(["job", "import", file, "--parallel", "2"], env);
   t.after(() => first.kill("SIGKILL"));
-  await until("the first jobs are there", 60_000, async () => (await client.jobs.page({ limit: 1 })).items.length > 0);
+  await until("the first jobs are there", 60_000, async () => (await listed(client.jobs, {}, 1)).length > 0);
   await node.kill("SIGKILL");
   node.start();
   await node.ready();

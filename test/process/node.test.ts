@@ -8,6 +8,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { PawlError } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
 import { Ledger } from "../support/ledger.ts";
+import { listed } from "../support/listed.ts";
 import { freePorts, layOut, Pawl, ran, root, temporaryFolder, TOKEN, until } from "../support/processes.ts";
 
 test("settings that cannot be are refused with code 2 and one line, and nothing is created", async (t) => {
@@ -73,7 +74,7 @@ test("without a token the API says 401; one is told once, and the admin's replac
     ];
     assert.deepEqual(answers.map((answer) => answer.status), [401, 401]);
   }
-  assert.deepEqual((await client.jobs.page()).items, []);
+  assert.deepEqual(await listed(client.jobs), []);
   const { token } = await client.tokens.add({ name: "ci", grants: ["viewer@*"] });
   const { text: metrics } = await client.request({ method: "GET", path: "/metrics" });
   const told = [node.process?.stdout, JSON.stringify(await client.tokens.list()), metrics];

@@ -7,6 +7,7 @@ import { test, type TestContext } from "node:test";
 import type { Page } from "playwright-core";
 import { withChromium, launch } from "../dashboard/chromium.ts";
 import { Pawl, layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
+import { listed } from "../support/listed.ts";
 import { CLIENT_SECRET, TestProvider, Visitor } from "../support/provider.ts";
 
 type Fixture = RealCluster & { readonly provider: TestProvider; readonly first: RealNode; readonly env: Record<string, string> };
@@ -141,7 +142,7 @@ async function withCode({ nodes, folder, first, provider, client }: Fixture): Pr
   assert.match(refused.stderr, /anna lacks jobs:write/);
   await client.groups.map("ops", ["viewer@*"]);
 
-  const records = (await client.audit.page({ limit: 100 })).items;
+  const records = await listed(client.audit, {}, 100);
   const actions = new Set(records.map(({ principal, action, target }) => `${principal} ${action} ${target}`));
   for (const action of ["admin group.create ops", "anna user.create anna", "anna group.update ops", "anna group.delete ops"]) {
     assert.ok(actions.has(action), action);

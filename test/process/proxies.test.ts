@@ -15,6 +15,7 @@ import { createWorker, tryWorker } from "../../src/workernode.ts";
 import { underLoad } from "../support/load.ts";
 import { layOut, TOKEN, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { CALLER, PROXIES, startProxy, type RealProxy, type Upstreams } from "../support/proxies.ts";
+import { listed } from "../support/listed.ts";
 import { installed, linux, requires } from "../support/requires.ts";
 
 const IDS = ["a", "b", "c"];
@@ -74,7 +75,7 @@ async function checkDashboard(proxy: RealProxy, client: Client): Promise<void> {
     (await proxy.send("/api/v1/jobs/edited", { ...edit, headers: { ...edit.headers, origin: "https://other.example" } })).status,
     403,
   );
-  const { items } = await client.audit.page({ book: "work", principal: "ann" });
+  const items = await listed(client.audit, { book: "work", principal: "ann" });
   assert.equal(items[0]?.from, CALLER, "neither the proxy's address nor the one that the caller claimed");
 }
 
@@ -109,7 +110,7 @@ async function checkStreams(t: TestContext, { url, ca }: RealProxy, client: Clie
   const signal = AbortSignal.any([t.signal, AbortSignal.timeout(underLoad(20_000))]);
   assert.ok((await firstEvent(client, signal)).value);
   await client.jobs.submit({ job_id: "talk", job_type: "talk" });
-  const run = await until("it runs", 20_000, async () => (await client.executions.page({ job_id: "talk" })).items[0]);
+  const run = await until("it runs", 20_000, async () => (await listed(client.executions, { job_id: "talk" }))[0]);
   const { value } = await client.executions.follow(run.execution_id ?? "", { signal }).next();
   assert.match(JSON.stringify(value), /first line/);
 }

@@ -9,6 +9,7 @@ import { run } from "../../src/cli/program.ts";
 import { StaleAnswers } from "../../src/cli/connect/stale-reads.ts";
 import type { Io } from "../../src/cli/output.ts";
 import { realSystem } from "../../src/system.ts";
+import { listed } from "../support/listed.ts";
 import { layOut, until } from "../support/processes.ts";
 import { after, Project, yearly } from "./project.ts";
 
@@ -41,7 +42,7 @@ async function arrangements(project: Project): Promise<void> {
   const counted = { job_id: "thrice", job_type: "noop", schedule: { every: "PT1S", max_executions: 3 } };
   const jobs = (namespace: string): object[] => [yearly("report"), alert, counted].map((job) => ({ ...job, namespace }));
   const runs = async (): Promise<number> =>
-    (await client.executions.page({ status: "completed" })).items.filter(({ job_id: id }) => id === "thrice").length;
+    (await listed(client.executions, { status: "completed" })).filter(({ job_id: id }) => id === "thrice").length;
   project.has(...jobs("a"));
   await project.apply(0, "--yes");
   await until("it has run", 30_000, async () => (await runs()) > 0);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { Client, Execution, NewJob } from "../../src/client/index.ts";
 import { Ledger } from "../support/ledger.ts";
+import { listed } from "../support/listed.ts";
 import { layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 
 const NEVER = "2090-01-01T00:00:00Z";
@@ -23,7 +24,7 @@ async function start({ nodes }: RealCluster): Promise<void> {
 }
 
 async function runsOf({ executions }: Client, id: string): Promise<readonly Execution[]> {
-  return (await executions.page({ job_id: id })).items;
+  return listed(executions, { job_id: id });
 }
 
 test("pause --save and resume --from neither lose nor repeat a run, even if the command is repeated", async (t) => {

@@ -7,6 +7,7 @@ import { createClient, type Client } from "../../src/client/index.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { StepWorker } from "../support/step-worker.ts";
+import { listed } from "../support/listed.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 
 type Stage = {
@@ -33,9 +34,9 @@ async function sleeping({ client, worker, pawl, api }: Stage): Promise<void> {
     ["running", 0],
     ["retrying", 0],
   ] as const) {
-    const pages = [await client.executions.page({ status }), await client.jobs.page({ status })];
+    const lists = [await listed(client.executions, { status }), await listed(client.jobs, { status })];
     assert.deepEqual(
-      pages.map(({ items }) => items.length),
+      lists.map((items) => items.length),
       [count, count],
       status,
     );
@@ -111,7 +112,7 @@ async function waits({ client, worker, pawl }: Stage): Promise<void> {
 async function redrives({ client, worker, pawl }: Stage): Promise<void> {
   const id = await worker.deadLetter("dead");
   assert.deepEqual(
-    (await client.deadLetters.page()).items.map(({ steps }) => steps),
+    (await listed(client.deadLetters)).map(({ steps }) => steps),
     [1],
   );
   assert.match(await pawl("dead-letter show dead"), /"pay_1".*--resume/s);

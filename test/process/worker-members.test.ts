@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { listed } from "../support/listed.ts";
 import { layOut, Pawl, TOKEN, until, type RealNode } from "../support/processes.ts";
 
 test("a worker follows changes of members, and finds them after a restart", async (t) => {
@@ -39,5 +40,5 @@ test("a worker follows changes of members, and finds them after a restart", asyn
   await attach("second");
   await client.jobs.submit({ job_id: "after", job_type: "noop", placement: { tags: ["second"] } });
   await until("the job has run", 20_000, async () => (await client.jobs.get("after")).status === "completed");
-  assert.equal((await client.executions.page({ job_id: "after" })).items[0]?.node_id, "second");
+  assert.equal((await listed(client.executions, { job_id: "after" }))[0]?.node_id, "second");
 });

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Client, Execution } from "../../src/client/index.ts";
 import { blocksOf, pageAt } from "../docs/pages.ts";
+import { listed } from "../support/listed.ts";
 import { layOut, until } from "../support/processes.ts";
 import { needsPython, python, pythonEnv, runPython } from "./python.ts";
 
@@ -46,7 +47,7 @@ async function startWorker(t: TestContext, { client, folder, env }: Fixture, fil
 
 function waitForRun(client: Client, jobId: string, status: string): Promise<Execution & { execution_id: string }> {
   return until(`${jobId} is ${status}`, 20_000, async () => {
-    const { items } = await client.executions.page({ job_id: jobId });
+    const items = await listed(client.executions, { job_id: jobId });
     const id = items.find((run) => run.status === status)?.execution_id;
     return id ? { ...(await client.executions.get(id)), execution_id: id } : undefined;
   });

@@ -24,7 +24,7 @@ const catches = "no catch is empty";
 const comments = "comments promise nothing and silence nobody";
 const running = "every test runs";
 const sleeping = "tests do not sleep";
-const seeds = "tests draw from fixed seeds";
+const seeds = "tests do not depend on luck";
 const lists = "tests draw lists as long as they may be";
 
 const body = (lines: number) => "\n  a();".repeat(lines);
@@ -155,6 +155,7 @@ export const examples: readonly Example[] = [
   example(sleeping, 0, { "test/process/a.test.ts": "setTimeout(a, 5);", "test/raft/a.ts": "system.after(5, a);" }),
 
   example(seeds, 1, { "test/raft/a.test.ts": "Math.random();" }),
+  example(seeds, 2, { "test/process/a.test.ts": "seeded(Date.now() % 2 ** 31); client.jobs.page();" }),
   example(seeds, 0, { "test/raft/a.test.ts": "random();", "bench/a.ts": "Math.random();" }),
 
   example(lists, 1, { "test/raft/a.test.ts": 'import fc from "fast-check";' }),

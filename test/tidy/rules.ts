@@ -184,9 +184,13 @@ function sleepingTests(file: SourceFile): Finding[] {
 
 function luckyTests(file: SourceFile): Finding[] {
   if (!file.path.startsWith("test/")) return [];
-  return perToken(file, (tokens, at) =>
-    reads(tokens, at, "Math", ".", "random") ? "tests do not depend on luck: draw from a generator with a fixed seed." : undefined,
-  );
+  const hasRealNodes = /^test\/(process|chaos|engines|python|example)\//.test(file.path);
+  return perToken(file, (tokens, at) => {
+    if (reads(tokens, at, "Math", ".", "random") || reads(tokens, at, "Date", ".", "now", "(", ")", "%", "2")) {
+      return "tests do not depend on luck: take a seed from test/support/seeds.ts.";
+    }
+    return hasRealNodes && reads(tokens, at, ".", "page", "(") ? "a busy node's page may be short: use test/support/listed.ts." : undefined;
+  });
 }
 
 function shortLists({ path, imports }: SourceFile): Finding[] {
@@ -236,6 +240,6 @@ export const rules: readonly Rule[] = [
   { name: "comments promise nothing and silence nobody", check: perFile(commentWords) },
   { name: "every test runs", check: perFile(testSwitches) },
   { name: "tests do not sleep", check: perFile(sleepingTests) },
-  { name: "tests draw from fixed seeds", check: perFile(luckyTests) },
+  { name: "tests do not depend on luck", check: perFile(luckyTests) },
   { name: "tests draw lists as long as they may be", check: perFile(shortLists) },
 ];

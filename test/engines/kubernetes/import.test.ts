@@ -9,6 +9,7 @@ import { test } from "node:test";
 import type { Client } from "../../../src/client/index.ts";
 import { Pawl, TOKEN, layOut, program, until } from "../../support/processes.ts";
 import { requires } from "../../support/requires.ts";
+import { listed } from "../../support/listed.ts";
 import { busyboxImage, kubeconfig, run } from "../engines.ts";
 
 const WAIT_MS = 60_000;
@@ -115,7 +116,7 @@ async function checkSecret(client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "first", job_type: "noop", namespace, schedule_time: "2040-01-01T00:00:00Z" });
   await client.jobs.submit({ job_id: "second", job_type: "container", namespace, depends_on: [{ job_id: "first" }], payload });
   await client.jobs.update("first", { schedule_time: new Date() });
-  const second = await until("it starts", WAIT_MS, async () => (await client.executions.page({ job_id: "second" })).items[0]);
+  const second = await until("it starts", WAIT_MS, async () => (await listed(client.executions, { job_id: "second" }))[0]);
   assert.match(await outputOfRun(client, second.execution_id ?? ""), /^7:8 upstream 0 \[\{"job_id":"first"/);
 }
 
