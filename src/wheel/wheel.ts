@@ -182,7 +182,8 @@ export class Wheel {
   turnBack(toMs: number): void {
     const targetMs = Math.floor(toMs);
     for (let lane = 0; lane < this.positions.length; lane++) this.rewind(lane);
-    if (targetMs >= this.elapsedMs) return;
+    // At E itself, an unfinished advance may have made items of E + 1 due (W3).
+    if (targetMs > this.elapsedMs) return;
     this.reach(targetMs);
     for (let level = 0; level < LEVELS; level++) this.lift(level);
     for (let lane = 0; lane < this.positions.length; lane++) {

@@ -82,6 +82,14 @@ describe("the wheel beside a model", () => {
     });
   }
 
+  test("turning back by a millisecond takes back what an unfinished advance made due", () => {
+    const beside = new Beside(ITEMS, START_MS, 1);
+    for (const each of [1, 2]) beside.arm(each, START_MS + 2, 0);
+    assert.equal(beside.advance(START_MS + 2), true);
+    beside.turnBack(START_MS + 1);
+    assert.equal(beside.wheel.hasDue, false);
+  });
+
   test("both sides of every slot's edge, each reached in one leap and by its wakes", () => {
     for (const startMs of [0, 255, 256, 65_535, 65_536, 256 ** 3 - 1, 256 ** 5 - 1, START_MS]) {
       const times = WIDTHS.flatMap((_, level) =>
