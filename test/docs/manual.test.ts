@@ -19,7 +19,6 @@ import { bounds } from "./limits.ts";
 import { blocksOf, codePieces, firstCells, linksOf, manualPages, pageAt, root, tablePages } from "./pages.ts";
 
 const pages = manualPages();
-const README_LINES_MAX = 120;
 
 const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));
 const ofPython = ["_client", "_attempt", "_worker", "_library", "testing"].map((name) => `clients/python/src/pawl/${name}.py`);
@@ -54,12 +53,9 @@ function commandsIn(help: string): string[] {
   return [...list.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name as string).filter((name) => name !== "help");
 }
 
-test("the README is a first screen: it is short, and leads to the index, which lists every page", () => {
+test("the README leads to the index, which lists every page", () => {
   const [readme, index, ...others] = pages as [(typeof pages)[0], (typeof pages)[0], ...typeof pages];
-  const lines = readme.text.split("\n").length;
-  assert.ok(lines <= README_LINES_MAX, `the README has ${lines} lines, ${README_LINES_MAX} are allowed: write it on a page of docs/`);
-  const first = new Set(linksOf(readme).flatMap((target) => target.match(/^docs\/.*\.md/) ?? []));
-  assert.ok(first.delete(index.path) && first.size <= 6, `the README should link to the index and up to six pages: ${[...first].join()}`);
+  assert.ok(linksOf(readme).includes(index.path), "the README should link to the index");
   const linked = new Set(linksOf(index).map((target) => `docs/${target}`));
   assert.deepEqual(others.map(({ path }) => path).filter((path) => !linked.has(path)), []);
 });

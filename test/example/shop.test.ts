@@ -28,24 +28,25 @@ const PRELUDE = `
 import { GiveUp, Retry, type JobContext } from "pawl-jobs";
 import type { TestPawl } from "pawl/testing";
 import { digest, exportOrders, publish, remind, resize, syncContact, welcome } from "./src/jobs.ts";
-declare const pawl: TestPawl, ctx: JobContext, data: { email: string }, images: string[];
+declare const pawl: TestPawl, ctx: JobContext, data: { email: string }, images: string[], signal: AbortSignal;
 declare const key: string, id: string, name: string, token: string, ca: string, eventId: string, albumId: string, item: { id: string };
 `;
 
-const STEPS_PRELUDE = `import { defineWorkflow } from "pawl-jobs";
-declare const shop: Record<"charge" | "ship", (id: string, key: string) => Promise<void>>;
-`;
+const SHOP = `declare const shop: Record<"charge" | "ship" | "refund", (id: string, key: string) => Promise<void>>;\n`;
+const STEPS_PRELUDE = `import { defineWorkflow } from "pawl-jobs";\n${SHOP}`;
+
+const first = (path: string, language = "ts"): string => blocksOf(pageAt(path), language)[0] ?? assert.fail(path);
 
 /** Saves the manual's code where the example's type check and Vitest find it. */
 function copyManual(workspace: Workspace): void {
-  const first = (path: string, language = "ts"): string => blocksOf(pageAt(path), language)[0] ?? assert.fail(path);
   workspace.write("hello.mjs", first("docs/node.md", "js"));
+  workspace.write("order.mjs", first("docs/steps.md", "js"));
   workspace.write("steps.ts", STEPS_PRELUDE + first("docs/steps.md"));
-  workspace.write("readme.ts", first("README.md"));
+  workspace.write("readme.ts", SHOP + blocksOf(pageAt("README.md"), "ts").join("\n"));
   workspace.write("package-readme.ts", first("clients/node/README.md"));
   workspace.write("embedded.ts", first("docs/embedding.md"));
   workspace.write("test/simulate.test.ts", first("docs/testing.md"));
-  const pieces = ["node", "bullmq", "testing"].flatMap((name) => codePieces(pageAt(`docs/${name}.md`)));
+  const pieces = ["node", "node-reference", "bullmq", "testing"].flatMap((name) => codePieces(pageAt(`docs/${name}.md`)));
   const calls = pieces.filter((piece) => /^(?:pawl\.|ctx\.|throw )/.test(piece)).map((piece) => `() => { ${piece} };`);
   assert.ok(calls.length > 20);
   workspace.write("fragments.ts", [PRELUDE, first("docs/workers.md"), first("docs/sharing.md"), ...calls].join("\n"));
@@ -191,9 +192,10 @@ test("the example application", async (t) => {
   await workspace.run({ line: "node --version", printed: `v${OLDEST_NODE}` }, workspace.oldestNode);
   for (const node of cluster.nodes) await node.ready();
 
-  await t.test("the commands of the Node.js page work on Node.js 20", async () => {
+  await t.test("the commands of the Node.js page and the first workflow work on Node.js 20", async () => {
     const env = { ...workspace.oldestNode, PAWL_SERVER: cluster.nodes.map(({ api }) => api).join(","), PAWL_TOKEN: TOKEN };
     for (const command of commandsOf(pageAt("docs/node.md"))) await workspace.run(command, env);
+    await workspace.run({ line: "node order.mjs", printed: first("docs/steps.md", "text") }, env);
   });
   await t.test("it passes its type check and its tests, and bundles", async () => {
     for (const command of commandsOf(pageAt(`${EXAMPLE}/README.md`))) await workspace.run(command);
