@@ -2,7 +2,7 @@
 // version's behaviour never changes (H14).
 
 /** The newest state version that this build understands. */
-export const NEWEST_STATE_VERSION = 5;
+export const NEWEST_STATE_VERSION = 6;
 
 /** The state version that introduced each behaviour. */
 export const introducedIn = {
