@@ -67,11 +67,15 @@ export function withSignalOf<Context extends object>(source: SignalSource, conte
 export const IS_LAST_ATTEMPT = Symbol.for("pawl.isLastAttempt");
 export type LastAttemptSource = { readonly [IS_LAST_ATTEMPT]?: (() => boolean) | undefined };
 
-/** Adds `isLastAttempt`, which is a getter where a stored step can change it. */
+function assignLastAttempt(this: object, value: unknown): void {
+  Object.defineProperty(this, "isLastAttempt", { value, writable: true, enumerable: true, configurable: true });
+}
+
+/** Adds `isLastAttempt`, which is a getter where a stored step can change it. Programs that are older than the field may assign it. */
 export function withLastAttemptOf<Context extends object>(
   { [IS_LAST_ATTEMPT]: get }: LastAttemptSource,
   context: Context,
 ): Context & { readonly isLastAttempt: boolean } {
   const plain = Object.assign(context, { isLastAttempt: false });
-  return get === undefined ? plain : Object.defineProperty(plain, "isLastAttempt", { get });
+  return get === undefined ? plain : Object.defineProperty(plain, "isLastAttempt", { get, set: assignLastAttempt });
 }

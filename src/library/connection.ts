@@ -1,5 +1,6 @@
 // Builds the object that `connect` and `testPawl` return. The platform supplies the transport and the worker.
 
+import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import type { CreateReply } from "./batches.ts";
 import { JobChanges, type WireJob } from "./changes.ts";
@@ -36,6 +37,7 @@ type InOrder = <T>(job: unknown, key: JobKey | undefined, send: (id: string) => 
 
 /** A stack trace is costly, so after this many calls of `result()`, only a sample is checked. */
 const CHECKED_CALLS = 100;
+const MAY_NOT_END = "result() keeps waiting for an outbox row that was rolled back or refused; pass a timeout";
 const HOLDS_SLOT =
   "result() inside a handler keeps one of the `concurrency` slots, and can block the job that it waits for; use call() in a workflow";
 
@@ -125,7 +127,9 @@ function resultCall(link: ClusterLink, outcomes: OutcomeSource, life: Lifetime):
   return async (job, options = {}) => {
     life.checkOpen();
     if ((++resultCalls <= CHECKED_CALLS || resultCalls % CHECKED_CALLS === 0) && isInsideHandler()) link.warnOnce("result", HOLDS_SLOT);
-    return waitForResult(outcomes, referenceOf(job), options);
+    const reference = referenceOf(job);
+    if (parseOutboxReceipt(reference.receipt) && (options?.timeout ?? options?.signal) === undefined) link.warnOnce("row", MAY_NOT_END);
+    return waitForResult(outcomes, reference, options);
   };
 }
 

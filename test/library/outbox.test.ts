@@ -129,6 +129,16 @@ test("a returned builder that may have been executed gets only a warning", async
   assert.match(warnings.join("\n"), /^.*query builder.*$/);
 });
 
+test("waiting for a row without a limit gets one warning", async () => {
+  const { pawl, warnings } = new Scripted();
+  const row = await pawl.outbox(async () => undefined).enqueue(defineJob("note"));
+  const waits = [pawl.result(row.id), pawl.result(row, { timeout: "1s" }), pawl.result(row, { signal: new AbortController().signal })];
+  const early = warnings.length;
+  await Promise.allSettled([...waits, pawl.result(row), pawl.result(row), pawl.close()]);
+  assert.equal(early, 0);
+  assert.match(warnings.join("\n"), /^.*rolled back.*timeout$/);
+});
+
 test("a writer whose clock is ahead doesn't wait forever for a cancelled job", async () => {
   const { pawl, note } = await started();
   const { id } = await pawl.enqueue(note, "a", { in: "1h" });

@@ -140,6 +140,18 @@ class OutboxTest(unittest.TestCase):
         self.assertRaises(TimeoutError, jobs.result, job_id, timeout=0)
         self.assertRaisesRegex(pawl.Rejected, "not_found", jobs.status, job_id)
 
+    def test_waiting_for_a_row_without_a_limit_gets_one_warning(self):
+        jobs = pawl.Pawl(client, namespace="default")
+        job_id = jobs.outbox(self.cursor).enqueue(pawl.define_job("remind", input=int), 1)
+        jobs._wait = lambda *_: {"status": "completed"}
+        with self.assertLogs("pawl", "WARNING") as logs:
+            jobs.result(job_id, timeout=1)
+            jobs.result("another")
+            self.assertEqual(logs.output, [])
+            jobs.result(job_id)
+            jobs.result(job_id)
+        self.assertRegex("\n".join(logs.output), "^.*rolled back.*timeout$")
+
     def test_a_gateway_neither_drops_nor_refuses_a_row(self):
         for instructions in {}, {"if_exists": "keep"}, {"if_exists": "replace", "idempotency_key": "k"}, {"cancel": True}, None:
             self.cursor.execute("DELETE FROM pawl_outbox")

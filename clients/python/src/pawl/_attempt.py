@@ -185,8 +185,15 @@ class Attempt:
     @property
     def is_last_attempt(self) -> bool:
         """Whether the run fails for good if this attempt raises. A timeout or a lost worker can end it too, which only on_failure sees."""
+        if "is_last_attempt" in vars(self):
+            return cast(bool, vars(self)["is_last_attempt"])
         last = self._sent.get("last_attempt")
         return self._is_at_most_once or last == "always" or (last is not None and not (self._steps and self._steps.has_stored))
+
+    @is_last_attempt.setter
+    def is_last_attempt(self, value: bool) -> None:
+        # Programs that are older than this property may assign their own.
+        vars(self)["is_last_attempt"] = value
 
     @property
     def cancelled(self) -> bool:

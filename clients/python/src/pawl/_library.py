@@ -108,6 +108,7 @@ class Pawl:
     """What `connect` returns. Create one and share it: it is safe across threads and forks. Its calls block."""
 
     _has_warned_of_result = False
+    _has_warned_of_row = False
 
     def __init__(self, client: Client, *, namespace: str | None = None, around: Around | None = None) -> None:
         if namespace is not None and not re.fullmatch("(?!-)[a-z0-9-]{1,63}(?<!-)", namespace):
@@ -214,6 +215,9 @@ class Pawl:
         if not self._has_warned_of_result and is_inside_handler():
             self._has_warned_of_result = True
             log.warning("result() inside a handler keeps its slot, and can block the job that it waits for; use call() in a workflow")
+        if not self._has_warned_of_row and timeout is None and (receipt or "").startswith("outbox-"):
+            self._has_warned_of_row = True
+            log.warning("result() keeps waiting for an outbox row that was rolled back or refused; pass a timeout")
         value = result_of(job_id, self._wait(job_id, receipt, timeout, on_progress))
         return value if of is None else of.read_result(value)
 
