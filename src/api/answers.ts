@@ -420,6 +420,9 @@ export const cluster = Type.Object({
       })),
     }),
   ),
+  bodies_lost: Type.Optional(Type.Object({ jobs: count, from: instant, to: instant }, {
+    description: "Only after a forced removal: the finished jobs whose payloads and results no other reachable member has",
+  })),
 });
 
 export const signedIn = Type.Object({

@@ -20,14 +20,16 @@ import Type from "typebox";
 import type { Connections } from "../net/connections.ts";
 import { connectionMetrics } from "./http/client-connections.ts";
 import { clusterHealthRoutes } from "./routes/health.ts";
-import { backupQuery, bodyRoutes } from "./routes/bodies.ts";
+import { backupQuery, bodyRoutes, presentSpan } from "./routes/bodies.ts";
+import type { ForcedRemovals } from "./routes/forced-removal.ts";
 
 const BACKUP_TYPE = "application/octet-stream";
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 /** `metrics`: what the face adds of itself. */
 export function clusterRoutes(
-  backend: Backend, system: System, connections: Connections, metrics: () => string, openApi: (host: string) => Promise<object>,
+  backend: Backend, system: System, connections: Connections, removals: ForcedRemovals,
+  metrics: () => string, openApi: (host: string) => Promise<object>,
 ): readonly Route[] {
   return [
     route({
@@ -68,7 +70,7 @@ export function clusterRoutes(
     }),
     growRoute(backend),
     ...bodyRoutes(backend),
-    ...memberRoutes(backend, system),
+    ...memberRoutes(backend, system, removals),
     route({
       method: "GET", path: `${PREFIX}/cluster/backup`, permission: "cluster:backup", reach: "cluster",
       change: false, audit: "cluster.backup",
@@ -106,7 +108,7 @@ function growRoute(backend: Backend): Route {
   });
 }
 
-function memberRoutes(backend: Backend, system: System): readonly Route[] {
+function memberRoutes(backend: Backend, system: System, removals: ForcedRemovals): readonly Route[] {
   const members = `${PREFIX}/cluster/members`;
   const one = `${members}/{member_id}`;
   const admin = {
@@ -126,8 +128,9 @@ function memberRoutes(backend: Backend, system: System): readonly Route[] {
       handle: async ({ param, query, origin }) => {
         const id = param("member_id");
         const remove = (): Promise<void> => backend.cluster.change({ kind: "remove", id, force: query.force ?? false });
-        await (query.revoke === true ? revoked(backend, id, system, origin, remove) : remove());
-        return seen(backend, system, (cluster) => memberOf(cluster, id) === undefined);
+        const revoke = query.revoke === true ? (): Promise<void> => revoked(backend, id, system, origin, remove) : undefined;
+        const lost = await (query.force === true ? removals.remove(id, revoke) : (revoke ?? remove)());
+        return seen(backend, system, (cluster) => memberOf(cluster, id) === undefined, lost ? { bodies_lost: presentSpan(lost) } : {});
       },
     }),
     route({
@@ -161,9 +164,9 @@ function memberRoutes(backend: Backend, system: System): readonly Route[] {
 }
 
 /** (M1) */
-async function seen(backend: Backend, system: System, done: (cluster: ClusterView) => boolean): Promise<Result> {
+async function seen(backend: Backend, system: System, done: (cluster: ClusterView) => boolean, more: object = {}): Promise<Result> {
   const { answer, headers } = await read(backend, "itself", { kind: "cluster" }, "stale");
-  return { status: done(answer.cluster) ? 200 : 202, body: presentCluster(answer.cluster, system.wallMs()), headers };
+  return { status: done(answer.cluster) ? 200 : 202, body: { ...presentCluster(answer.cluster, system.wallMs()), ...more }, headers };
 }
 
 function memberOf(cluster: ClusterView, id: string): MemberView | undefined {

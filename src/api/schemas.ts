@@ -255,7 +255,10 @@ export const transfer = input({ to: optional(memberId) });
 const force = optional(Type.Boolean({ description: "Proceed even if the cluster would tolerate fewer failures" }));
 export const demoteQuery = input({ force });
 export const removeQuery = input({
-  force, revoke: optional(Type.Boolean({ description: "Permanently revoke its current certificates" })),
+  force: optional(Type.Boolean({
+    description: "Proceed even if the cluster would tolerate fewer failures, or lose bodies. It still waits for a copy in progress",
+  })),
+  revoke: optional(Type.Boolean({ description: "Permanently revoke its current certificates" })),
 });
 
 const executionStatusWords = ["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const;

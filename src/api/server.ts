@@ -36,6 +36,7 @@ import { alertRoutes } from "./routes/alerts.ts";
 import { applyRoutes } from "./apply/routes.ts";
 import { deadLetterRoutes } from "./routes/dead-letters.ts";
 import { jobRoutes } from "./jobs.ts";
+import { ForcedRemovals, removalCluster } from "./routes/forced-removal.ts";
 import { FollowedOutputs } from "./routes/follow-output.ts";
 import { insight } from "./routes/stats.ts";
 import { parseBody } from "./json.ts";
@@ -115,7 +116,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const document = new ApiDocument(backend.memberApi(), access);
   const looking = insight(backend, system);
   const followed = new FollowedOutputs(backend, system);
-  const pages = options.dashboard === true ? dashboardRoutes(backend.inbox !== undefined) : [];
+  const removals = new ForcedRemovals(removalCluster(backend), system, warn);
   const shared = new SharedAnswers(system);
   const scheme = options.tls === undefined ? "http" : "https";
   const rows: readonly Route[] = [
@@ -148,13 +149,13 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...backupScheduleRoutes(backend, system),
     ...workerRoutes(backend),
     ...taking.routes,
-    ...clusterRoutes(backend, system, connections, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
+    ...clusterRoutes(backend, system, connections, removals, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
   ];
   const routes = rows.map((row) => shared.of(recorded(discreet(row), backend, system, warn)));
   guard(app, access, backend);
   answerFailures(app, routes, system);
-  app.addHook("preClose", async () => [streams, looking, followed, access, workers, taking, results].forEach((each) => each?.close()));
-  mount(app, [...routes, ...pages], access);
+  closeWith(app, [streams, looking, followed, access, workers, taking, results, removals]);
+  mount(app, [...routes, ...(options.dashboard === true ? dashboardRoutes(backend.inbox !== undefined) : [])], access);
   await app.ready();
   return {
     listen: async () => {
@@ -168,6 +169,10 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     inject: (request) => app.inject(request),
     routes,
   };
+}
+
+function closeWith(app: FastifyInstance, parts: readonly ({ close(): unknown } | undefined)[]): void {
+  app.addHook("preClose", async () => parts.forEach((each) => each?.close()));
 }
 
 function alone(token: string): () => readonly string[] {

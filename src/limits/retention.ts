@@ -45,6 +45,8 @@ export const retentionLimits = {
   /** How often the leader asks which bodies the members lack: while nobody lacks any, and otherwise. */
   holdingsCalmMs: 10_000,
   holdingsAskMs: 1_000,
+  /** A forced removal goes ahead once no member has gained a body for this long: several checkpoints, but less than a client's retries. */
+  removalStallMs: 40_000,
 
   /** A log entry with this many items or bytes means the cluster is busy. Archiving then pauses for `archiveCalmMs`. */
   archiveBusyItems: 192,

@@ -107,6 +107,14 @@ test("a removal waits while the others copy a member's bodies, and only force go
   }
 });
 
+test("a forced removal says what is lost", async (t) => {
+  const lost = { jobs: 548, from: "2027-01-03T00:00:00.000Z", to: "2027-01-04T00:00:00.000Z" };
+  const removal = { "DELETE /api/v1/cluster/members/c": { body: { ...before, bodies_lost: lost } } };
+  const { env } = await fakeServer(t, { ...removal, "GET /api/v1/cluster": { body: voting } });
+  const { stdout } = await ranWith(["cluster", "remove", "c", "--force"], { env });
+  assert.match(stdout, /^lost the payloads and results of 548 jobs that finished on 2027-01-03;/);
+});
+
 test("refusals keep their exit codes", async (t) => {
   const refused = (code: string): Canned => ({ status: 409, body: { code, detail: "because", outcome: "rejected" } });
   const cases = [

@@ -64,6 +64,16 @@ export const bodies: readonly Mutant[] = [
     find: "if (why === undefined) return this.propose(waiting, target);",
     put: 'if (why !== "") return this.propose(waiting, target);',
   }),
+  mutant("H34i", "a forced removal doesn't wait for a copy in progress", plays, {
+    file: "src/api/routes/forced-removal.ts",
+    find: "gainedAtMs >= limits.removalStallMs",
+    put: "gainedAtMs >= 0",
+  }),
+  mutant("H34i", "each retry of a forced removal waits anew", "test/api/forced-removal.test.ts", {
+    file: "src/api/routes/forced-removal.ts",
+    find: "this.waits.get(id) ?? ",
+    put: "",
+  }),
   mutant("H34h", "a member counts as a copy before its checkpoint", storageTest, {
     file: store,
     find: "    this.fetchedBytes += frame.length;\n",

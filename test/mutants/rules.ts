@@ -41,7 +41,7 @@ export const timelines: readonly string[] = [
   ...lettered("H31", "f"),
   ...lettered("H32", "d"),
   ...lettered("H33", "e"),
-  ...lettered("H34", "h"),
+  ...lettered("H34", "i"),
   ...lettered("H35", "h"),
   ...lettered("H36", "g"),
   ...lettered("H37", "e"),

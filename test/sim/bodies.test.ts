@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ForcedRemovals } from "../../src/api/routes/forced-removal.ts";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { sizeOf } from "../../src/base/ranges.ts";
@@ -17,6 +18,7 @@ import { seeds } from "../support/seeds.ts";
 import { bodiesAgree } from "./bodies.ts";
 import { capacity, ROOM_MIN, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
+import { Process } from "./world.ts";
 
 const JOBS = 30;
 
@@ -49,15 +51,19 @@ function partsOf({ assembled }: SimNode): Assembled {
   return assembled;
 }
 
-/** Returns "done", or the message of the refusal. */
-async function change(simulation: Simulation, node: SimNode, request: MembershipRequest): Promise<string> {
+function submit(simulation: Simulation, node: SimNode, request: MembershipRequest, answer: (refusal?: PawlError) => void): void {
   const asked = { request, beganMs: simulation.world.nowMs, outcome: "waiting" as "waiting" | "done" | "rejected", index: 0 };
-  let told = "";
   simulation.judge.memberships.ask(asked);
   partsOf(node).replica.submit({ kind: "membership", request } satisfies Order, undefined, 0, (outcome) => {
-    told = outcome instanceof PawlError ? outcome.message : "done";
+    answer(outcome instanceof PawlError ? outcome : undefined);
     Object.assign(asked, outcome instanceof PawlError ? { outcome: "rejected" } : { outcome: "done", index: outcome.index });
   });
+}
+
+/** Returns "done", or the message of the refusal. */
+async function change(simulation: Simulation, node: SimNode, request: MembershipRequest): Promise<string> {
+  let told = "";
+  submit(simulation, node, request, (refusal) => (told = refusal?.message ?? "done"));
   while (told === "") await simulation.until(simulation.world.nowMs + 100);
   return told;
 }
@@ -136,6 +142,60 @@ test("H34b: bodies that left with a member are named as lost, and stay missing u
   const { answer } = await listed;
   assert.deepEqual(answer.kind === "jobs" && [answer.page.items.length, answer.page.items[0]?.removal], [JOBS, "lost"]);
   await agree(simulation, joined);
+});
+
+/** Returns a function that asks this node's API for a forced removal. Each answer adds the number of lost bodies to `answers`. */
+function forcing(simulation: Simulation, node: SimNode, answers: number[]): (id: string) => void {
+  const { world } = simulation;
+  const system = world.systemOf(
+    new Process(0, world.nowMs),
+    () => 0,
+    () => world.random(),
+  );
+  const cluster = {
+    holders: () => partsOf(node).replica.bodies.holdings.view(),
+    member: async () => ({ healthy: true }),
+    remove: (id: string) =>
+      new Promise<void>((resolve, reject) => {
+        submit(simulation, node, { kind: "remove", id, force: true }, (refusal) => (refusal ? reject(refusal) : resolve()));
+      }),
+  };
+  const removals = new ForcedRemovals(cluster, system, () => undefined);
+  return (id) => void removals.remove(id).then((lost) => answers.push(lost?.jobs ?? 0));
+}
+
+/** Passes time in small steps, between which promises settle. */
+async function pass(simulation: Simulation, forMs: number): Promise<void> {
+  for (let passedMs = 0; passedMs < forMs; passedMs += 100) await simulation.until(simulation.world.nowMs + 100);
+}
+
+test("H34i: a forced removal waits for the copy, across a change of leader", async () => {
+  const { simulation, old, joined, allow } = await joinedWithoutBodies(43);
+  const answers: number[] = [];
+  forcing(simulation, joined, answers)(old.id);
+  await pass(simulation, 2_000);
+  assert.equal(answers.length, 0);
+  partsOf(old).replica.submit({ kind: "transfer", to: joined.id }, undefined, 0, () => undefined);
+  await pass(simulation, 3_000);
+  assert.equal(partsOf(joined).replica.raft.status().role, "leader");
+  forcing(simulation, joined, answers)(old.id);
+  allow();
+  await pass(simulation, limits.checkpointMaxMs + 8_000);
+  assert.deepEqual([answers, simulation.members.voters, problems(joined)], [[0, 0], [joined.id], []]);
+  await agree(simulation, joined);
+});
+
+test("H34i: a stalled copy ends the wait before a client runs out of retries, and the answer counts the loss", async () => {
+  const { simulation, old, joined } = await joinedWithoutBodies(44);
+  const answers: number[] = [];
+  const force = forcing(simulation, joined, answers);
+  for (let tries = 1; tries < limits.clientTriesMax; tries++) {
+    assert.equal(answers.length, 0);
+    force(old.id);
+    await pass(simulation, limits.clientTimeoutMs);
+  }
+  const missing = sizeOf(partsOf(joined).history.bodies.missing());
+  assert.deepEqual([answers, simulation.members.voters], [[missing, missing, missing], [joined.id]]);
 });
 
 /** Until the storm ends, any node is asked for a one-off job a few times a second. */

@@ -71,6 +71,6 @@ function presentHolders({ members, scarce, lost, givenUp }: HoldersView): BodyHo
   };
 }
 
-function presentSpan(span: JobSpan | undefined): BodySpan | null {
+export function presentSpan(span: JobSpan | undefined): BodySpan | null {
   return span === undefined ? null : { jobs: span.jobs, from: formatInstant(span.fromMs), to: formatInstant(span.toMs) };
 }

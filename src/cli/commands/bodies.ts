@@ -5,16 +5,13 @@ import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { formatCount } from "../../base/values.ts";
 import type { Client } from "../../client/index.ts";
-import { spanText } from "../../jobs/health/holders-view.ts";
+import { CopyProgress, spanText } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { BodyHolders, BodySpan } from "../../protocol/bodies.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 
 type Holders = BodyHolders["members"];
-
-/** A member that doesn't answer counts as lacking more than any that does. */
-const SILENT_MISSING = 2 ** 46;
 
 export function addBodies(cluster: Command, context: Context): void {
   cluster
@@ -45,7 +42,7 @@ async function giveUp(options: GlobalOptions, context: Context): Promise<void> {
   context.out.line(answer.given_up === null ? "no bodies are lost" : `gave up the bodies of ${inWords(answer.given_up)}`);
 }
 
-function inWords({ jobs, from, to }: BodySpan): string {
+export function inWords({ jobs, from, to }: BodySpan): string {
   return spanText({ jobs, fromMs: Date.parse(from), toMs: Date.parse(to) });
 }
 
@@ -56,7 +53,10 @@ export async function untilSpared(client: Client, id: string, context: Pick<Cont
   throw new PawlError("not_ready", `without ${id}, too few members would have the payloads and results of some finished jobs; ${next}`);
 }
 
-/** Before a forced removal: waits while the others are copying this member's bodies, but never refuses. */
+/**
+ * Before a forced removal: waits while the others are copying this member's bodies, but never refuses. Members of 0.5.0 don't wait by
+ * themselves, and on newer ones a long copy would outlast the request.
+ */
 export async function whileCopying(client: Client, id: string, context: Pick<Context, "io">): Promise<void> {
   const isCopied = (members: Holders): boolean =>
     isNeeded(members, id) && members.some((member) => member.id !== id && (member.missing ?? 0) > 0);
@@ -71,14 +71,13 @@ function isNeeded(members: Holders, id: string): boolean {
 
 /** Returns false if the members stop gaining first. */
 async function waitWhile(holds: (members: Holders) => boolean, client: Client, { io }: Pick<Context, "io">): Promise<boolean> {
-  let fewest = Number.POSITIVE_INFINITY;
+  const progress = new CopyProgress();
   for (let stalledMs = 0; stalledMs < limits.memberWaitMs; stalledMs += limits.holdingsAskMs) {
     // Earlier releases have no such route, and keep all bodies in the state.
     const { members = [] } = (await client.cluster.bodies().catch(ignoreErrors("not_found"))) ?? {};
     if (!holds(members)) return true;
-    if (fewest === Number.POSITIVE_INFINITY) io.stderr.write("waiting for the other members to copy the bodies of finished jobs\n");
-    const missing = members.reduce((sum, member) => sum + (member.missing ?? SILENT_MISSING), 0);
-    if (missing < fewest) [fewest, stalledMs] = [missing, 0];
+    if (stalledMs === 0) io.stderr.write("waiting for the other members to copy the bodies of finished jobs\n");
+    if (progress.hasGained(members)) stalledMs = 0;
     await new Promise<void>((resolve) => io.system.after(limits.holdingsAskMs, resolve));
   }
   return false;

@@ -9,7 +9,7 @@ import type { Client, Cluster, ClusterMember } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { readClusterNotes } from "../devfile.ts";
-import { untilSpared, whileCopying } from "./bodies.ts";
+import { inWords, untilSpared, whileCopying } from "./bodies.ts";
 
 type Waits = { readonly wait: boolean };
 type AddOptions = GlobalOptions & Waits & { readonly peer: string; readonly api: string; readonly learner?: boolean };
@@ -107,11 +107,13 @@ async function change(wanted: Wanted, options: GlobalOptions & Waits, context: C
   const client = context.connect(options);
   const { out } = context;
   let cluster = await wanted.ask(client);
+  const lost = cluster.bodies_lost;
+  if (lost && !options.json) out.line(`lost the payloads and results of ${inWords(lost)}; see \`pawl cluster bodies\``);
   if (options.wait && !wanted.holds(cluster)) {
     if (wanted.meanwhile !== undefined && !options.json) out.line(wanted.meanwhile);
     cluster = await until(wanted, client, context);
   }
-  if (options.json) return out.json(cluster);
+  if (options.json) return out.json({ ...cluster, ...(lost && { bodies_lost: lost }) });
   if (wanted.holds(cluster)) out.line(wanted.done(cluster));
   else out.line("accepted; check its progress with `pawl cluster status`");
 }

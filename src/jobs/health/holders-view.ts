@@ -8,9 +8,18 @@ import { formatCount } from "../../base/values.ts";
 /** Some finished jobs, which ended in [fromMs, toMs). */
 export type JobSpan = { readonly jobs: number; readonly fromMs: number; readonly toMs: number };
 
+type Holder = {
+  readonly id: string;
+  /** Undefined for a member that didn't answer. */
+  readonly missing: number | undefined;
+  /** The others can't do without its bodies yet. */
+  readonly isNeeded: boolean;
+  /** What it may have, and all the others that answered lack. */
+  readonly sole?: JobSpan;
+};
+
 export type HoldersView = {
-  /** `missing` is undefined for a member that didn't answer. `isNeeded` says that the others can't do without its bodies yet. */
-  readonly members: readonly { readonly id: string; readonly missing: number | undefined; readonly isNeeded: boolean }[];
+  readonly members: readonly Holder[];
   /** What a member lacks, and fewer than a majority have. */
   readonly scarce: JobSpan | undefined;
   /** What no member has. Undefined unless every member has answered. */
@@ -22,4 +31,22 @@ export type HoldersView = {
 export function spanText({ jobs, fromMs, toMs }: JobSpan): string {
   const [first, last] = [fromMs, toMs - DAY_MS].map((atMs) => formatInstant(atMs).slice(0, 10));
   return `${formatCount(jobs)} ${jobs === 1 ? "job" : "jobs"} that finished ${first === last ? `on ${first}` : `from ${first} to ${last}`}`;
+}
+
+/** Whether the others still have bodies to fetch from this member. They may be too busy to say so. */
+export function isBeingCopied({ members }: HoldersView, id: string): boolean {
+  const source = members.find((member) => member.id === id);
+  return source?.isNeeded === true && members.some((other) => other !== source && (source.sole !== undefined || (other.missing ?? 0) > 0));
+}
+
+/** Follows each member apart, so that one that falls silent doesn't hide the progress of the others. */
+export class CopyProgress {
+  private readonly fewest = new Map<string, number>();
+
+  /** Whether a member lacks fewer bodies than in all earlier calls. */
+  hasGained(members: readonly { readonly id: string; readonly missing: number | null | undefined }[]): boolean {
+    const gainers = members.filter(({ id, missing }) => (missing ?? Infinity) < (this.fewest.get(id) ?? Infinity));
+    for (const { id, missing } of gainers) this.fewest.set(id, missing ?? Infinity);
+    return gainers.length > 0;
+  }
 }

@@ -50,7 +50,10 @@ export function holdersView(state: State, reports: HolderReports): HoldersView {
   const all = state.segments.named();
   const members = reports.members.map((id) => {
     const holes = reports.missing.get(id);
-    return { id, missing: holes && sizeOf(intersection(all, holes)), isNeeded: neededOf(state, reports, id) !== undefined };
+    const isNeeded = neededOf(state, reports, id) !== undefined;
+    // Without voters, a majority is one copy.
+    const sole = neededOf(state, { ...reports, voters: [] }, id);
+    return { id, missing: holes && sizeOf(intersection(all, holes)), isNeeded, ...(sole && { sole }) };
   });
   return {
     members,

@@ -840,7 +840,14 @@ class Member(_MemberRequired, _MemberOptional):
     pass
 
 
-class Cluster(TypedDict):
+ClusterBodiesLost = TypedDict("ClusterBodiesLost", {
+    "jobs": int,
+    "from": str,
+    "to": str,
+})
+
+
+class _ClusterRequired(TypedDict):
     cluster_id: str
     name: str
     term: int
@@ -850,6 +857,14 @@ class Cluster(TypedDict):
     jobs_max: int
     paused: Optional[ExecutionPutAside]
     members: list[Member]
+
+
+class _ClusterOptional(TypedDict, total=False):
+    bodies_lost: ClusterBodiesLost
+
+
+class Cluster(_ClusterRequired, _ClusterOptional):
+    pass
 
 
 class _NewMemberRequired(TypedDict):
@@ -2505,23 +2520,16 @@ class ClusterBodiesResponseMembersItem(TypedDict):
     needed: bool
 
 
-ClusterBodiesResponseScarce = TypedDict("ClusterBodiesResponseScarce", {
-    "jobs": int,
-    "from": str,
-    "to": str,
-})
-
-
 class ClusterBodiesResponse(TypedDict):
     members: list[ClusterBodiesResponseMembersItem]
-    scarce: Optional[ClusterBodiesResponseScarce]
-    lost: Optional[ClusterBodiesResponseScarce]
-    given_up: Optional[ClusterBodiesResponseScarce]
+    scarce: Optional[ClusterBodiesLost]
+    lost: Optional[ClusterBodiesLost]
+    given_up: Optional[ClusterBodiesLost]
 
 
 class ClusterBodiesGiveUpResponse(TypedDict):
     status: Literal["changed"]
-    given_up: Optional[ClusterBodiesResponseScarce]
+    given_up: Optional[ClusterBodiesLost]
 
 
 _ClusterHealthResponseProblemsItemRequired = TypedDict("_ClusterHealthResponseProblemsItemRequired", {

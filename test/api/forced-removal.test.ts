@@ -1,0 +1,97 @@
+// When the API lets a forced removal go ahead (H34i). test/sim/bodies.test.ts has it with real copies.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DAY_MS } from "../../src/base/duration.ts";
+import { PawlError } from "../../src/base/errors.ts";
+import { limits } from "../../src/limits.ts";
+import { fakeCluster } from "./fakebackend.ts";
+import { ask, face } from "./harness.ts";
+
+const STALL_SECONDS = limits.removalStallMs / 1_000;
+
+/** n1 still lacks bodies that only `id` has. The fake cluster has a link to n2, and none to n9. */
+async function copyingFrom(id: string) {
+  const { api, backend, system } = await face();
+  const copy = { missing: 100, isSilent: false, isGone: false };
+  const query = backend.query.bind(backend);
+  backend.query = async (asked, consistency) => {
+    const answered = await query(asked, consistency);
+    if (asked.kind === "cluster" && copy.isGone)
+      return { ...answered, answer: { kind: "cluster", cluster: { ...fakeCluster, members: [] } } };
+    if (asked.kind !== "bodies") return answered;
+    const isNeeded = copy.missing > 0;
+    const members = [
+      { id: "n1", missing: copy.isSilent ? undefined : copy.missing, isNeeded: false },
+      { id, missing: 0, isNeeded, ...(isNeeded && { sole: { jobs: copy.missing, fromMs: 0, toMs: DAY_MS } }) },
+    ];
+    return { ...answered, answer: { kind: "bodies", holders: { members, scarce: undefined, lost: undefined, givenUp: undefined } } };
+  };
+  const force = async (more = "") => (await ask(api, "DELETE", `/api/v1/cluster/members/${id}?force=true${more}`)).json();
+  const nextTurn = (): Promise<void> => new Promise((resolve) => system.soon(resolve));
+  const pass = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second++) {
+      await nextTurn();
+      system.advance(1_000);
+    }
+  };
+  /** Resolves once the request has reached its wait. */
+  const begin = async () => {
+    const before = backend.queries.length;
+    const answer = force();
+    while (backend.queries.length === before) await nextTurn();
+    return { answer };
+  };
+  return { api, backend, copy, force, pass, begin };
+}
+
+test("it waits for as long as the copy gains, through silence and an election", async () => {
+  const { backend, copy, pass, begin } = await copyingFrom("n2");
+  copy.isSilent = true;
+  const { answer } = await begin();
+  await pass(5);
+  backend.failure = new PawlError("no_quorum", "no leader");
+  await pass(5);
+  [backend.failure, copy.isSilent] = [undefined, false];
+  for (; copy.missing > 0; copy.missing -= 25) await pass(STALL_SECONDS - 2);
+  assert.equal(backend.membership.length, 0);
+  await pass(2);
+  assert.deepEqual([(await answer).bodies_lost, backend.membership], [undefined, [{ kind: "remove", id: "n2", force: true }]]);
+});
+
+test("a retry joins the wait, and learns what a stalled copy has lost", async () => {
+  const { backend, pass, begin } = await copyingFrom("n2");
+  await begin();
+  await pass(15);
+  const { answer } = await begin();
+  await pass(STALL_SECONDS + 2);
+  assert.deepEqual((await answer).bodies_lost, { jobs: 100, from: "1970-01-01T00:00:00.000Z", to: "1970-01-02T00:00:00.000Z" });
+  assert.equal(backend.membership.length, 1);
+});
+
+test("it succeeds if the member is gone, although the leader's answer was lost", async () => {
+  const { backend, copy, pass, begin } = await copyingFrom("n2");
+  const { answer } = await begin();
+  await pass(1);
+  Object.assign(backend.cluster, { change: () => Promise.reject(new PawlError("timeout", "cut off", { outcome: "unknown" })) });
+  Object.assign(copy, { missing: 0, isGone: true });
+  await pass(STALL_SECONDS);
+  assert.deepEqual((await answer).members, []);
+});
+
+test("dead and revoked members go at once", async () => {
+  assert.equal((await (await copyingFrom("n9")).force()).bodies_lost.jobs, 100);
+  assert.equal((await (await copyingFrom("n2")).force("&revoke=true")).bodies_lost.jobs, 100);
+});
+
+test("a long outage or a stop ends the wait without a removal", async () => {
+  const { api, backend, pass, begin } = await copyingFrom("n2");
+  const first = await begin();
+  await pass(1);
+  backend.failure = new PawlError("no_quorum", "no leader");
+  await pass(STALL_SECONDS);
+  backend.failure = undefined;
+  const second = await begin();
+  await api.close();
+  assert.deepEqual([(await first.answer).code, (await second.answer).code, backend.membership], ["no_quorum", "unavailable", []]);
+});
