@@ -24,6 +24,9 @@ const keywords = new Set(
   ).split(" "),
 );
 
+/** A shape is named after its first use. These have gained an earlier one, and keep the name that they were released with. */
+const releasedNames: Readonly<Record<string, string>> = { ClusterBodiesLost: "ClusterBodiesResponseScarce" };
+
 export function identifier(name: string): string {
   const plain = name.replaceAll(/\W/g, "_");
   return keywords.has(plain) ? `${plain}_` : plain;
@@ -66,7 +69,7 @@ export class PythonTypes {
     if (typeof schema.type === "object") return union(schema.type.map((type) => this.of({ ...schema, type }, name)));
     if (schema.type === "array") return `list[${this.of(schema.items ?? {}, `${name}Item`)}]`;
     if (schema.type !== "object") return scalars[schema.type ?? ""] ?? "Any";
-    if (Object.keys(schema.properties ?? {}).length > 0) return this.object(schema, name);
+    if (Object.keys(schema.properties ?? {}).length > 0) return this.object(schema, releasedNames[name] ?? name);
     const values = typeof schema.additionalProperties === "object" ? schema.additionalProperties : {};
     return `dict[str, ${this.of(values, `${name}Value`)}]`;
   }

@@ -840,7 +840,7 @@ class Member(_MemberRequired, _MemberOptional):
     pass
 
 
-ClusterBodiesLost = TypedDict("ClusterBodiesLost", {
+ClusterBodiesResponseScarce = TypedDict("ClusterBodiesResponseScarce", {
     "jobs": int,
     "from": str,
     "to": str,
@@ -860,7 +860,7 @@ class _ClusterRequired(TypedDict):
 
 
 class _ClusterOptional(TypedDict, total=False):
-    bodies_lost: ClusterBodiesLost
+    bodies_lost: ClusterBodiesResponseScarce
 
 
 class Cluster(_ClusterRequired, _ClusterOptional):
@@ -2522,14 +2522,14 @@ class ClusterBodiesResponseMembersItem(TypedDict):
 
 class ClusterBodiesResponse(TypedDict):
     members: list[ClusterBodiesResponseMembersItem]
-    scarce: Optional[ClusterBodiesLost]
-    lost: Optional[ClusterBodiesLost]
-    given_up: Optional[ClusterBodiesLost]
+    scarce: Optional[ClusterBodiesResponseScarce]
+    lost: Optional[ClusterBodiesResponseScarce]
+    given_up: Optional[ClusterBodiesResponseScarce]
 
 
 class ClusterBodiesGiveUpResponse(TypedDict):
     status: Literal["changed"]
-    given_up: Optional[ClusterBodiesLost]
+    given_up: Optional[ClusterBodiesResponseScarce]
 
 
 _ClusterHealthResponseProblemsItemRequired = TypedDict("_ClusterHealthResponseProblemsItemRequired", {
