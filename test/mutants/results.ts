@@ -7,6 +7,11 @@ const file = "src/cluster/answers/results/outcome.ts";
 
 export const results: readonly Mutant[] = [
   mutant("H28h", "a replaced run answers a receipt", killer, { file, find: "if (!wasReplaced(record)) visit", put: "visit" }),
+  mutant("H28h", "an outbox row that was sent before the upgrade looks unsent", "test/cluster/outbox-rows.test.ts", {
+    file: "src/cluster/answers/results/outbox-rows.ts",
+    find: "writtenAtMs >= Number(",
+    put: "writtenAtMs >= -Number(",
+  }),
   mutant("H28h", "a new job answers an old receipt", killer, { file, find: "job.definition.uid > receipt.index", put: "false" }),
   mutant("H28h", "a later run stands in for an expired one", killer, {
     file,

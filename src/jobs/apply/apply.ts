@@ -35,6 +35,7 @@ import { archiveFinished } from "../tables/endedrows.ts";
 import { storeGoneWorker } from "../tables/gone-workers.ts";
 import { keysAreFull, rememberKey, seenKey, turnKeys } from "../tables/keys.ts";
 import { roomOf, SHARED_ROOM } from "../tables/setting-room.ts";
+import { settingNames } from "../tables/settings.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -180,6 +181,7 @@ function applyRaiseVersion(state: State, to: number): void {
     for (const row of state.nodes.rows) storeGoneWorker(state, row);
   }
   if (from < 3 && to >= 3) recoverMessages(state);
+  if (from === 4 && to >= 6) state.settings.put(settingNames.sharedKeysSince, String(state.clockMs));
   if (!supports(from, "lifeCycleRules") && supports(to, "lifeCycleRules")) cancelDeletedRetries(state);
 }
 

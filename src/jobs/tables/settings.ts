@@ -42,6 +42,8 @@ export const settingNames = {
   lostRuns: "lost-runs",
   /** Set when a restored cluster is paused after being active, to tell this pause from the pause that follows a restore (lineage.ts). */
   activeBranch: "active-branch",
+  /** When an upgrade from state version 4 began to store the keys of outbox rows for all callers (outbox-rows.ts). */
+  sharedKeysSince: "shared-keys-since",
   /** The outcome of scheduled backups (backups.ts). */
   backup: "backup",
 } as const;
