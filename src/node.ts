@@ -3,6 +3,7 @@
 // (N1) Nothing is changed before the data directory is held, nothing started before it is claimed, and nothing is left running when
 //      start fails.
 // (N2) Stopping hands leadership over, lets running work finish for a bounded time while its results still reach the log, then flushes.
+//      The node serves until then, and for as long as the runs of other nodes need its vote (H7).
 // (N3) A node that finds its data damaged while it runs notes it, durably: it may not show again at the next start.
 
 import { dirname, join } from "node:path";
@@ -158,7 +159,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     const local = embeddedAccess(api, admin.own);
     const running = api;
     const end = async (how: "in_order" | "at_once"): Promise<void> => {
-      await stopNode(how, running, link, runner, watches, logger, config.worker.graceMs);
+      await stopNode(how, running, link, runner, watches, logger, config.worker.graceMs, system);
       await files?.stop();
       await hold.release();
       await logOutput.close(system);
@@ -283,13 +284,16 @@ async function openApi(
 
 async function stopNode(
   how: "in_order" | "at_once", api: Api, link: CoreLink, runner: Runner, watches: readonly { stop(): void }[], logger: Logger,
-  graceMs: number,
+  graceMs: number, system: System,
 ): Promise<void> {
   if (how === "in_order") {
     logger.info("stopping: handing over leadership, letting running work finish");
-    link.leave();
+    const graceEndMs = system.monotonicMs() + graceMs;
+    link.drain();
     await runner.drain(graceMs);
     await runner.giveBack();
+    await link.stayWhileNeeded(graceEndMs - system.monotonicMs());
+    link.leave();
   }
   await runner.close();
   // Only the end of the process keeps it from running beside its own retry.

@@ -24,6 +24,7 @@ import { Backups } from "./snapshots/backups.ts";
 import { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import { passBeat, reaching, RemoteLogs, takeBeat, sendToOthers } from "./answers/remotework.ts";
 import { clusterView } from "./members/clusterview.ts";
+import { stayWhileNeeded } from "./members/departure.ts";
 import { FaceFeed } from "./members/facefeed.ts";
 import { peersOf, Whereabouts } from "./members/addressbook.ts";
 import { keepSweepingKeys } from "./upkeep/keysweep.ts";
@@ -365,6 +366,8 @@ export class Host {
         return this.withdraw?.(message.types);
       case "hand_over":
         return this.assembled?.replica.leave();
+      case "stay":
+        return void this.stay(message.id, message.graceLeftMs);
       case "stop":
         return void this.stop();
     }
@@ -505,6 +508,12 @@ export class Host {
   snapshotRoom(): void {
     this.assembled?.replica.snapshots.sender.room();
     this.assembled?.replica.wake();
+  }
+
+  private async stay(id: number, graceLeftMs: number): Promise<void> {
+    const { system, waits } = this;
+    await stayWhileNeeded({ system, replica: () => this.assembled?.replica, askLeader: () => waits.forTeams() }, graceLeftMs);
+    this.parts.post({ kind: "cluster_changed", id });
   }
 
   /** Lets somebody else take over, and the results of this node reach the log, for a bounded time; then flushes and ends. */

@@ -89,6 +89,8 @@ export type FaceToCore =
   | { readonly kind: "backup_end"; readonly id: number }
   | { readonly kind: "output_erased"; readonly left: OutputLeft }
   | { readonly kind: "hand_over" }
+  /** Answered by "cluster_changed", when no run needs this stopping member any more. */
+  | { readonly kind: "stay"; readonly id: number; readonly graceLeftMs: number }
   /** The job types that this node can't run right now. */
   | { readonly kind: "withdrawn"; readonly types: readonly string[] }
   /** Whether somebody waits for "events". */

@@ -162,6 +162,10 @@ export function shellUserOf(given: ConfigSources): string | undefined {
   return settingOf<boolean>(sources, keys.shellEnabled)?.value === true ? settingOf<string>(sources, keys.shellUser)?.value : undefined;
 }
 
+export function graceSecondsOf(given: ConfigSources): number | undefined {
+  return settingOf<number>(sourcesOf(given), keys.graceSeconds)?.value;
+}
+
 function sourcesOf({ file, flags, env }: ConfigSources): Sources {
   const toml = file === undefined ? undefined : readToml(file);
   if (toml) checkShape(toml);

@@ -83,6 +83,8 @@ function usableUntilMs({ beatAtMs, gate }: Lease): number {
 export class LeaderDesk {
   /** Whether a worker that is no member has sent results since the last ones were taken. */
   hasWorkerResults = false;
+  /** False on a stopping leader, which load balancers no longer let workers reach (H7). */
+  expiresLeases = true;
   private readonly state: State;
   private readonly io: DeskIo;
   private readonly counts: ResultCounts;
@@ -171,7 +173,7 @@ export class LeaderDesk {
     if (this.earlyCount > 0) this.takeEarly(nowMs);
     if (nowMs - this.lastTickMs > USUAL_GAP_MS) this.excusePause(nowMs);
     this.lastTickMs = nowMs;
-    this.lookForSilent(nowMs);
+    if (this.expiresLeases) this.lookForSilent(nowMs);
     if (this.state.pods.rows.size > 0) this.adopt(nowMs);
     for (const [session, asked] of this.reconciling) {
       const { gate } = this.leases.get(session) ?? {};

@@ -20,6 +20,8 @@ export const serviceLimits = {
   deployOutputMaxChars: 4_000_000,
   /** After its grace period, a worker service gets this much extra time to kill its remaining runs and report them. */
   workerStopMs: 25_000,
+  /** The same for a member, which also writes a checkpoint. */
+  memberStopMs: 35_000,
   /**
    * The lifetime of automatically issued certificates, such as those from `pawl cluster prepare`. They are due for renewal halfway through
    * their lifetime.

@@ -23,6 +23,8 @@ export class Deadlines {
   readonly timeouts = new ResultWriter();
   /** Whether any deadlines were skipped and must be scanned again. */
   werePassed = false;
+  /** False on a stopping leader, which a worker may be unable to reach with its result. */
+  areEnforced = true;
   private areRead = false;
   private readonly state: State;
   private readonly items: DeadlineItems;
@@ -57,7 +59,7 @@ export class Deadlines {
       const stopMs = this.state.pods.isBound(live.sequence[slot] as number) ? limits.podStopMs : 0;
       const overrunMs = this.mayOverrun(slot, spec) ? limits.overrunGraceMs - limits.timeoutGraceMs : 0;
       const isNewLeader = monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs + overrunMs;
-      if (isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs) {
+      if (!this.areEnforced || isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs) {
         this.werePassed = true;
         continue;
       }

@@ -65,7 +65,7 @@ export class Planner {
   private readonly reserved = new Reserved();
   readonly pools = new Pools(this.reserved);
   private readonly claims: Claims;
-  private readonly deadlines: Deadlines;
+  readonly deadlines: Deadlines;
   /** The run in question: its line, and since when it has waited. */
   private asking: RunLine | undefined;
   private sinceMs = 0;

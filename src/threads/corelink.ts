@@ -101,6 +101,7 @@ export class CoreLink {
   private isOpen = false;
   private wasReady = false;
   private ended = false;
+  private draining = false;
   private stopping = false;
   private settleOpened: Waiting<void> = { resolve: () => undefined, reject: () => undefined };
   private settleFailed: (error: unknown) => void = () => undefined;
@@ -277,8 +278,8 @@ export class CoreLink {
       subscribe: (wake) => this.subscribe(wake),
       health: () => ({
         live: !this.ended,
-        ready: this.standing.ready && !this.stopping,
-        reason: this.stopping ? "stopping" : this.standing.reason,
+        ready: this.standing.ready && !this.draining,
+        reason: this.draining ? "stopping" : this.standing.reason,
         isStarting: !this.isOpen && !this.ended,
         wasReady: this.wasReady,
         isUnavailable: this.standing.leader === undefined || this.stopping,
@@ -487,11 +488,26 @@ export class CoreLink {
 
   // The end.
 
-  /** Refuses new changes here and hands leadership over. */
-  leave(): void {
-    this.stopping = true;
+  /** Hands leadership over, takes no new runs and reports that it isn't ready, but still serves. */
+  drain(): void {
+    this.draining = true;
     this.sendChanges();
     this.post({ kind: "hand_over" });
+  }
+
+  /** Also resolves if the core fails, which `failed` reports. */
+  async stayWhileNeeded(graceLeftMs: number): Promise<void> {
+    if (this.ended) return;
+    await new Promise((resolve) => {
+      this.clusterChanges.set(++this.lastId, { resolve, reject: resolve });
+      this.post({ kind: "stay", id: this.lastId, graceLeftMs });
+    });
+  }
+
+  /** Refuses new changes here. Hands leadership over again, since it may have come back. */
+  leave(): void {
+    this.stopping = true;
+    this.drain();
   }
 
   /** Flushes what the core has and ends its thread. */

@@ -120,6 +120,10 @@ export class WorkerSession {
     return this.running.count;
   }
 
+  get isLeaving(): boolean {
+    return this.leaving;
+  }
+
   /** From now on this node takes nothing new; the leader hears of it at once. */
   leave(nowMs: number, wallMs: number): void {
     this.leaving = true;

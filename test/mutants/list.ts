@@ -38,6 +38,7 @@ import { attaching } from "./workers.ts";
 import { working } from "./working.ts";
 import type { Mutant } from "./mutant.ts";
 import { oneRun } from "./onerun.ts";
+import { stopping } from "./stopping.ts";
 import { overruns } from "./overruns.ts";
 import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
@@ -65,6 +66,7 @@ export const mutants: readonly Mutant[] = [
   ...attaching,
   ...httpWorkers,
   ...overruns,
+  ...stopping,
   ...bulk,
   ...limiting,
   ...claims,

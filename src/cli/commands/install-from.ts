@@ -3,6 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { pathFrom } from "../../config/paths.ts";
+import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { hasSameIds } from "../install/file-changes.ts";
 import { currentMembers, waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
@@ -79,7 +80,7 @@ async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promi
 export function start(kind: ManagerKind, how: "start" | "restart", machine: Machine): void {
   for (const argv of managers[kind].enable) machine.run(argv);
   try {
-    machine.run(managers[kind][how]);
+    machine.run(managers[kind][how], limits.workerGraceMaxMs);
   } catch (error) {
     const reason = lastLoggedError(kind, machine);
     if (reason === undefined) throw error;

@@ -9,7 +9,7 @@ import { promptVisible } from "../auth/password-prompt.ts";
 import { places } from "../install/service.ts";
 import { checkManifestOptions, type ManifestOptions } from "../install/kubernetes.ts";
 import { Machine } from "../install/machine.ts";
-import { serviceFileFor, requireManager, kinds, planInstall, type Kind, type Plan } from "../install/plan.ts";
+import { serviceFileFor, requireManager, kinds, nodeSetupOf, planInstall, type Kind, type Plan } from "../install/plan.ts";
 import { planUninstall } from "../install/uninstall.ts";
 import { installFrom } from "./install-from.ts";
 
@@ -74,7 +74,7 @@ export async function uninstall(options: UninstallOptions, context: Pick<Context
 export async function install(options: InstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
   const { out } = context;
   const kind = options.for === undefined ? requireManager(machine) : kindNamed(options.for);
-  if (options.print === true) return out.line(serviceFileFor(kind, machine.program, options).text.trimEnd());
+  if (options.print === true) return out.line(serviceFileFor(kind, nodeSetupOf(machine), options).text.trimEnd());
   const plan = planInstall(kind, machine, options);
   const { form, steps, left } = plan;
   if (options.json !== true) printPlan(plan, context);

@@ -92,6 +92,7 @@ export function formFor(kind: ManagerKind, { jobsUser, config }: MachineFolder, 
     ...program,
     ...(program.isPacked && { argv: [places.program] }),
     jobsUser,
+    graceMs: config.worker.graceMs,
     backupFolders: config.backup?.folders,
   });
 }

@@ -1,6 +1,6 @@
 // The OpenRC init script for a node or worker. docs/install/pawl.initd shows the script for a node.
 
-import { places, type ServiceFile, type ServiceSetup } from "./service.ts";
+import { nodeExitSecondsOf, places, stopSecondsOf, type ServiceFile, type ServiceSetup } from "./service.ts";
 
 export function openrcForm(program: ServiceSetup): ServiceFile {
   return {
@@ -56,10 +56,11 @@ function script(setup: ServiceSetup): string {
     jobsUser,
     worker,
   } = setup;
-  const [role, writer, args, stopping] =
+  const [role, writer, args] =
     worker === undefined
-      ? ["node", "pawl install", `start --config ${places.settings} --auth-admin-token-file ${places.token}`, "takes up to 30 s"]
-      : ["worker", "pawl worker install", `worker --token-file ${places.workerToken}`, "waits for --grace"];
+      ? ["node", "pawl install", `start --config ${places.settings} --auth-admin-token-file ${places.token}`]
+      : ["worker", "pawl worker install", `worker --token-file ${places.workerToken}`];
+  const stopping = worker === undefined ? `takes up to ${nodeExitSecondsOf(setup)} s` : "waits for --grace";
   const first = more.map((word) => `${word} `).join("");
   return `#!/sbin/openrc-run
 # A Pawl ${role}, written by \`${writer}\`. Override these values in /etc/conf.d/pawl, which updates don't touch.
@@ -78,7 +79,7 @@ ${userLines(setup, role)}
 : "\${respawn_delay:=3}"
 : "\${respawn_max:=0}"
 # Stopping ${stopping}. Pawl stops the processes that jobs started.
-: "\${retry:=TERM/${worker?.stopSeconds ?? 45}/KILL/5}"
+: "\${retry:=TERM/${stopSecondsOf(setup)}/KILL/5}"
 
 # Per-machine settings and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
 # The file is read, not run, so a password may contain $ and other shell characters.

@@ -2,8 +2,9 @@
 // report that and leave the file alone.
 
 import { PawlError } from "../../base/errors.ts";
+import { graceSecondsOf } from "../../config/config.ts";
 import { dockerForm } from "./docker.ts";
-import { places, type ServiceFile, type ServiceSetup } from "./service.ts";
+import { parseEnvFile, places, type ServiceFile, type ServiceSetup } from "./service.ts";
 import { kubernetesForm, type ManifestOptions } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
 import type { ManagerKind } from "./service-managers.ts";
@@ -57,8 +58,20 @@ export function serviceFileFor(kind: Kind, program: ServiceSetup, manifest: Mani
   return { systemd: systemdForm, openrc: openrcForm, docker: dockerForm }[kind](installed);
 }
 
+/** Uses the grace period in the machine's settings, if they can be read. The node reports invalid ones when it starts. */
+export function nodeSetupOf(machine: Machine): ServiceSetup {
+  try {
+    const file = machine.has(places.settings) ? machine.at(places.settings) : undefined;
+    const seconds = graceSecondsOf({ file, flags: {}, env: parseEnvFile(machine.read(places.environment) ?? "") });
+    return { ...machine.program, graceMs: seconds === undefined ? undefined : 1_000 * seconds };
+  } catch (error) {
+    if (error instanceof Error && "code" in error) return machine.program;
+    throw error;
+  }
+}
+
 export function planInstall(kind: Kind, machine: Machine, manifest: ManifestOptions = {}): Plan {
-  const form = serviceFileFor(kind, machine.program, manifest);
+  const form = serviceFileFor(kind, nodeSetupOf(machine), manifest);
   const isService = kind === "systemd" || kind === "openrc";
   if (isService) refuseWorker(machine);
   const steps = isService ? [...programSteps(machine), ...nodeSteps(machine)] : [];

@@ -1,17 +1,21 @@
 // Types and paths shared by all the ways of installing Pawl as a service.
 
+import { limits } from "../../limits.ts";
+import { serviceLimits } from "../../limits/services.ts";
+
 /** The command that starts Pawl: the single executable, or Node.js and a script. */
 export type Program = { readonly argv: readonly string[]; readonly isPacked: boolean };
 
 /** `jobsUser` is the dedicated user for shell jobs, if there is one. */
 export type ServiceSetup = Program & {
   readonly jobsUser?: string | undefined;
+  readonly graceMs?: number | undefined;
   readonly worker?: WorkerSetup | undefined;
   readonly backupFolders?: readonly string[] | undefined;
 };
 
 /** Options for a worker service. `socketGroup` is the id of the group with access to Docker or Podman. */
-export type WorkerSetup = { readonly stopSeconds: number; readonly socketGroup: number | undefined };
+export type WorkerSetup = { readonly socketGroup: number | undefined };
 
 export type ServiceFile = {
   /** The output path: absolute, or relative to the working directory. */
@@ -48,6 +52,16 @@ export const places = {
   jobsUser: "pawl-jobs",
   jobsHome: "/var/lib/pawl-jobs",
 } as const;
+
+/** How long the service manager waits for Pawl to stop before it kills it. */
+export function stopSecondsOf({ worker, graceMs = worker ? limits.workerGraceMs : limits.drainMs }: ServiceSetup): number {
+  return Math.ceil((graceMs + (worker ? serviceLimits.workerStopMs : serviceLimits.memberStopMs)) / 1_000);
+}
+
+/** How long a node takes to stop at most. */
+export function nodeExitSecondsOf({ graceMs = limits.drainMs }: ServiceSetup): number {
+  return (limits.stopMaxMs - limits.drainMs + graceMs) / 1_000;
+}
 
 /** The NAME=value lines of the environment file. Quotes around a value are removed, and nothing is expanded. */
 export function parseEnvFile(text: string): Record<string, string> {

@@ -1,6 +1,6 @@
 // The systemd unit for a node or worker. docs/install/pawl.service shows the unit for a node.
 
-import { places, type ServiceFile, type ServiceSetup, type WorkerSetup } from "./service.ts";
+import { nodeExitSecondsOf, places, stopSecondsOf, type ServiceFile, type ServiceSetup, type WorkerSetup } from "./service.ts";
 
 export function systemdForm(program: ServiceSetup): ServiceFile {
   return {
@@ -66,7 +66,8 @@ function backupLines({ backupFolders = [] }: ServiceSetup): string {
   return `# The folders in backup.folders.\nReadWritePaths=${backupFolders.map((folder) => `-${folder}`).join(" ")}\n\n`;
 }
 
-function nodeLines({ argv, isPacked }: ServiceSetup): string {
+function nodeLines(setup: ServiceSetup): string {
+  const { argv, isPacked } = setup;
   return `# Pawl reports when it's ready, and pings the watchdog while its core responds. It does so through systemd-notify, hence "all".
 Type=notify
 NotifyAccess=all
@@ -84,13 +85,11 @@ StateDirectoryMode=0700
 # Take ownership of files that root put there, such as certificates or a restored backup.
 ExecStartPre=+/bin/chown -R ${places.user}: ${places.data}
 
-# Loading a lot of data can be slow. Stopping takes up to 30 s, and Pawl stops the processes that jobs started.
-TimeoutStartSec=infinity
-TimeoutStopSec=45
-KillMode=mixed`;
+# Loading a lot of data can be slow. Stopping takes up to ${nodeExitSecondsOf(setup)} s, and Pawl stops the processes that jobs started.
+TimeoutStartSec=infinity`;
 }
 
-function workerLines({ argv, isPacked }: ServiceSetup, { stopSeconds, socketGroup }: WorkerSetup): string {
+function workerLines({ argv, isPacked }: ServiceSetup, { socketGroup }: WorkerSetup): string {
   const group = socketGroup === undefined ? "" : `# The group of the Docker or Podman socket.\nSupplementaryGroups=${socketGroup}\n`;
   return `Type=exec
 ExecStart=${argv.join(" ")} worker --token-file \${CREDENTIALS_DIRECTORY}/worker.token
@@ -106,9 +105,7 @@ EnvironmentFile=${places.workerOptions}
 ${isPacked ? ARENAS : ""}
 User=${places.user}
 ${group}
-# Covers --grace, and the time to stop what still runs and report it.
-TimeoutStopSec=${stopSeconds}
-KillMode=mixed`;
+# Covers --grace, and the time to stop what still runs and report it.`;
 }
 
 function unit(setup: ServiceSetup): string {
@@ -123,6 +120,8 @@ After=network-online.target time-sync.target
 
 [Service]
 ${worker === undefined ? nodeLines(setup) : workerLines(setup, worker)}
+TimeoutStopSec=${stopSecondsOf(setup)}
+KillMode=mixed
 # Holds job results, checkpoints, and a script that removes the containers of a killed ${role}.
 RuntimeDirectory=pawl
 ExecStopPost=-/bin/sh -c 'test ! -f ${CLEANUP} || . ${CLEANUP}'

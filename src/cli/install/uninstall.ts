@@ -4,7 +4,7 @@ import { limits } from "../../limits.ts";
 import { places } from "./service.ts";
 import type { Machine } from "./machine.ts";
 import { managers } from "./service-managers.ts";
-import { commandStep, installedRole, type InstallStep } from "./plan.ts";
+import { commandStep, type InstallStep } from "./plan.ts";
 
 const PAWL_PATHS = ["/etc/pawl", places.data, places.workerState, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
 
@@ -14,8 +14,8 @@ export function planUninstall(
   purge: boolean,
 ): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
   const deletion = (path: string): InstallStep => ({ what: `delete ${path}`, run: () => machine.remove(path) });
-  const graceMs = installedRole(machine) === "worker" ? limits.workerGraceMaxMs : 0;
-  const commands = (all: readonly (readonly string[])[]): InstallStep[] => all.map((argv) => commandStep(machine, argv, graceMs));
+  const commands = (all: readonly (readonly string[])[]): InstallStep[] =>
+    all.map((argv) => commandStep(machine, argv, limits.workerGraceMaxMs));
   const installed = Object.values(managers).filter(({ file }) => machine.has(file));
   const service = installed.flatMap(({ file, disable, forget }) => [...commands(disable), deletion(file), ...commands(forget)]);
   const files = [...PAWL_PATHS.filter((path) => machine.has(path)), ...(machine.hasFile(places.program) ? [places.program] : [])];

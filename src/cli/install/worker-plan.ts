@@ -8,7 +8,6 @@ import { PawlError } from "../../base/errors.ts";
 import { keys } from "../../config/keys.ts";
 import { pathFrom } from "../../config/paths.ts";
 import { limits } from "../../limits.ts";
-import { serviceLimits } from "../../limits/services.ts";
 import { usualSocket, type WorkerOptions } from "../../workernode.ts";
 import { places } from "./service.ts";
 import { CERTIFICATE, accountSteps, executableSteps, fileSteps, hashOf, readReceipt, writeStep, type WantedFile } from "./from-folder.ts";
@@ -34,14 +33,13 @@ export function refuseNode(machine: Machine): void {
 }
 
 export function planWorker(kind: ManagerKind, worker: ServiceWorker, machine: Machine): WorkerPlan {
-  const { container = false, graceMs = limits.workerGraceMs, ca } = worker;
+  const { container = false, graceMs, ca } = worker;
   const { program } = machine;
   const jobsUser = jobsUserOf(worker, machine);
   const socket = container === false ? undefined : pathFrom(".", (container === true ? undefined : container.socket) ?? usualSocket({}));
   const socketGroup = socket === undefined ? undefined : findSocketGroup(socket, kind, machine);
-  const stopSeconds = Math.ceil((graceMs + serviceLimits.workerStopMs) / 1_000);
   const argv = program.isPacked ? [places.program] : program.argv;
-  const form = serviceFileFor(kind, { ...program, argv, jobsUser, worker: { stopSeconds, socketGroup } });
+  const form = serviceFileFor(kind, { ...program, argv, jobsUser, graceMs, worker: { socketGroup } });
   const receipt = readReceipt(machine, places.workerReceipt);
   const wanted: readonly WantedFile[] = [
     { file: places.workerToken, text: `${worker.token}\n`, mode: 0o600 },

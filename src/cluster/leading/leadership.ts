@@ -95,7 +95,7 @@ export class Leadership {
   private readonly system: System;
   private readonly clock: TrustedClock;
   private readonly proposals: Proposals;
-  private readonly planner: Planner;
+  readonly planner: Planner;
   private readonly wheel: Wheel;
   private readonly book: ScheduleBook;
   private readonly pace = new EntryPace();
