@@ -1,33 +1,28 @@
 // Owns: the list of benchmarks. Each measures either "full", as docs/benchmarks.md reports it, or "smoke", a moment that shows that
-// the measurement itself works. Beside each lies a text of the same name that says what is measured and what is not.
+// the measurement itself works. Each has a section in results.md or parts.md that says what is measured and what is not.
 
 import { benchBurst, benchReminders } from "./burst.ts";
 import { benchAged } from "./aged.ts";
 import { benchApply } from "./apply.ts";
 import { benchChains } from "./chains.ts";
-import { benchCommits } from "./commits.ts";
 import { benchCustomers } from "./customers.ts";
 import { benchDashboard } from "./dashboard.ts";
 import type { BenchOptions, Figure, Scale } from "./figure.ts";
 import { benchEnded } from "./ended.ts";
 import { benchEdge } from "./edge.ts";
 import { benchHistory } from "./history.ts";
-import { benchListing } from "./listing.ts";
 import { benchLogins } from "./logins.ts";
 import { benchLoop } from "./loop.ts";
 import { benchOperations } from "./operations.ts";
 import { benchPython } from "./python.ts";
 import { benchRecovery } from "./recovery.ts";
-import { benchRestart } from "./restart.ts";
 import { benchGrown, benchScale } from "./scale.ts";
-import { benchSchedule } from "./schedule.ts";
 import { benchSleepers } from "./sleepers.ts";
 import { benchStart } from "./start.ts";
 import { benchSteps } from "./steps.ts";
 import { benchSubmit } from "./submit.ts";
 import { benchPeak, benchQuiet, benchSustained } from "./sustained.ts";
 import { benchWaiting } from "./waiting.ts";
-import { benchWheel } from "./wheel.ts";
 import { benchWorkers } from "./workers.ts";
 import { benchWaiters, benchWorkflows } from "./workflows.ts";
 
@@ -36,8 +31,6 @@ export type Bench = {
   readonly about: string;
   /** One that is run for each of these, and kept apart as <name>-<nodes>. */
   readonly nodes?: readonly (1 | 3)[];
-  /** It measures an inner part of a node, so only developers need it. */
-  readonly isPart?: true;
   readonly run: (scale: Scale, options: BenchOptions) => Promise<Figure[]>;
 };
 
@@ -64,18 +57,13 @@ export const benches: readonly Bench[] = [
   { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },
   { name: "aged", about: "five million finished jobs of 1 KB, and 200,000 dead letters", run: benchAged },
-  { name: "ended", about: "2,000 one-off jobs a second that finish and expire", isPart: true, run: benchEnded },
-  { name: "loop", about: "delays of the core threads", isPart: true, run: benchLoop },
+  { name: "ended", about: "2,000 one-off jobs a second that finish and expire", run: benchEnded },
+  { name: "loop", about: "delays of the core threads", run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },
-  { name: "restart", about: "a start with ten million schedules, part by part", isPart: true, run: benchRestart },
   { name: "grown", about: "fifty million schedules on one node", run: benchGrown },
-  { name: "commits", about: "commands of three cores alone, without the HTTP API", isPart: true, run: benchCommits },
   { name: "start", about: "a node's start and its idle memory", run: benchStart },
   { name: "edge", about: "100,000 schedules in 256 MiB and half a core", run: benchEdge },
-  { name: "wheel", about: "the timing wheel, compared with a binary heap", isPart: true, run: benchWheel },
-  { name: "schedule", about: "the next run time, compared with cron-parser", isPart: true, run: benchSchedule },
-  { name: "history", about: "thirty million finished runs", isPart: true, run: benchHistory },
-  { name: "listing", about: "queries on ten million schedules", isPart: true, run: benchListing },
+  { name: "history", about: "thirty million finished runs", run: benchHistory },
   { name: "dashboard", about: "the dashboard's queries on ten million schedules", run: benchDashboard },
 ];
 

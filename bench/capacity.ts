@@ -3,8 +3,8 @@
 
 import { limits } from "../src/limits.ts";
 import { PAYLOAD_BYTES } from "./aged/plan.ts";
-import { nameOf } from "./figure.ts";
-import { readRecord, type BenchRecord } from "./record.ts";
+import { nameOf, shown } from "./figure.ts";
+import { FLEET, readRecord, type BenchRecord } from "./record.ts";
 import { refuse, taskArguments } from "./taskarguments.ts";
 
 const DAY_SECONDS = 86_400;
@@ -133,7 +133,9 @@ function estimateMemory(workload: Workload, read: Read, aged: readonly AgedSize[
   // One-off jobs fill the buffers of the log and the database at any rate, and those are bounded.
   const finished = Math.min(workload.oneShotsPerDay * workload.retentionDays, (aged.at(-1) as AgedSize).jobs);
   const buffersMib = interpolate([[0, idle], ...aged.map(({ jobs, memoryMib }): Point => [jobs, memoryMib])], finished) - idle;
-  return interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib, buffersMib);
+  // Even a light load takes more than an idle node does. `edge` has the lightest that was measured.
+  const leastMib = read("edge", "own memory after the restart, highest");
+  return Math.max(leastMib, interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib, buffersMib));
 }
 
 /** Estimates the disk space for the log, the jobs, their run history, and finished one-shots that are still retained. */
@@ -160,18 +162,21 @@ function finishedJobBytes(payloadBytes: number, read: Read, { jobBytes }: AgedSi
 function estimateLateness(workload: Workload, read: Read): number {
   const rate = perSecond(workload);
   const firing = "lateness p95 while firing";
+  const enqueueRate = (workload.oneShotsPerDay - workload.peak) / DAY_SECONDS;
+  const fleet = `pawl, three nodes: Fleet at ${enqueueRate > 100 ? "1,157" : "100"} jobs/s, from enqueue to the handler, p95`;
   return Math.max(
     read("quiet", "lateness p95"),
+    enqueueRate > 0 ? read(FLEET, fleet) : 0,
     rate > read("quiet", "due") ? read("sustained", "lateness p95") : 0,
     workload.jobs > MILLION ? read("scale-3", firing) : 0,
     workload.jobs > read("scale-3", "schedules") ? read("grown", firing) : 0,
   );
 }
 
-/** Rounds up to two significant digits. */
+/** Rounds up to two significant digits, and marks the value as computed. */
 function roughly(value: number): string {
   const step = 10 ** (Math.floor(Math.log10(value)) - 1);
-  return (Math.ceil(value / step - 1e-9) * step).toLocaleString("en", { maximumSignificantDigits: 2 });
+  return `≈ ${(Math.ceil(value / step - 1e-9) * step).toLocaleString("en", { maximumSignificantDigits: 2 })}`;
 }
 
 function sizeText(mib: number): string {
@@ -183,7 +188,7 @@ const columns: readonly (readonly [head: string, cell: (needs: Needs) => string]
   ["Machines", ({ clusters }) => (clusters === 1 ? String(NODES) : `${clusters * NODES}, in ${clusters} clusters`)],
   ["Memory per node", ({ memoryMib }) => sizeText(memoryMib)],
   ["Disk per node", ({ diskMib }) => sizeText(diskMib)],
-  ["Lateness p95", ({ latenessMs }) => `${roughly(latenessMs)} ms`],
+  ["Lateness p95", ({ latenessMs }) => `${shown(latenessMs)} ms`],
   ["Peak clears in", ({ peakSeconds }) => (peakSeconds === 0 ? "no peak" : `${roughly(Math.max(1, peakSeconds))} s`)],
   ["Node restart", ({ restartSeconds }) => `${roughly(restartSeconds)} s`],
 ];

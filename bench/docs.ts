@@ -1,15 +1,13 @@
-// Owns: docs/benchmarks/results.md, which is made of bench/results.md (what holds for all), the text beside each benchmark (what is
-// measured, what is not) and the figures that were kept in docs/benchmarks/. Nothing in it is written by hand elsewhere.
+// Owns: docs/benchmarks/results.md, which is made of the template bench/results.md and the figures that were kept in docs/benchmarks/.
 // docs/benchmarks/parts.md is made of bench/parts.md in the same way, and docs/benchmarks.md of bench/summary.md.
 //   node bin/run.mjs bench:docs
 // (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machine of the newest, {{benches}} the
-//      names of all and {{sections}} the texts of all in the order of bench/benches.ts; {{comparison}} the table beside other schedulers.
+//      names of all, and {{comparison}} the table beside other schedulers.
 
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { benches, runsOf } from "./benches.ts";
-import type { Bench } from "./benches.ts";
-import { type Figure, verdict } from "./figure.ts";
+import { type Figure, shown, verdict } from "./figure.ts";
 import { factsMarkdown, tableMarkdown } from "./peers/table.ts";
 import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, readComparison, readRecord } from "./record.ts";
 import type { BenchRecord, ComparisonRecord } from "./record.ts";
@@ -20,6 +18,11 @@ const summaryFile = join(here, "..", "docs", "benchmarks.md");
 const file = join(here, "..", "docs", "benchmarks", "results.md");
 const partsFile = join(here, "..", "docs", "benchmarks", "parts.md");
 
+const SIDE_NAMES: Readonly<Record<string, string>> = { pawl: "Pawl", client: "Pawl's API client", floor: "bare server", bullmq: "BullMQ" };
+const THREAD_NAMES: Readonly<Record<string, string>> = {
+  core: "scheduler thread", face: "API thread", storage: "storage threads", v8: "V8 threads",
+};
+
 type Records = (name: string) => BenchRecord | undefined;
 
 /** docs/benchmarks.md as it must be. */
@@ -29,38 +32,37 @@ export function renderedSummary(): string {
 
 /** docs/benchmarks/results.md as it must be. */
 export function rendered(records: Records = readRecord, comparison = readComparison(COMPARISON)): string {
-  const text = filled(readFileSync(join(here, "results.md"), "utf8"), records);
-  const beside = readFileSync(join(here, "peers.md"), "utf8")
+  return filled(readFileSync(join(here, "results.md"), "utf8"), records)
     .replace("{{fleet}}", () => comparisonOf(readComparison(FLEET)))
     .replace("{{polling fleet}}", () => comparisonOf(readComparison(POLLING_FLEET)))
     .replace("{{application}}", () => comparisonOf(readComparison(APPLICATION)))
-    .replace("{{comparison}}", () => comparisonOf(comparison))
-    .trim();
-  return text.replace("{{sections}}", () => [...sectionsOf(false, records), beside].join("\n\n"));
+    .replace("{{comparison}}", () => comparisonOf(comparison));
 }
 
 /** docs/benchmarks/parts.md as it must be. */
 export function renderedParts(records: Records = readRecord): string {
-  return readFileSync(join(here, "parts.md"), "utf8").replace("{{sections}}", () => sectionsOf(true, records).join("\n\n"));
+  return filled(readFileSync(join(here, "parts.md"), "utf8"), records);
 }
 
-function sectionsOf(areParts: boolean, records: Records): string[] {
-  return benches.filter(({ isPart = false }) => isPart === areParts).map((bench) => filled(sectionOf(bench), records).trim());
-}
-
+/** Leaves out the sides of another build (`--build`). */
 function comparisonOf(record: ComparisonRecord | undefined): string {
   if (record === undefined) return "*Not measured yet.*";
-  const { own, sides, figures } = record;
-  const table = tableMarkdown(figures, sides.map(({ name }) => name), own);
+  const sides = record.sides.filter(({ name }) => !name.startsWith("other-")).map((side) => ({ ...side, name: sideName(side.name) }));
+  const figures = record.figures.map((each) => ({ ...each, of: sideName(each.of), unit: inPlainWords(each.unit) }));
+  const table = tableMarkdown(figures, sides.map(({ name }) => name), record.own.map(sideName));
   return [caption(record), table, factsMarkdown(sides)].join("\n\n");
 }
 
-/** A benchmark without a text of its own is told by its figures alone. */
-function sectionOf(bench: Bench): string {
-  const own = join(here, `${bench.name}.md`);
-  if (existsSync(own)) return readFileSync(own, "utf8");
-  const figures = runsOf(bench).map(({ name }) => `{{figures ${name}}}`).join("\n\n");
-  return `## ${bench.about[0]?.toUpperCase()}${bench.about.slice(1)}: \`--only ${bench.name}\`\n\n${figures}`;
+function sideName(recorded: string): string {
+  return recorded.replace(/^[^,]+/, (name) => SIDE_NAMES[name] ?? name);
+}
+
+/** Records name threads as the source does. */
+function inPlainWords(recorded: string): string {
+  return recorded
+    .replace(/^(core|face|storage|v8)(?=,| held| loop| waiting|$)/, (name) => THREAD_NAMES[name] ?? name)
+    .replace("thread held", "thread blocked")
+    .replace(/\bus\b/, "µs");
 }
 
 function filled(text: string, records: Records): string {
@@ -82,8 +84,9 @@ function machine(records: Records): string {
 
 function figuresOf(name: string, record: BenchRecord | undefined): string {
   if (record === undefined) return `*Not measured yet: \`${name}\`.*`;
-  const alone = record.figures.filter((each) => each.of === undefined);
-  const tables = [...groups(record.figures.filter((each) => each.of !== undefined))].map(tableOf);
+  const figures = record.figures.map((each) => ({ ...each, figure: inPlainWords(each.figure), unit: inPlainWords(each.unit) }));
+  const alone = figures.filter((each) => each.of === undefined);
+  const tables = [...groups(figures.filter((each) => each.of !== undefined))].map(tableOf);
   return [caption(record), ...(alone.length === 0 ? [] : [listOf(alone)]), ...tables].join("\n\n");
 }
 
@@ -129,10 +132,6 @@ function listOf(figures: readonly Figure[]): string {
 /** What misses its aim is seen at once. */
 function marked(each: Figure, text: string): string {
   return verdict(each) === "missed" ? `**${text}**` : text;
-}
-
-function shown(value: number): string {
-  return value.toLocaleString("en", { maximumFractionDigits: 3 });
 }
 
 function line(cells: readonly string[]): string {

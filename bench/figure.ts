@@ -1,4 +1,4 @@
-// Owns: the shape of a measured figure and the one way to measure a rate, so that all benchmarks report alike.
+// Owns: the shape of a measured figure, so that all benchmarks report alike.
 
 export type Figure = {
   /** What of several things alike it is told of ("minute 3", "one node"): figures of the same one are a row of a table. */
@@ -47,22 +47,14 @@ export function figuresOf(of: string, figures: readonly Figure[]): Figure[] {
   return figures.map((each) => ({ ...each, of }));
 }
 
-/** Calls `run`, which does a batch of work and returns its size, for about `ms` milliseconds; returns units of work per second. */
-export function rate(run: () => number, ms: number): number {
-  const start = process.hrtime.bigint();
-  const until = start + BigInt(Math.round(ms * 1e6));
-  let done = 0;
-  let now = start;
-  while (now < until) {
-    done += run();
-    now = process.hrtime.bigint();
-  }
-  return (done * 1e9) / Number(now - start);
-}
-
 /** To three digits, or to a whole number above a thousand. */
 export function rounded(value: number): number {
   return value >= 1000 ? Math.round(value) : Number(value.toPrecision(3));
+}
+
+/** A value as every page prints it. */
+export function shown(value: number): string {
+  return value.toLocaleString("en", value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 });
 }
 
 /** What has been reached, on standard error, for a run that takes minutes. */

@@ -2,6 +2,7 @@
 // `{{record; figure}}` or `{{record; figure; row}}` becomes one number. A comparison's figure becomes one cell for each scheduler.
 
 import assert from "node:assert/strict";
+import { shown } from "./figure.ts";
 import { APPLICATION, COMPARISON, readRecord } from "./record.ts";
 
 const COLUMNS = ["pawl, one node", "pawl, three nodes", "bullmq", "graphile-worker", "pg-boss"];
@@ -17,5 +18,5 @@ export function withFigures(template: string): string {
 function formatFigure(record: string, figure: string, row: string | undefined): string {
   const found = readRecord(record)?.figures.find((each) => each.figure === figure && each.of === row);
   assert.ok(found !== undefined, `docs/benchmarks/${record}.json has no figure "${figure}"${row === undefined ? "" : ` for "${row}"`}`);
-  return found.value.toLocaleString("en", found.value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 });
+  return shown(found.value);
 }

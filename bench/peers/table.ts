@@ -1,5 +1,6 @@
 // Owns: how the comparison is shown: what each side is and batches, a row for each figure, and how many times Pawl is ahead.
 
+import { shown } from "../figure.ts";
 import type { Facts } from "./side.ts";
 import type { Figure } from "./works.ts";
 
@@ -10,10 +11,6 @@ const FACTS = [
 /** How many times `mine` is ahead of `theirs`: above 1 is better, whatever better means for the figure. */
 export function advantage(mine: Figure, theirs: Figure): number {
   return mine.better === "higher" ? mine.value / theirs.value : theirs.value / mine.value;
-}
-
-function shown(value: number): string {
-  return value >= 100 ? Math.round(value).toLocaleString("en") : String(Number(value.toPrecision(3)));
 }
 
 function ratio(value: number): string {

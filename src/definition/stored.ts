@@ -227,3 +227,17 @@ export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefin
 
 /** An interned schedule: either an interval without its anchor time, or a complete schedule of another kind. */
 export type SharedSchedule = Omit<EverySpec, "anchorMs"> | CronSpec | DaysSpec | AnySpec;
+
+type TypeAndNamespace = { readonly type: string; readonly namespace?: string | undefined };
+
+/** These match only top-level fields: no other object opens before the type, and none closes after the namespace. */
+const OWN_TYPE = /^\{[^{]*?,"type":"([^"\\]*)"/;
+const OWN_NAMESPACE = /^,"namespace":"([^"\\]*)"[^}]*\}$/;
+
+/** Parses the JSON only if it must, because that would take most of a search's time. */
+export function typeAndNamespace(json: string): TypeAndNamespace {
+  const type = OWN_TYPE.exec(json)?.[1];
+  const at = json.indexOf('namespace":');
+  const namespace = at < 0 ? "default" : OWN_NAMESPACE.exec(json.slice(at - ',"'.length))?.[1];
+  return type === undefined || namespace === undefined ? (JSON.parse(json) as TypeAndNamespace) : { type, namespace };
+}

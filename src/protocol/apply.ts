@@ -94,8 +94,6 @@ export type ApplyItem = Readonly<Input<Static<typeof planBody>["items"][number]>
 /** `from` or `to` is absent if the field isn't set on that side. `drift` means the current value was set manually. */
 export type FieldChange = Override<NonNullable<ServerResult["plan"]["changes"]>[number], { drift?: true }>;
 
-export type PlanAction = PlannedItem["action"];
-
 export type ItemError = Override<ServerResult["error"], { code: ErrorCode }>;
 
 /**
@@ -107,8 +105,6 @@ export type ItemError = Override<ServerResult["error"], { code: ErrorCode }>;
 export type PlannedItem = Override<ServerResult["plan"], { changes?: FieldChange[]; adopted?: true }>;
 
 export type RoomUse = NonNullable<PlannedItem["frees"]>;
-/** The namespace's job count and limit, and the cluster's remaining capacity. */
-export type Room = NonNullable<PlannedItem["needs"]>["room"];
 
 /** `at` is the item's index in the request. Unchanged items are omitted. */
 export type PlanResult = Override<ServerResult, { plan?: PlannedItem; error?: ItemError }>;

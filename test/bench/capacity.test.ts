@@ -42,3 +42,9 @@ test("a load too large for one cluster is split over several", () => {
 test("a missing benchmark result is named", () => {
   assert.throws(() => estimateNeeds(idle, () => undefined), /docs\/benchmarks\/burst\.json has no figure "drained"/);
 });
+
+test("an application's jobs are as late as in the fleet's benchmark at that rate", () => {
+  const name = "pawl, three nodes: Fleet at 1,157 jobs/s, from enqueue to the handler, p95";
+  const measured = readRecord("peers-fleet")?.figures.find((each) => nameOf(each) === name);
+  assert.equal(estimateNeeds({ ...idle, oneShotsPerDay: 100_000_000 }).latenessMs, measured?.value);
+});

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { benches, runsOf } from "../../bench/benches.ts";
 import { rendered, renderedParts, renderedSummary } from "../../bench/docs.ts";
 import { verdict } from "../../bench/figure.ts";
 import type { BenchRecord, ComparisonRecord } from "../../bench/record.ts";
@@ -18,7 +19,7 @@ test("docs/benchmarks.md is what the kept figures make of it", () => {
 });
 
 const made: BenchRecord = {
-  bench: "wheel", scale: "full", options: {}, date: "2026-11-21T18:00Z", commit: "abc", loadBefore: 0.5, loadAfter: 1, seconds: 7,
+  bench: "loop", scale: "full", options: {}, date: "2026-11-21T18:00Z", commit: "abc", loadBefore: 0.5, loadAfter: 1, seconds: 7,
   machine: { processor: "P", cores: 2, memoryGib: 8, system: "Linux 6.1", node: "24.0.0" },
   figures: [
     { figure: "turn", value: 7, unit: "ms", aim: "< 5" },
@@ -28,18 +29,18 @@ const made: BenchRecord = {
 };
 
 test("a record is told with its date, commit and load; figures of things alike are a table; what misses its aim is bold", () => {
-  const text = [rendered, renderedParts].map((page) => page((name) => (name === "wheel" ? made : undefined))).join();
-  assert.ok(text.includes("*wheel: 2026-11-21, commit abc, P, 7 s, load 0.5 → 1.*"));
+  const text = [rendered, renderedParts].map((page) => page((name) => (name === "loop" ? made : undefined))).join();
+  assert.ok(text.includes("*loop: 2026-11-21, commit abc, P, 7 s, load 0.5 → 1.*"));
   assert.ok(text.includes("| turn | **7 ms** | < 5 | missed |"));
   assert.ok(text.includes("| | p95, ms |\n| --- | --- |\n| minute 1 | 1.25 |\n| minute 2 | 12,345 |"), text);
   assert.ok(text.includes("P, 2 cores, 8 GiB, Linux 6.1, Node 24.0.0."));
-  assert.ok(text.includes("*Not measured yet: `schedule`.*"));
+  assert.ok(text.includes("*Not measured yet: `history`.*"));
 });
 
 test("figures of other sizes than a benchmark's own are told as such", () => {
-  const text = renderedParts((name) => (name === "wheel" ? { ...made, options: { jobs: 1000 } } : undefined));
-  assert.ok(text.includes("*wheel: **with --jobs 1000**; 2026-11-21"));
-  assert.ok(renderedParts((name) => (name === "wheel" ? { ...made, scale: "smoke" } : undefined)).includes("not a real measurement"));
+  const text = renderedParts((name) => (name === "loop" ? { ...made, options: { jobs: 1000 } } : undefined));
+  assert.ok(text.includes("*loop: **with --jobs 1000**; 2026-11-21"));
+  assert.ok(renderedParts((name) => (name === "loop" ? { ...made, scale: "smoke" } : undefined)).includes("not a real measurement"));
 });
 
 test("an aim with a number is met or missed, one without is neither", () => {
@@ -59,4 +60,11 @@ test("the comparison is told as a table with a column for each side, and how man
   const text = rendered(() => undefined, { ...about, bench: "peers", own: ["Pawl"], sides, figures });
   assert.ok(text.includes("| | Pawl | other |\n| --- | --- | --- |\n| bulk, jobs/s | 300 | 100 |\n| | | x3.0 |"), text);
   assert.ok(text.includes("| other | v | d | b | h | t |"));
+});
+
+test("every benchmark is on a page, and the summary quotes the failover trial", () => {
+  const pages = rendered() + renderedParts();
+  for (const { name } of benches.flatMap(runsOf)) assert.ok(pages.includes(`\n*${name}: `), name);
+  const [, p50, p99] = /due after the kill \| (\d+) ms \| \**(\d+) ms/.exec(pages) ?? [];
+  assert.ok(renderedSummary().includes(`${p50} ms at p50, ${p99} ms at p99`));
 });

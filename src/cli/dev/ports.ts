@@ -30,7 +30,7 @@ const RANGE_SIZE = 10;
 const RANGES = Array.from({ length: 10 }, (_, at) => 7_500 + RANGE_SIZE * at);
 const ANY = 0;
 const BLOCKS_FROM = 10_000;
-const BLOCK_SIZE = 50;
+export const BLOCK_SIZE = 50;
 const BLOCK_COUNT = 400;
 
 /** Throws a "config" error if a required port is in use. */
@@ -48,7 +48,7 @@ export async function choosePorts(options: PortOptions): Promise<ChosenPorts> {
 }
 
 /** Claims a block by its first port (P2). The choice is random, to avoid the peer ports of a data folder that isn't in use now. */
-async function claimBlock(count: number, required: readonly number[]): Promise<Block> {
+export async function claimBlock(count: number, required: readonly number[]): Promise<Block> {
   for (let tries = 0; tries < BLOCK_COUNT; tries++) {
     const block = BLOCKS_FROM + BLOCK_SIZE * randomBelow(BLOCK_COUNT);
     if (required.some((port) => port >= block && port < block + BLOCK_SIZE)) continue;

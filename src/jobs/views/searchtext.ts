@@ -4,6 +4,7 @@
 import { utf8Text } from "../../base/bytes.ts";
 import { jobName } from "../../definition/job-names.ts";
 import type { JobSpec } from "../../definition/spec.ts";
+import { typeAndNamespace } from "../../definition/stored.ts";
 import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { DeadLetterRow } from "../tables/deadletters.ts";
@@ -26,9 +27,6 @@ type StoredFields = Omit<SearchableFields, "class"> & { readonly type: string };
 
 const PAYLOAD_KEYS = ["url", "image", "entrypoint", "argv", "command"] as const;
 const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS.join("|")})":`);
-/** These match only top-level fields: no other object opens before the type, and none closes after the namespace. */
-const OWN_TYPE = /^\{[^{]*?,"type":"([^"\\]*)"/;
-const OWN_NAMESPACE = /^,"namespace":"([^"\\]*)"[^}]*\}$/;
 
 const NOT_ASCII = /[\u0080-\uffff]/;
 /** Combining accents, except U+0338, which is the stroke in "≠". */
@@ -102,14 +100,6 @@ export function storedTexts({ jobId, specJson }: Definition, error?: string): Se
   let text: string | undefined;
   const shown = ({ type, namespace } = fields ?? typeAndNamespace(json)): string => shownText(jobId, type, namespace, error);
   return searchedTexts(jobId, fields ?? {}, error, () => (text ??= shown()));
-}
-
-/** Parses the JSON only if it must, because that would take most of a search's time. */
-function typeAndNamespace(json: string): StoredFields {
-  const type = OWN_TYPE.exec(json)?.[1];
-  const at = json.indexOf('namespace":');
-  const namespace = at < 0 ? "default" : OWN_NAMESPACE.exec(json.slice(at - ',"'.length))?.[1];
-  return type === undefined || namespace === undefined ? (JSON.parse(json) as StoredFields) : { type, namespace };
 }
 
 function payloadText(payload: unknown): string {
