@@ -70,7 +70,6 @@ export class Replica {
   private confirming = false;
   private readonly riding: RidingResults;
   private expiryDueMs = 0;
-  private handedOverTerm = 0;
   private readonly committed: Committed;
   readonly workers: WorkerMail;
 
@@ -272,7 +271,7 @@ export class Replica {
     if (this.writer.isStalled(nowMs)) this.raft.stepDown(nowMs);
     this.raft.tick(nowMs);
     this.session?.tick(nowMs, this.parts.system.wallMs());
-    if (this.leadership && this.session?.isLeaving) this.leadWhileLeaving(this.leadership, nowMs);
+    if (this.session?.isLeaving) this.leadership?.whileLeaving(this.raft, nowMs);
     this.leadership?.desk.tick(nowMs);
     this.snapshots.tick(nowMs);
     this.hashes.tick();
@@ -517,19 +516,6 @@ export class Replica {
     if (role === "leader" && best && transferringTo === undefined) this.raft.transfer(best.id, this.parts.system.monotonicMs());
     this.session?.leave(this.parts.system.monotonicMs(), this.parts.system.wallMs());
     this.wake();
-  }
-
-  /** It blames nobody for a silence (H7), so a member that stays should lead instead. One try a term, since a transfer holds up writes. */
-  private leadWhileLeaving({ desk, planner, steward }: Leadership, nowMs: number): void {
-    desk.expiresLeases = false;
-    planner.deadlines.areEnforced = false;
-    const { term, peers, transferringTo } = this.raft.status();
-    if (term === this.handedOverTerm || transferringTo !== undefined) return;
-    const staying = peers.filter(({ id, learner }) => !learner && desk.usable(this.state.nodes.find(id)?.session ?? 0, nowMs));
-    const next = staying.find((peer) => steward.whyUnfit(peer) === undefined);
-    if (next === undefined) return;
-    this.handedOverTerm = term;
-    this.raft.transfer(next.id, nowMs);
   }
 
   /** Whether its end at this moment would leave others without a leader, or callers without an answer. */

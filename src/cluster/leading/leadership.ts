@@ -32,6 +32,7 @@ import { planRedue } from "../../planner/redue.ts";
 import { givenBackUntil, retryAt } from "../../planner/retry.ts";
 import type { OnNoNode, OnSlotWait } from "../../planner/waits.ts";
 import { ScheduleBook } from "../../planner/schedulebook.ts";
+import type { Raft } from "../../raft/raft.ts";
 import type { System } from "../../system.ts";
 import type { TrustedClock } from "../time/clock.ts";
 import { growthRefusal } from "../members/jobcapacity.ts";
@@ -95,7 +96,8 @@ export class Leadership {
   private readonly system: System;
   private readonly clock: TrustedClock;
   private readonly proposals: Proposals;
-  readonly planner: Planner;
+  private readonly planner: Planner;
+  private hasTriedHandover = false;
   private readonly wheel: Wheel;
   private readonly book: ScheduleBook;
   private readonly pace = new EntryPace();
@@ -171,6 +173,19 @@ export class Leadership {
     this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs, mayOverrun);
     this.planner.pools.lightTypesOf = (session) => this.desk.lightTypesOf(session);
     this.keyUpkeep = new KeyUpkeep(state, () => this.planner.earliestTurns());
+  }
+
+  /** A stopping leader blames nobody for silence (H7), so a member that stays should lead. It tries once, as that holds up writes. */
+  whileLeaving(raft: Raft, nowMs: number): void {
+    const { desk, planner, steward, state } = this;
+    desk.expiresLeases = false;
+    planner.deadlines.areEnforced = false;
+    const { peers, transferringTo } = raft.status();
+    if (this.hasTriedHandover || transferringTo !== undefined) return;
+    const staying = peers.filter(({ id, learner }) => !learner && desk.usable(state.nodes.find(id)?.session ?? 0, nowMs));
+    const next = staying.find((peer) => steward.whyUnfit(peer) === undefined);
+    this.hasTriedHandover = next !== undefined;
+    if (next !== undefined) raft.transfer(next.id, nowMs);
   }
 
   /** What a leader does on its own. Called in every turn. */
