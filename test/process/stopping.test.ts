@@ -33,13 +33,13 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
     const now = { schedule_time: new Date().toISOString() };
     const payload = { url: `http://127.0.0.1:${(target.address() as AddressInfo).port}/` };
     await client.jobs.submit({ job_id: "own", job_type: "http", payload, timeout: "PT10M", ...now });
-    await client.jobs.submit({ job_id: "remote", job_type: "charge", ...now });
+    const remote = await pawl.enqueue(charge, undefined);
     await until("both runs start", WITHIN_MS, () => requests.length === 1 && handlers.length === 1);
 
     const exits = nodes.map((node) => node.kill("SIGTERM"));
     await until("all are stopping", WITHIN_MS, () => nodes.every((node) => node.process?.stdout.includes("stopping: ")));
     handlers[0]?.();
-    await completes("remote");
+    await completes(remote.id);
     await client.jobs.submit({ job_id: "meanwhile", job_type: "noop", ...now });
     await Promise.all([pawl.close(), working]);
     requests[0]?.end();
