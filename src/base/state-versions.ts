@@ -101,6 +101,21 @@ export const introducedIn = {
   erasures: 5,
   /** `lost_if_evicted`, `give_up_on_timeout` and the misfire policy `fire_once_within`. */
   cronJobSafeguards: 5,
+
+  /** An upgrade records since when the receipts of outbox rows are shared. */
+  sharedKeysSince: 6,
+  /** Bulk actions, redrives and `keep` take a job's relatives into account. */
+  families: 6,
+  /** A workflow can stop what it began, and its waits are checked against its code. */
+  stoppingWork: 6,
+  /** A restart can pass unread signals to the next run. */
+  carriedSignals: 6,
+  /** A stopped attempt can keep its slot and key until its handler ends. */
+  heldStops: 6,
+  /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
+  keyOrder: 6,
+  /** The overlap policy applies to the times that pass while an earlier one waits for a limit. */
+  skipsWhileWaiting: 6,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

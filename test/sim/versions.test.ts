@@ -153,5 +153,6 @@ test("H14: a node that is too old for a snapshot ends before it takes it up", as
   isolate(simulation, old, "both", 25_000);
   old.versions = newer;
   const tooOld = simulation.until(simulation.world.nowMs + 45_000);
-  await assert.rejects(tooOld, { code: "too_new", message: /^the snapshot at \d+: .*the state has version \d+.*upgrade Pawl on this node/ });
+  const message = /^the snapshot at \d+: .*the state has version \d+.*upgrade Pawl on this node/;
+  await assert.rejects(tooOld, { code: "too_new", message });
 });

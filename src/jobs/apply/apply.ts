@@ -181,7 +181,7 @@ function applyRaiseVersion(state: State, to: number): void {
     for (const row of state.nodes.rows) storeGoneWorker(state, row);
   }
   if (from < 3 && to >= 3) recoverMessages(state);
-  if (from === 4 && to >= 6) state.settings.put(settingNames.sharedKeysSince, String(state.clockMs));
+  if (from === 4 && supports(to, "sharedKeysSince")) state.settings.put(settingNames.sharedKeysSince, String(state.clockMs));
   if (!supports(from, "lifeCycleRules") && supports(to, "lifeCycleRules")) cancelDeletedRetries(state);
 }
 
