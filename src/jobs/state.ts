@@ -62,14 +62,14 @@ import { Holds } from "./tables/holds.ts";
 import { Skips } from "./tables/skips.ts";
 import { EveryNodeTable } from "./tables/everynode.ts";
 import { Streaks } from "./tables/streaks.ts";
-import { Hooks } from "./tables/hooks.ts";
+import { Hooks } from "./families/hook-table.ts";
 import { CompletedRuns } from "./tables/completions.ts";
 import { Segments } from "./tables/segments.ts";
 import { Erasures } from "./tables/erasures.ts";
 import { MemoryBodies } from "./bodies.ts";
 import type { BodyReader, BodySink } from "./bodies.ts";
 import { ignoring, type StateHash, type Timers, type Watcher } from "./listeners.ts";
-import { FamilyTable } from "./tables/families.ts";
+import { FamilyTable } from "./families/family-table.ts";
 import { Mailboxes } from "./tables/mailboxes.ts";
 import { Ties } from "./tables/ties.ts";
 

@@ -4,7 +4,7 @@ import { parseExecutionId } from "../base/token.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { StepWrite } from "../definition/steps.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
-import type { Tending } from "../jobs/apply/descendants.ts";
+import type { Tending } from "../jobs/families/descendants.ts";
 import type { Command, DefinitionFields, KeyUse } from "../jobs/command.ts";
 import { decodeDefinition, specOf } from "../jobs/definition.ts";
 import type { State } from "../jobs/state.ts";

@@ -6,7 +6,7 @@ const state = "test/jobs/wake.test.ts";
 const library = "test/library/actions.test.ts";
 const bulk = "test/planner/operations.test.ts";
 const wake = "src/jobs/apply/wake.ts";
-const summarize = "src/jobs/apply/summarize.ts";
+const summarize = "src/jobs/families/summarize.ts";
 
 export const actions: readonly Mutant[] = [
   mutant("H33a", "a woken job keeps its old time in its definition", state, {

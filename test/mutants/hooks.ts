@@ -5,7 +5,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 const state = "test/jobs/hooks.test.ts";
 const simulated = "test/sim/hooks.test.ts";
 const library = "test/library/declarations.test.ts";
-const applying = "src/jobs/apply/hooks.ts";
+const applying = "src/jobs/families/hooks.ts";
 const upsert = "src/jobs/apply/upsert.ts";
 const sets = "src/api/apply/schedule-sets.ts";
 

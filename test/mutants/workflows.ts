@@ -10,9 +10,9 @@ const runtime = "src/handler/workflow-steps.ts";
 const storing = "src/jobs/apply/workflows.ts";
 const sending = "src/jobs/apply/signals.ts";
 const mail = "src/jobs/apply/mail.ts";
-const calls = "src/jobs/apply/calls.ts";
-const ending = "src/jobs/apply/children.ts";
-const descendants = "src/jobs/apply/descendants.ts";
+const calls = "src/jobs/families/calls.ts";
+const ending = "src/jobs/families/children.ts";
+const descendants = "src/jobs/families/descendants.ts";
 
 // oxfmt-ignore
 export const workflows: readonly Mutant[] = [
@@ -33,7 +33,7 @@ export const workflows: readonly Mutant[] = [
     file: "src/jobs/apply/restarts.ts", find: "!isDead && begunRuns(state, job).length === 0", put: "!isDead",
   }),
   mutant("H39f", "a resume retries the loser of a race after its refund", steps, {
-    file: "src/jobs/apply/workflow-redrives.ts", find: "(step.after ?? at) > setback", put: "at > setback",
+    file: "src/jobs/families/redrives.ts", find: "(step.after ?? at) > setback", put: "at > setback",
   }),
   mutant("H40a", "a wait ignores the signals that came before it", signals, {
     file: storing, find: "readEarlySignal(state, log, wait, request.untilMs);", put: "void readEarlySignal;",

@@ -11,7 +11,7 @@ import { logOf } from "../../src/jobs/steps.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
-import { hasDescendants, type Family } from "../../src/jobs/tables/families.ts";
+import { hasDescendants, type Family } from "../../src/jobs/families/family-table.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { waitsOf } from "../../src/jobs/waits.ts";

@@ -5,7 +5,7 @@ import { DAY_MS } from "../../base/duration.ts";
 import { Kept } from "../../base/kept.ts";
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { forceReason } from "../../jobs/apply/workflow-redrives.ts";
+import { forceReason } from "../../jobs/families/redrives.ts";
 import { isPayloadChanged } from "../../jobs/apply/steplife.ts";
 import type { FailureSummary } from "../../jobs/followups.ts";
 import { endings } from "../../jobs/history.ts";

@@ -50,9 +50,9 @@ import { applyRecreate } from "./recreate.ts";
 import { applyStartNew } from "./startnew.ts";
 import { supports } from "../../base/state-versions.ts";
 import { cancelDeletedRetries } from "./deleted-runs.ts";
-import { applySummarize } from "./summarize.ts";
+import { applySummarize } from "../families/summarize.ts";
 import { applyWake, applyWakeJob } from "./wake.ts";
-import { applyTend } from "./descendants.ts";
+import { applyTend } from "../families/descendants.ts";
 import { applySignal } from "./signals.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */

@@ -56,9 +56,9 @@ import { supports } from "../../base/state-versions.ts";
 import { stopDeletedRuns } from "./deleted-runs.ts";
 import { restartProblem } from "./restarts.ts";
 import { triggerRepeats } from "../repeats.ts";
-import { deletedEnd, isGroupItem, leaveGroup } from "./group-items.ts";
+import { deletedEnd, isGroupItem, leaveGroup } from "../families/group-items.ts";
 import { noRunRoom } from "../run-room.ts";
-import { expectHook } from "./hooks.ts";
+import { expectHook } from "../families/hooks.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 

@@ -19,7 +19,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { findItem } from "../tables/managedrows.ts";
 import { findJob } from "./applychanges.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
-import { hasDescendants } from "../tables/families.ts";
+import { hasDescendants } from "../families/family-table.ts";
 import { removeBody } from "./applyretention.ts";
 
 /** Why a job that exists can't be erased now. */

@@ -27,8 +27,8 @@ import { decodeDefinition, specOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { attachMailbox, resumeLog, resumeProblem } from "./steplife.ts";
 import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
-import { noteHook } from "./hooks.ts";
-import { adoptChild } from "./children.ts";
+import { noteHook } from "../families/hooks.ts";
+import { adoptChild } from "../families/children.ts";
 import { salvageMailbox } from "./mail.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {

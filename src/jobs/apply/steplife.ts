@@ -20,7 +20,7 @@ import type { RedriveChoice } from "../commandtypes.ts";
 import { limits } from "../../limits.ts";
 import { abilityBit } from "../abilities.ts";
 import { isFailedStep, timelineStep, waitsOf } from "../waits.ts";
-import { retriedOnResume, workflowRedriveProblem } from "./workflow-redrives.ts";
+import { retriedOnResume, workflowRedriveProblem } from "../families/redrives.ts";
 import { endTimers, setWaits } from "./waits.ts";
 import { joinedWarnings } from "../warnings.ts";
 import { unreadNote, unreadTopics } from "./mail.ts";

@@ -38,7 +38,7 @@ import { MINUTE_MS } from "../../base/duration.ts";
 import { cancelForRestart, restartProblem } from "./restarts.ts";
 import { carryFailures } from "./failing.ts";
 import { keepSignals } from "./mail.ts";
-import { unblock, waiveHooks } from "./hooks.ts";
+import { unblock, waiveHooks } from "../families/hooks.ts";
 import { withEarlierBody } from "../earlier-revisions.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";

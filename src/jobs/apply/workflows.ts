@@ -18,7 +18,7 @@ import { addStep, countSnooze, endRun, isUnwanted, type StepProblem } from "./st
 import { ending, suspendExecution } from "./executions.ts";
 import { WORKFLOW_EXTRA_MS, changeKind, openLog } from "./steplife.ts";
 import { endTimers, setWaits } from "./waits.ts";
-import { openCall } from "./calls.ts";
+import { openCall } from "../families/calls.ts";
 import { readEarlySignal, topicProblem } from "./mail.ts";
 
 /** Applies a running attempt's writes, in order. The first that is refused fails the run. News can have about `bytesMax` of values. */

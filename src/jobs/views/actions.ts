@@ -5,8 +5,8 @@ import { jobActionNames, type OfferedActions } from "../../definition/actions.ts
 import { findJob } from "../apply/applychanges.ts";
 import { redriveProblem } from "../apply/applyfailures.ts";
 import { copiesToTrigger } from "../apply/everynode.ts";
-import { isGroupItem } from "../apply/group-items.ts";
-import { canSummarize } from "../apply/summarize.ts";
+import { isGroupItem } from "../families/group-items.ts";
+import { canSummarize } from "../families/summarize.ts";
 import { canWake } from "../apply/wake.ts";
 import { triggerRepeats } from "../repeats.ts";
 import type { State } from "../state.ts";

@@ -23,7 +23,7 @@ import { limits } from "../../../limits.ts";
 import { hasTraits } from "./tablesearch.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 import { supports } from "../../../base/state-versions.ts";
-import { isGroupItem } from "../../../jobs/apply/group-items.ts";
+import { isGroupItem } from "../../../jobs/families/group-items.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
 import { DeletionOrder } from "./deletion-order.ts";
 

@@ -11,7 +11,7 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Edge } from "../tables/linkrows.ts";
-import { release } from "./dependencies.ts";
+import { release } from "../apply/dependencies.ts";
 
 /** A class, for the same reason as `noEnd`. */
 class DeletedEnd {

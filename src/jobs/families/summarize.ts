@@ -15,12 +15,12 @@ import { findDeleted } from "../tables/deletedrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { noEnds, type Edge } from "../tables/linkrows.ts";
-import { findJob, isSameJob } from "./applychanges.ts";
-import { isOver } from "./dependencies.ts";
+import { findJob, isSameJob } from "../apply/applychanges.ts";
+import { isOver } from "../apply/dependencies.ts";
 import { deletedEnd, itemsOf } from "./group-items.ts";
-import { follow, lastEnd } from "./linking.ts";
-import { quotaProblem } from "./newjob.ts";
-import { revive, reviveProblem } from "./revive.ts";
+import { follow, lastEnd } from "../apply/linking.ts";
+import { quotaProblem } from "../apply/newjob.ts";
+import { revive, reviveProblem } from "../apply/revive.ts";
 
 const COMPLETION = countingEnds.indexOf("completion");
 

@@ -3,8 +3,8 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { ChildOrder } from "../../definition/workflows.ts";
-import { coldKeys, type ColdRows } from "./cold.ts";
-import { required } from "./steplogs.ts";
+import { coldKeys, type ColdRows } from "../tables/cold.ts";
+import { required } from "../tables/steplogs.ts";
 
 export type Family = {
   readonly root: number;

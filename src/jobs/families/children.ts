@@ -8,12 +8,12 @@ import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDeadLetter, putDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { hasDescendants, type Family } from "../tables/families.ts";
+import { hasDescendants, type Family } from "./family-table.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { ParentLink } from "../tables/ties.ts";
 import { childId, waitsOf } from "../waits.ts";
 import { omissionIn } from "../warnings.ts";
-import { endTimers, endWait, makeDue } from "./waits.ts";
+import { endTimers, endWait, makeDue } from "../apply/waits.ts";
 
 /** Makes a job the child of this family. */
 export function adoptChild(state: State, family: Family, job: number, parent: ParentLink, deadlineMs?: number): void {

@@ -25,9 +25,9 @@ import { makeRoom } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
-import { needsOf } from "./admission.ts";
-import { rearm } from "./holding.ts";
-import { layRow } from "./newjob.ts";
+import { needsOf } from "../apply/admission.ts";
+import { rearm } from "../apply/holding.ts";
+import { layRow } from "../apply/newjob.ts";
 import { storedValues } from "../waits.ts";
 
 export type Hook = { readonly jobId: string; readonly spec: JobSpec };

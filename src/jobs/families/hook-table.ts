@@ -2,7 +2,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
-import { coldKeys, type ColdRows } from "./cold.ts";
+import { coldKeys, type ColdRows } from "../tables/cold.ts";
 
 export type HookRow = {
   readonly isHook: boolean;

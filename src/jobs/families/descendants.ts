@@ -8,12 +8,12 @@ import { limits } from "../../limits.ts";
 import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { hasDescendants, type Family } from "../tables/families.ts";
+import { hasDescendants, type Family } from "./family-table.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { cancelNamed, namedOf, owe, revise } from "./applychanges.ts";
+import { cancelNamed, namedOf, owe, revise } from "../apply/applychanges.ts";
 import { reportChild } from "./children.ts";
-import { cancelLive, dropVersion } from "./executions.ts";
-import { rearm } from "./holding.ts";
+import { cancelLive, dropVersion } from "../apply/executions.ts";
+import { rearm } from "../apply/holding.ts";
 
 /** What the leader has found: children past their deadline, and the roots of unattended families. */
 export type Tending = { readonly jobs: readonly number[]; readonly roots: readonly number[] };

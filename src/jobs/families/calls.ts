@@ -13,18 +13,18 @@ import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
 import { forgetEnded } from "../tables/endedrows.ts";
-import type { Family } from "../tables/families.ts";
+import type { Family } from "./family-table.ts";
 import type { OpenWait, StepLog } from "../tables/steplogs.ts";
 import type { ParentLink } from "../tables/ties.ts";
 import { childId, waitsOf } from "../waits.ts";
-import { findJob } from "./applychanges.ts";
-import { redrive } from "./applyfailures.ts";
-import { addAbout } from "./chains.ts";
+import { findJob } from "../apply/applychanges.ts";
+import { redrive } from "../apply/applyfailures.ts";
+import { addAbout } from "../apply/chains.ts";
 import { adoptChild } from "./children.ts";
-import { makeExecution, origin } from "./executions.ts";
+import { makeExecution, origin } from "../apply/executions.ts";
 import { addStartedJob } from "./hooks.ts";
-import { isTaken, quotaProblem, roomFor, tableIsFull, typeProblem } from "./newjob.ts";
-import { endWait, setWaits } from "./waits.ts";
+import { isTaken, quotaProblem, roomFor, tableIsFull, typeProblem } from "../apply/newjob.ts";
+import { endWait, setWaits } from "../apply/waits.ts";
 
 type Call = { readonly jobId: string; readonly family: Family; readonly link: ParentLink; readonly deadlineMs: number | undefined };
 /** A call that is blocked waits, and is repeated. A problem fails the run. */
