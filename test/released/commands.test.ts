@@ -30,13 +30,11 @@ for (const [version, then] of recordings) {
 
 // Use a separate node for each release. A newer release's recording has extra calls, and their side effects would change the output that an
 // older recording expects.
-test("command output matches each release, except for additions", { concurrency: true }, async (t) => {
-  await Promise.all(
-    recordings.map(([version, then]) =>
-      t.test(version.commit, async (inner) => {
-        const calls = namedCalls().filter(({ name }) => name in then);
-        assertAllCompatible([[version, then]], await playCommands(await currentBuild(), temporaryFolder(inner), calls));
-      }),
-    ),
-  );
+test("command output matches each release, except for additions", async (t) => {
+  for (const [version, then] of recordings) {
+    await t.test(version.commit, async (inner) => {
+      const calls = namedCalls().filter(({ name }) => name in then);
+      assertAllCompatible([[version, then]], await playCommands(await currentBuild(), temporaryFolder(inner), calls));
+    });
+  }
 });

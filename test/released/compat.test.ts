@@ -1,17 +1,19 @@
-// CI's share of `npm run compat`, in which the last release's tests judge this build.
+// The part of `npm run compat` that always runs: the black-box tests in meaning/.
 
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { occurrences } from "../mutants/mutant.ts";
 import { root } from "../support/processes.ts";
+import { builtRelease } from "./compat/builds.ts";
+import { judge } from "./compat/judge.ts";
 import { mutants } from "./compat/mutants.ts";
+import { runsIn } from "./compat/suites.ts";
+import { LAST_RELEASE } from "./versions.ts";
 
-test("the last release's tests pass with this build", () => {
-  const { status } = spawnSync(process.execPath, [join(import.meta.dirname, "compat", "main.ts"), "--ci"], { stdio: ["ignore", 2, 2] });
-  assert.equal(status, 0);
+test("programs that were written for the last release mean the same with this build", async () => {
+  assert.ok(await judge({ released: builtRelease(LAST_RELEASE), current: root }, runsIn("always")));
 });
 
 test("each change of meaning in compat/mutants.ts still applies", () => {

@@ -11,11 +11,11 @@ export const versions: readonly Version[] = [
   { number: 2, commit: "c831a5e" },
   { number: 3, commit: "4ac0644d" },
   { number: 4, commit: "5a88416f" },
-  { number: 5, commit: "6f398f45" },
+  { number: 5, commit: "b43ae8fc" },
 ];
 
 /** The release whose tests judge this build. */
-export const LAST_RELEASE = "5a88416f";
+export const LAST_RELEASE = "b43ae8fc";
 
 export function folderOf({ number }: Version): string {
   return join(import.meta.dirname, String(number));

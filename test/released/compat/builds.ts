@@ -49,6 +49,9 @@ export function builtRelease(commit: string): string {
     run(partial, "tar", "-xf", "source.tar");
     compile(partial);
     renameSync(partial, checkout);
+  } catch (error) {
+    // Another test file may have built it meanwhile.
+    if (!existsSync(checkout)) throw error;
   } finally {
     rmSync(partial, { recursive: true, force: true });
   }

@@ -1,13 +1,9 @@
-// Runs a list of test files, a few at a time, and prints a line for each.
+// Runs a list of test files, one at a time, and prints a line for each.
 
 import { Stage, type Outcome } from "./stage.ts";
-import type { Pairing } from "./suites.ts";
+import type { Pairing, Run } from "./suites.ts";
 
 export type Checkouts = { readonly released: string; readonly current: string };
-export type Run = { readonly pairing: Pairing; readonly name: string };
-
-/** Tests of real nodes mostly wait, so this is more than the number of cores. */
-const CONCURRENCY = 3;
 
 function print({ pairing, name }: Run, { passed, internal, skipped, failures }: Outcome, elapsedMs: number): void {
   const counts = `${passed} passed${internal > 0 ? `, ${internal} internal` : ""}`;
@@ -26,18 +22,14 @@ export async function judge(checkouts: Checkouts, runs: readonly Run[]): Promise
       new Stage({ release: checkouts.released, server: checkouts[pairing.server], packages: checkouts[pairing.packages] }),
     );
   }
-  const queue = runs.values();
   let [passed, failed] = [0, 0];
-  const drain = async (): Promise<void> => {
-    for (const run of queue) {
-      const startMs = performance.now();
-      const outcome = await (stages.get(run.pairing) as Stage).run(run.name);
-      print(run, outcome, performance.now() - startMs);
-      passed += outcome.passed;
-      failed += outcome.failures.length + (process.env["CI"] ? outcome.skipped.length : 0);
-    }
-  };
-  await Promise.all(Array.from({ length: CONCURRENCY }, drain));
+  for (const run of runs) {
+    const startMs = performance.now();
+    const outcome = await (stages.get(run.pairing) as Stage).run(run.name);
+    print(run, outcome, performance.now() - startMs);
+    passed += outcome.passed;
+    failed += outcome.failures.length + (process.env["CI"] ? outcome.skipped.length : 0);
+  }
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0;
 }

@@ -6,13 +6,12 @@ import { known, refuse, taskArguments } from "../../../bench/taskarguments.ts";
 import { root } from "../../support/processes.ts";
 import { LAST_RELEASE } from "../versions.ts";
 import { builtRelease } from "./builds.ts";
-import { judge, type Run } from "./judge.ts";
+import { judge } from "./judge.ts";
 import { catchesMutants } from "./mutants.ts";
 import { fileOf } from "./stage.ts";
-import { pairings, type Pairing } from "./suites.ts";
+import { pairings, type Pairing, type Run } from "./suites.ts";
 
 const { values, positionals: names } = taskArguments({
-  ci: { type: "boolean" },
   mutants: { type: "boolean" },
   pairing: { type: "string" },
   release: { type: "string", default: LAST_RELEASE },
@@ -26,7 +25,7 @@ if (only !== undefined)
   );
 
 function runsOf(pairing: Pairing): readonly Run[] {
-  const listed = values.ci ? pairing.inCi : [...pairing.rest, ...pairing.inCi];
+  const listed = [...pairing.always, ...pairing.rotating, ...pairing.rest];
   return (names.length > 0 ? names : listed).map((name) => ({ pairing, name }));
 }
 
@@ -37,7 +36,7 @@ if (missing !== undefined) refuse(`there is no ${fileOf(missing.name)} to run fo
 process.once("SIGINT", () => process.exit(130));
 
 if (values.mutants) {
-  process.exitCode = (await catchesMutants(released)) ? 0 : 1;
+  process.exitCode = (await catchesMutants(released, names)) ? 0 : 1;
 } else if (!(await judge({ released, current: root }, runs))) {
   console.log(`Read a failing test with \`git show ${values.release}:test/FILE\`, and see test/released/README.md for what to do.`);
   process.exitCode = 1;

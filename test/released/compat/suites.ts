@@ -5,10 +5,13 @@ export type Pairing = {
   readonly name: string;
   readonly server: Age;
   readonly packages: Age;
-  /** Together, these must take less than five minutes on two cores. Slow files come first. */
-  readonly inCi: readonly string[];
+  readonly always: readonly string[];
+  /** CI draws a share of these. Each runs one cluster at a time, and passes on a busy machine. */
+  readonly rotating: readonly string[];
+  /** Only `npm run compat` runs these. */
   readonly rest: readonly string[];
 };
+export type Run = { readonly pairing: Pairing; readonly name: string };
 
 const under = (folder: string, names: string): string[] => names.split(" ").map((name) => `${folder}/${name}`);
 
@@ -20,14 +23,14 @@ export const pairings: readonly Pairing[] = [
     name: "upgraded",
     server: "current",
     packages: "current",
-    inCi: [
+    always: under("meaning", "input types fakes handlers library server scheduler builds"),
+    rotating: [
       ...under("python", "client outbox languages"),
-      ...under("meaning", "input types library server scheduler builds"),
-      ...under("process", "embed take-steps exit-codes"),
-      ...under("library", "steps stepped"),
+      ...under("process", "embed take-steps exit-codes clean-up erasure hooks opaque-values"),
+      ...under("library", "steps stepped actions children declarations hooks hosts job-set outbox queues signals strict workflows"),
       ...under("testing", "simulate upsert traces example onerun setup"),
-      "docs/examples",
-      ...under("cli", "job operation access dependencies fieldtable logs members outage queue schedule secret wait"),
+      ...under("docs", "examples recipes"),
+      ...under("cli", "job operation access dependencies fieldtable logs members outage queue schedule secret wait erase"),
     ],
     rest: [
       "example/shop",
@@ -42,16 +45,29 @@ export const pairings: readonly Pairing[] = [
     name: "old-packages",
     server: "current",
     packages: "released",
-    inCi: ["python/languages", ...under("meaning", "library server builds")],
+    always: under("meaning", "library server builds"),
+    rotating: ["python/languages"],
     rest: overNetwork,
   },
-  { name: "old-server", server: "released", packages: "current", inCi: under("meaning", "library server builds"), rest: overNetwork },
+  {
+    name: "old-server",
+    server: "released",
+    packages: "current",
+    always: under("meaning", "library server builds"),
+    rotating: [],
+    rest: overNetwork,
+  },
   // The release must pass the black-box tests too, so that nobody can edit them along with the code.
   {
     name: "control",
     server: "released",
     packages: "released",
-    inCi: under("meaning", "library server scheduler"),
+    always: under("meaning", "library server scheduler"),
+    rotating: [],
     rest: ["meaning/types"],
   },
 ];
+
+export function runsIn(list: "always" | "rotating"): readonly Run[] {
+  return pairings.flatMap((pairing) => pairing[list].map((name) => ({ pairing, name })));
+}

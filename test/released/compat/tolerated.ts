@@ -4,14 +4,7 @@
 /** `at` is a file and line of the release, or the name of a Python test. `now` is part of the failure, so that another one still counts. */
 type Tolerated = readonly [at: string, now: string, why: string];
 
-// oxfmt-ignore
-const tolerated: readonly Tolerated[] = [
-  ["test_an_older_member_gets_older_requests", "KeyError: 'done'", "a 404 without an error code is a gateway's; no release sends one"],
-  ["test_how_odd_handlers_end", "KeyError: 'error'", "a checkpoint can now hold JSON that was refused, such as the key `constructor`"],
-  ["library/package.test.ts:29", "AssertionError", "workflows and queues were added, so the package is larger"],
-  ["process/results.test.ts:21", "+   'overrun'", "the list of features for HTTP workers has grown"],
-  ["process/roles.test.ts:248", "routes without a row", "routes were added"],
-];
+const tolerated: readonly Tolerated[] = [];
 
 export function isTolerated(failure: string): boolean {
   // A release must pass its own tests without help.
