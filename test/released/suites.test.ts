@@ -6,7 +6,7 @@ import { root } from "../support/processes.ts";
 import { share } from "../support/seeds.ts";
 import { builtRelease } from "./compat/builds.ts";
 import { judge } from "./compat/judge.ts";
-import { pairings, runsIn } from "./compat/suites.ts";
+import { runsIn } from "./compat/suites.ts";
 import { LAST_RELEASE } from "./versions.ts";
 
 const FILES_IN_SHARE = 14;
@@ -18,7 +18,9 @@ test("the last release's tests pass with this build", async () => {
   assert.ok(await judge({ released: builtRelease(LAST_RELEASE), current: root }, runs));
 });
 
-test("the first job libraries work with today's server, and today's with their server", async () => {
-  const runs = pairings.filter(({ server, packages }) => server !== packages).map((pairing) => ({ pairing, name: "meaning/library" }));
+test("programs for the first job libraries still compile, and those libraries and their server work with today's", async () => {
+  const runs = runsIn("always").filter(
+    ({ pairing, name }) => name === (pairing.server === pairing.packages ? "meaning/types" : "meaning/library"),
+  );
   assert.ok(await judge({ released: builtRelease(FIRST_WITH_LIBRARIES), current: root }, runs));
 });
