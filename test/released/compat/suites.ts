@@ -35,8 +35,11 @@ export const pairings: readonly Pairing[] = [
     rest: [
       "example/shop",
       ...under("python", "cases cluster manual package"),
-      ...under("library", "package cluster"),
-      ...under("process", "apply roles steps workers httpworkers results revisions replacing everynode copycombos steering-steps"),
+      ...under("library", "package cluster applications"),
+      ...under(
+        "process",
+        "apply roles steps workers httpworkers results revisions replacing everynode copycombos steering-steps neighbors",
+      ),
       ...under("process", "import import-fields pause credentials workerwarnings worker-members current-backup dependencies failover"),
       ...under("cli", "alertverdicts calendar times exitcodes importing/quoting importing/timer"),
     ],
