@@ -16,6 +16,7 @@ import { jobStepKinds } from "../definition/steps.ts";
 import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
 import { countedStatuses } from "../jobs/places.ts";
 import { hookNames } from "../base/abilities.ts";
+import { changeWarning, jobWarnings, operationAdvice, redriveAdvice } from "../protocol/families.ts";
 
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });
@@ -52,7 +53,7 @@ export const bulk = Type.Union(
       "done, limit or error. After limit or error, resume from the cursor with the same Idempotency-Key",
   },
 );
-export const updated = done("updated");
+export const updated = Type.Object({ ...done("updated").properties, warning: changeWarning });
 export const cancelled = done("cancelled");
 export const paused = done("paused");
 export const resumed = done("resumed");
@@ -286,6 +287,7 @@ const jobFields = {
   })),
   actions: Type.Optional(Type.Array(Type.Enum([...jobActionNames]), { description: "With actions=true. Ignores your permissions" })),
   trigger_repeats: repeats,
+  reschedule_warning: Type.Optional(Type.String({ description: "With actions=true, if a new time would repeat a workflow's steps" })),
   ...copyShapes,
   priority: shapeOf("priority"),
   queue: text,
@@ -323,7 +325,7 @@ const deadLetter = Type.Object({
   steps: Type.Optional(Type.Integer({ minimum: 1, description: "Stored steps. A redrive must then say whether to resume" })),
   failed_step: Type.Optional(Type.String({ description: "The step that failed the run" })),
   workflow: Type.Optional(Type.Boolean({ description: "A redrive must say whether to resume, even without stored steps" })),
-  needs_force: Type.Optional(Type.String({ description: "Why the workflow may have been undone, so that a redrive needs `force`" })),
+  ...redriveAdvice,
   payload_changed: Type.Optional(Type.Boolean({ description: "The payload or inputs have changed since the run, so it can't resume" })),
   paused: Type.Optional(Type.Boolean({ description: "The job is paused. A redrive runs it anyway" })),
 });
@@ -338,12 +340,13 @@ export const errors = Type.Object({
     pattern: Type.Optional(Type.String({ description: "The masked error. With by=type only, like job_type and oldest_at" })),
   })),
 });
-export const redriven = Type.Object({ status: Type.Literal("redriven"), job_id: text, execution_id: text });
+export const redriven = Type.Object({ status: Type.Literal("redriven"), job_id: text, execution_id: text, warning: changeWarning });
 export const allRedriven = Type.Object({
   redriven: count,
+  warnings: jobWarnings,
   refused: Type.Array(Type.Object({ job_id: text, code: text, message: text })),
 });
-export const putAside = done("put_aside");
+export const putAside = Type.Object({ ...done("put_aside").properties, warning: changeWarning });
 
 const alertRow = Type.Object({
   job_id: text, job_type: text, on: Type.Array(Type.Enum([...alertEvents])), match: alert.properties.match, after: orNull(text),
@@ -374,6 +377,7 @@ export const operation = Type.Object({
   refusals: Type.Array(Type.Object({ job_id: text, code: text, message: text }), { description: "The first ten" }),
   warning: Type.Optional(Type.String({ description: "When it starts, if its search selects jobs that lack the exact text" })),
   steps: Type.Optional(Type.Enum(["resume", "fresh"])),
+  ...operationAdvice,
   backfill: Type.Optional(Type.Object({ job_id: text, from: instant, to: instant, due_times: count, max_concurrent: count })),
 });
 export const operations = Type.Array(operation);

@@ -67,6 +67,7 @@ export function presentListedJob(view: JobView): Json {
     ...present("removed", view.removal),
     ...present("actions", view.actions),
     ...present("trigger_repeats", view.triggerRepeats),
+    ...present("reschedule_warning", view.rescheduleWarning),
     ...(spec.class.everyNode && presentEveryNode(view)),
     ...present("waiting_for", view.waitingFor),
     ...(view.recent === undefined ? {} : { recent: runsOf(view.recent).map((run) => presentRecent(run, execution)) }),

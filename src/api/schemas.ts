@@ -398,6 +398,7 @@ export const redrives = input({
   jobs: Type.Array(input({ job_id: anyJobId, execution_id: optional(executionId) }), { minItems: 1, maxItems: limits.redrivesMax }),
   steps,
   retry: retrySteps,
+  force: forceRedrive,
 });
 export type RedrivesBody = Static<typeof redrives>;
 export const asideQuery = input({
@@ -444,6 +445,7 @@ export const newOperation = input({
   running: optional(Type.Enum(["leave", "cancel"], { description: "For cancel: what happens to running executions" })),
   dependants: optional(Type.Enum(["cancel"], { description: "For cancel: also cancel the jobs that run after them" })),
   steps,
+  force: forceRedrive,
   reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "For put_aside: stored with each execution" })),
 });
 export const backfill = input({

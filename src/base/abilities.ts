@@ -53,3 +53,8 @@ export function hookId(jobId: string, hook: HookName, sequence: number): string 
 export function hookedJobId(id: string): string | undefined {
   return HOOK_ID.exec(id)?.[1]?.replace("~", "@");
 }
+
+/** The sequence number of the run that the hook with this id belongs to. */
+export function hookedSequence(id: string): number {
+  return Number.parseInt(id.slice(id.lastIndexOf(".") + 1), 36);
+}

@@ -334,13 +334,13 @@ function deadLetterCalls(caller: Caller, json: Json) {
     errors: ({ limit: _, ...filter }: DeadLetterFilter & { by?: "type" | undefined } = {}) =>
       json<DeadLetterErrors>({ method: "GET", path: `${all}/errors${queryOf(filter)}` }),
     /** Runs the job once more; with `execution_id` only if that is its newest failure. */
-    redrive: (jobId: string, options: RedriveOptions & { execution_id?: string | undefined; force?: boolean | undefined } = {}) =>
+    redrive: (jobId: string, options: RedriveOptions & { execution_id?: string | undefined } = {}) =>
       change<Redriven>("POST", path(jobId, "/redrive"), options, {
         execution_id: options.execution_id, steps: options.steps, retry: options.retry, force: options.force,
       }),
     /** A thousand at most, each once. */
     redriveAll: (jobs: readonly { job_id: string; execution_id?: string | undefined }[], options?: RedriveOptions) =>
-      change<AllRedriven>("POST", `${all}/redrive`, options, { jobs, steps: options?.steps, retry: options?.retry }),
+      change<AllRedriven>("POST", `${all}/redrive`, options, { jobs, steps: options?.steps, retry: options?.retry, force: options?.force }),
     /** Nothing more is to be done about the failure. */
     putAside: (jobId: string, reason: string, options: ChangeOptions & { execution_id?: string | undefined } = {}) =>
       change<Changed<"put_aside">>("DELETE", path(jobId, queryOf({ reason, execution_id: options.execution_id })), options),

@@ -159,6 +159,8 @@ export type RedriveOptions = ChangeOptions & {
   steps?: "resume" | "fresh" | undefined;
   /** Resumes, and runs these steps again although their failures are stored. They keep their keys. */
   retry?: readonly string[] | undefined;
+  /** Redrives a job although its work may have been undone. */
+  force?: boolean | undefined;
 };
 export type AllRedriven = Shape<typeof answers.allRedriven>;
 
@@ -169,7 +171,7 @@ export type ExecutionStep = NonNullable<Execution["steps"]>[number];
 /** A due time: a past one with what became of it, or a coming one, which is "scheduled". */
 export type Occurrence = Override<Shape<typeof answers.occurrences>["occurrences"][number], { status: ExecutionStatus | "scheduled" }>;
 
-export type Changed<Status extends string> = { status: Status; job_id: string; managed_by?: string };
+export type Changed<Status extends string> = { status: Status; job_id: string; managed_by?: string; warning?: string };
 /** `next_run` is an instant in UTC, `timezone` that of its schedule. Both are absent for a paused job, and when the server is older. */
 export type Submitted = Changed<"submitted"> & { next_run?: string; timezone?: string };
 export type Upserted = Override<Submitted, { status: "submitted" | Shape<typeof answers.existing>["status"]; receipt?: string }>;

@@ -9,9 +9,27 @@ export const jobActionNames = [
 export const repeatedWorkKinds = ["job", "steps"] as const;
 export type RepeatedWork = (typeof repeatedWorkKinds)[number];
 
+/** What a job can be to another: a workflow's child, a run's hook, or a group's item or summary. */
+export const jobRoles = ["child", "hook", "item", "summary"] as const;
+export type JobRole = (typeof jobRoles)[number];
+
+export type Relatives = {
+  readonly role?: JobRole | undefined;
+  /** A hook's job, an item's summary, or a child's parent while both are unfinished. */
+  readonly parentId?: string | undefined;
+  /** The run that a child or a hook belongs to. */
+  readonly parentRunId?: string | undefined;
+  /** How many of its children or items are unfinished. */
+  readonly unfinished: number;
+};
+
 export type OfferedActions = {
   readonly actions: readonly (typeof jobActionNames)[number][];
   readonly triggerRepeats?: RepeatedWork | undefined;
+  /** What somebody should know before they redrive the job, or give it a new time. */
+  readonly redriveWarning?: string | undefined;
+  readonly rescheduleWarning?: string | undefined;
+  readonly relatives?: Relatives | undefined;
 };
 
 /** The waits that waking a job can end, each named after the status that shows it. */

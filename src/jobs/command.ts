@@ -289,10 +289,10 @@ function encodeDecision(out: ByteWriter, command: Extract<Command, { kind: "redr
   out.string(command.jobId);
   out.u48(command.sequence);
   if (command.kind === "redrive") {
-    const { steps = "", retry, force } = command;
-    const hasMore = (retry ?? force) !== undefined;
+    const { steps = "", retry, force, isBulk } = command;
+    const hasMore = (retry ?? force ?? isBulk) !== undefined;
     if (steps !== "" || hasMore) out.string(steps);
-    return hasMore ? out.string(JSON.stringify({ retry, force })) : undefined;
+    return hasMore ? out.string(JSON.stringify({ retry, force, isBulk })) : undefined;
   }
   out.string(command.by);
   out.string(command.reason);

@@ -35,6 +35,12 @@ export type DeadLetterView = {
   readonly failedStep?: string;
   readonly isWorkflow?: true;
   readonly forceReason?: string | undefined;
+  /** The next five come from families/redrives.ts. */
+  readonly undoneReason?: string | undefined;
+  readonly finalFailure?: string | undefined;
+  readonly lostChildren?: readonly string[] | undefined;
+  readonly redriveWarning?: string | undefined;
+  readonly asideWarning?: string | undefined;
   readonly isPayloadChanged?: boolean;
   readonly isPaused?: boolean;
   readonly scheduledAtMs: number;

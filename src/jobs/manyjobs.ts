@@ -11,6 +11,7 @@ export type OperationParams = {
   readonly running?: "cancel" | undefined;
   readonly dependants?: "cancel" | undefined;
   readonly steps?: RedriveSteps | undefined;
+  readonly force?: true | undefined;
   readonly note?: string | undefined;
 };
 

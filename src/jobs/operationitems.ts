@@ -28,7 +28,7 @@ export function encodeStep(out: ByteWriter, { number, at, next, isLast, rights, 
 /**
  * A range of consecutive jobs that have the same generation and revision. In a bulk resume, `value` is their next due time. In a
  * deletion's dry run, it is 1 if their dependents would keep them from being deleted (state version 4). If a deletion takes
- * them ahead of their turn, it is the job that they depend on, where an interrupted step must resume.
+ * them ahead of their turn, it is the job whose turn it is, where an interrupted step must resume.
  */
 export type JobRange = {
   readonly isForbidden: boolean;

@@ -39,6 +39,8 @@ export type Reply =
       /** The name under which `pawl apply` manages the job. */
       readonly managedBy?: string;
       readonly repeats?: RepeatedWork;
+      /** Of a redrive, an update or setting aside. Since state version 6. */
+      readonly warning?: string;
     }
   | { readonly kind: "refused"; readonly code: ErrorCode; readonly message: string; readonly field?: string }
   /** What the command was computed from has changed: the leader computes it again (H1). */

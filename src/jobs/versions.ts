@@ -192,6 +192,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (usesSteps) needs.push({ version: 4, field: "steps" });
   const field = workflowField(change);
   if (field !== undefined) return { version: introducedIn.workflows, field };
+  if (change.kind === "operate" && change.force !== undefined) needs.push({ version: introducedIn.families, field: "force" });
   if (change.kind === "operate" && change.steps !== undefined) needs.push({ version: 4, field: "steps" });
   if (change.kind === "operate" && change.select.paused !== undefined) needs.push({ version: 4, field: "leaving out paused jobs" });
   const set = change.kind === "manage_step" ? change.change : change;

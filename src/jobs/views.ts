@@ -132,6 +132,7 @@ export type ChangeReply = {
   readonly existing?: readonly ExistingJob[] | undefined;
   readonly news?: readonly StepNews[] | undefined;
   readonly repeats?: RepeatedWork | undefined;
+  readonly warning?: string | undefined;
   /** The name under which `pawl apply` manages the job that was changed. */
   readonly managedBy?: string | undefined;
 };

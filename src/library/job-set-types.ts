@@ -57,6 +57,18 @@ export type JobSetChange = {
   readonly refused: number;
   /** The first ten of those, with the reason. */
   readonly refusals: readonly { readonly id: string; readonly code: string; readonly message: string }[];
+  /** The first ten changes that may repeat or undo work. They are also logged. */
+  readonly warnings?: readonly { readonly id: string; readonly message: string }[];
+  /** The summaries that run because the call cancelled their last items. `ids` has the first ten. */
+  readonly releasedSummaries?: { readonly count: number; readonly ids: readonly string[] };
+};
+
+type RedriveSettings = {
+  readonly steps?: "resume" | "fresh" | undefined;
+  /** Also redrives jobs whose work may have been undone. */
+  readonly force?: boolean | undefined;
+  /** With `id`: resumes, and runs these failed steps or children again. */
+  readonly retry?: readonly string[] | undefined;
 };
 
 /** What `pawl.jobs` returns. A change goes through the jobs that exist when it begins, and goes on even if your process exits. */
@@ -66,7 +78,7 @@ export type JobSet<Payload = unknown> = {
   /** Fetches pages as you iterate. Without a status, it yields the unfinished jobs, and then the dead letters. */
   list(filter?: (JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter): AsyncIterable<JobSetEntry<Payload>>;
   /** Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them. */
-  redrive(options?: DeadLetterSetFilter & { readonly steps?: "resume" | "fresh" | undefined }): Promise<JobSetChange>;
+  redrive(options?: DeadLetterSetFilter & RedriveSettings): Promise<JobSetChange>;
   /** Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status. */
   wake(filter?: JobSetFilter<"retrying" | "sleeping" | "scheduled">): Promise<JobSetChange>;
   /** Cancels unfinished jobs, but no alerts, and with a `status` no recurring jobs. Running attempts go on, unless `running` is true. */

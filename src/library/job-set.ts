@@ -22,6 +22,8 @@ type Operation = {
   readonly refused: number;
   readonly left: number;
   readonly refusals: readonly { readonly job_id: string; readonly code: string; readonly message: string }[];
+  readonly warnings?: readonly { readonly job_id: string; readonly message: string }[];
+  readonly released_summaries?: { readonly count: number; readonly job_ids: readonly string[] };
 };
 
 /** An argument that is undefined by mistake is refused, because it would otherwise stand for all types. */
@@ -38,16 +40,14 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       const body = { action, select: { ...(await reader.scopeFields()), ...select }, ...options };
       return link.json<Operation>({ method: "POST", path: `${API}/operations`, body, change: true }).catch(explainOlderMember);
     });
-    return finished(link, life, begun);
+    return logged(link, await finished(link, life, begun));
   };
   const decide = async (filter: SetFilter, method: "POST" | "DELETE", rest: string, body?: object): Promise<JobSetChange> => {
     const found = await reader.list({ ...filter, status: "failed" }).next();
     if (found.done === true) return { changed: 0, refused: 0, refusals: [] };
     const path = `${API}/dead-letters/${encodeURIComponent(found.value.id)}${rest}`;
-    return asChange(
-      found.value.id,
-      life.call(() => link.json({ method, path, body, change: true })),
-    );
+    const request = life.call(() => link.json<{ warning?: string }>({ method, path, body, change: true }));
+    return logged(link, await asChange(found.value.id, request));
   };
   return {
     counts: () => reader.counts(),
@@ -57,9 +57,11 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       return reader.list(filter);
     },
     async redrive(options = {}) {
-      checkFilter(options, ["failed"], ["error", "id", "steps"]);
-      if (options.id !== undefined) return decide(options, "POST", "/redrive", { steps: options.steps });
-      return operate("redrive", { labels: options.labels, error: options.error }, { steps: options.steps });
+      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry"]);
+      const choice = { steps: options.steps, force: options.force || undefined, retry: options.retry };
+      if (options.id !== undefined) return decide(options, "POST", "/redrive", choice);
+      if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
+      return operate("redrive", { labels: options.labels, error: options.error }, choice);
     },
     async wake(filter = {}) {
       checkFilter(filter, ["retrying", "sleeping", "scheduled"], []);
@@ -81,11 +83,16 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
   };
 }
 
+function logged(link: ClusterLink, change: JobSetChange): JobSetChange {
+  for (const { message } of change.warnings ?? []) link.options.warn(message);
+  return change;
+}
+
 /** Reports a change to one job as a bulk operation would. */
-async function asChange(id: string, request: Promise<unknown>): Promise<JobSetChange> {
+async function asChange(id: string, request: Promise<{ warning?: string }>): Promise<JobSetChange> {
   try {
-    await request;
-    return { changed: 1, refused: 0, refusals: [] };
+    const { warning } = await request;
+    return { changed: 1, refused: 0, refusals: [], ...(warning && { warnings: [{ id, message: warning }] }) };
   } catch (error) {
     if (!(error instanceof PawlError) || error.outcome === "unknown" || !REFUSALS.has(error.code)) throw error;
     return { changed: 0, refused: 1, refusals: [{ id, code: error.code, message: error.message }] };
@@ -118,9 +125,15 @@ async function finished(link: ClusterLink, life: Lifetime, begun: Operation): Pr
       });
     stalls = operation.left === before.left && operation.done === before.done ? stalls + 1 : 0;
   }
-  const { operation_id: id, status, reason, done, refused, refusals } = operation;
+  const { operation_id: id, status, reason, done, refused, refusals, warnings, released_summaries: released } = operation;
   if (status !== "done") {
     throw new PawlError("conflict", `operation ${id} was stopped after it had changed ${done} jobs: ${reason}`, { outcome: "unknown" });
   }
-  return { changed: done, refused, refusals: refusals.map(({ job_id: jobId, code, message }) => ({ id: jobId, code, message })) };
+  return {
+    changed: done,
+    refused,
+    refusals: refusals.map(({ job_id: jobId, code, message }) => ({ id: jobId, code, message })),
+    ...(warnings && { warnings: warnings.map(({ job_id: jobId, message }) => ({ id: jobId, message })) }),
+    ...(released && { releasedSummaries: { count: released.count, ids: released.job_ids } }),
+  };
 }

@@ -41,6 +41,7 @@ import { ByteWriter } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
 import { signalCommand, withCallsJudged } from "./workflow-changes.ts";
+import { supports } from "../base/state-versions.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
 
@@ -141,7 +142,8 @@ function decision(state: State, change: Extract<Change, { kind: "redrive" | "put
   const { jobId, executionId } = change;
   const sequence = executionId === undefined ? 0 : (parseExecutionId(state.idSpace, executionId) ?? NO_SEQUENCE);
   if (change.kind === "redrive") {
-    return { kind: "redrive", key, jobId, sequence, steps: change.steps, retry: change.retry, force: change.force };
+    const isBulk = supports(state, "families") ? change.isBulk : undefined;
+    return { kind: "redrive", key, jobId, sequence, steps: change.steps, retry: change.retry, force: change.force, isBulk };
   }
   return { kind: "aside", key, jobId, sequence, by: change.by?.principal ?? ADMIN, reason: change.reason };
 }

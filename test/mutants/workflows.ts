@@ -33,7 +33,7 @@ export const workflows: readonly Mutant[] = [
     file: "src/jobs/apply/restarts.ts", find: "!isDead && begunRuns(state, job).length === 0", put: "!isDead",
   }),
   mutant("H39f", "a resume retries the loser of a race after its refund", steps, {
-    file: "src/jobs/families/redrives.ts", find: "(step.after ?? at) > setback", put: "at > setback",
+    file: "src/jobs/families/resumes.ts", find: "(step.after ?? at) > setback", put: "at > setback",
   }),
   mutant("H40a", "a wait ignores the signals that came before it", signals, {
     file: storing, find: "readEarlySignal(state, log, wait, request.untilMs);", put: "void readEarlySignal;",

@@ -24,6 +24,7 @@ function replyBody(reply: ChangeReply, change: Change): Readonly<Record<string, 
     ...(jobId === undefined ? {} : { job_id: jobId }),
     ...(hasNewRun ? { execution_id: reply.executionId } : {}),
     ...(reply.repeats && { repeats: reply.repeats }),
+    ...(reply.warning && { warning: reply.warning }),
     ...(reply.managedBy === undefined ? {} : { managed_by: reply.managedBy }),
   };
 }

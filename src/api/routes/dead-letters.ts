@@ -141,6 +141,11 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.failedStep !== undefined && { failed_step: letter.failedStep }),
     ...(letter.isWorkflow && { workflow: true }),
     ...(letter.forceReason !== undefined && { needs_force: letter.forceReason }),
+    ...(letter.undoneReason && { may_be_undone: letter.undoneReason }),
+    ...(letter.finalFailure && { final_failure: letter.finalFailure }),
+    ...(letter.lostChildren && { needs_retry: letter.lostChildren }),
+    ...(letter.redriveWarning && { redrive_warning: letter.redriveWarning }),
+    ...(letter.asideWarning && { aside_warning: letter.asideWarning }),
     ...(letter.isPayloadChanged === true && { payload_changed: true }),
     ...(letter.isPaused === true && { paused: true }),
   };
@@ -157,12 +162,14 @@ type RedriveError = { readonly job_id: string; readonly code: string; readonly m
 async function redriveAll(backend: Backend, body: RedrivesBody, origin: ChangeOrigin): Promise<Result> {
   const left = new Map(body.jobs.map((job) => [`${job.job_id}/${job.execution_id ?? ""}`, job]));
   const refused: RedriveError[] = [];
+  const warnings: Omit<RedriveError, "code">[] = [];
   let redriven = 0;
   let fatal: PawlError | undefined;
   await forEachLimited(left, limits.redrivesAtOnce, async ([name, job]) => {
     if (fatal !== undefined) return;
-    const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id, ...stepsIn(body) };
-    const error = await refusalOf(backend.change(change, { ...origin, key: origin.key && `${origin.key}#${name}` }));
+    const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id, ...stepsIn(body), isBulk: true };
+    const reply = backend.change(change, { ...origin, key: origin.key && `${origin.key}#${name}` });
+    const error = await refusalOf(reply.then(({ warning }) => warning && warnings.push({ job_id: job.job_id, message: warning })));
     if (error === undefined) redriven++;
     else if (perJobErrors.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
     else if (fatal === undefined || error.outcome === "unknown") fatal = error;
@@ -171,7 +178,7 @@ async function redriveAll(backend: Backend, body: RedrivesBody, origin: ChangeOr
     const { code, message, outcome } = fatal;
     throw new PawlError(code, message, { outcome: redriven > 0 ? "unknown" : outcome, cause: fatal });
   }
-  return { body: { redriven, refused } };
+  return { body: { redriven, refused, ...(warnings.length > 0 && { warnings }) } };
 }
 
 /** Errors that affect only one job, and don't abort the request. */

@@ -3,7 +3,7 @@
 import { forEachLimited } from "../../base/concurrency.ts";
 import { GROUP_LABEL, itemId, summaryId } from "../../base/derived-ids.ts";
 import { PawlError } from "../../base/errors.ts";
-import { itemsOf } from "../../jobs/families/group-items.ts";
+import { itemsOf } from "../../jobs/families/relatives.ts";
 import type { Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import * as schemas from "../../protocol/job-groups.ts";

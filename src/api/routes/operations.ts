@@ -115,7 +115,7 @@ function throwNotFound(id: string): never {
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
-  const { action, all, rate, dry_run: isDry, running, dependants, steps, reason } = body;
+  const { action, all, rate, dry_run: isDry, running, dependants, steps, force, reason } = body;
   const select = selectionOf(body);
   if (Object.keys(select).every((name) => name === "paused" || CANCEL_FILTERS.includes(name)) && select.paused !== true && all !== true) {
     const problem = select.paused === undefined ? "is empty" : "only leaves out paused jobs";
@@ -125,8 +125,10 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     const field = running === undefined ? "dependants" : "running";
     throw new PawlError("unprocessable", `${field}: only applies to cancel`, { field });
   }
-  if (action !== "redrive" && steps !== undefined)
-    throw new PawlError("unprocessable", "steps: only applies to redrive", { field: "steps" });
+  if (action !== "redrive" && (steps ?? force) !== undefined) {
+    const field = steps === undefined ? "force" : "steps";
+    throw new PawlError("unprocessable", `${field}: only applies to redrive`, { field });
+  }
   if (action !== "put_aside" && reason !== undefined)
     throw new PawlError("unprocessable", "reason: only applies to put_aside", { field: "reason" });
   const also = {
@@ -134,6 +136,7 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     ...(running === "cancel" ? { running } : {}),
     ...(dependants === undefined ? {} : { dependants }),
     ...(steps && { steps }),
+    ...(force === true && { force }),
   };
   const warning = await searchWarning(backend, origin, { action, select });
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
@@ -183,7 +186,7 @@ export function presentOperation(operation: OperationView): Json {
   const text = { [isWide ? "match" : "search"]: search };
   const wire = { ...text, job_type: jobType, counted_as: countedAs, last_status: lastStatus, start_time: start };
   const renamed = Object.entries(wire).filter(([, value]) => isSet(value));
-  const { backfill: of, steps } = operation;
+  const { backfill: of, steps, force, warnings, released } = operation;
   return {
     operation_id: String(number),
     action,
@@ -200,6 +203,9 @@ export function presentOperation(operation: OperationView): Json {
     left,
     refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message: shownRefusal(message) })),
     ...(steps && { steps }),
+    ...(force && { force }),
+    ...(warnings && { warnings: warnings.map(({ jobId, message }) => ({ job_id: jobId, message })) }),
+    ...(released && { released_summaries: { count: released.count, job_ids: released.jobIds } }),
     ...(of === undefined ? {} : { backfill: presentBackfill(of) }),
   };
 }

@@ -55,7 +55,14 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
         count(
           backend,
           origin,
-          { kind: "operation_preview", action: body.action, select: selectionOf(body), steps: body.steps, dependants: body.dependants },
+          {
+            kind: "operation_preview",
+            action: body.action,
+            select: selectionOf(body),
+            steps: body.steps,
+            force: body.force || undefined,
+            dependants: body.dependants,
+          },
           body,
         ),
     }),

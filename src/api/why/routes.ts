@@ -27,7 +27,7 @@ import { hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 import { offeredStep } from "./offered.ts";
 import { hookFor } from "../../base/abilities.ts";
-import { asHook, withHook } from "./hooks.ts";
+import { withHook, withRelatives } from "./hooks.ts";
 
 const PAGES_MAX = 8;
 /** When a run was skipped because another was still in progress, search this many earlier runs for that other run. */
@@ -140,7 +140,7 @@ async function loadRuns(
 }
 
 function present(job: JobView, found: Cause, atMs: number, timezone: string): Json {
-  const cause = asHook(found, job);
+  const cause = withRelatives(found, job);
   const { code, text, dueAtMs, run } = cause;
   return {
     job_id: job.jobId,

@@ -5,7 +5,7 @@ import { DAY_MS } from "../../base/duration.ts";
 import { Kept } from "../../base/kept.ts";
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { forceReason } from "../../jobs/families/redrives.ts";
+import { judgeRedrive, redriveWarning, setAsideWarning } from "../../jobs/families/redrives.ts";
 import { isPayloadChanged } from "../../jobs/apply/steplife.ts";
 import type { FailureSummary } from "../../jobs/followups.ts";
 import { endings } from "../../jobs/history.ts";
@@ -15,7 +15,7 @@ import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { presentSpec } from "../../jobs/views/show.ts";
 import type { AlertRow } from "../../jobs/tables/alerts.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { decodeDeadLetter, type DeadLetterRow } from "../../jobs/tables/deadletters.ts";
+import { decodeDeadLetter, findDeadLetter, type DeadLetterRow } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
@@ -30,6 +30,7 @@ import { errorPattern, normalizeError } from "./stats/error-patterns.ts";
 import { FailureGroups, keptFailures } from "./stats/failure-groups.ts";
 import type { KeptCounts } from "./stats/job-types.ts";
 import { letterText } from "../../jobs/views/searchtext.ts";
+import { hookedJobId } from "../../base/abilities.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -170,7 +171,7 @@ export class FollowUps {
       ...(steps !== undefined && steps.count > 0 && { steps: steps.count }),
       ...(steps?.failed !== undefined && { failedStep: steps.failed }),
       ...(steps?.isWorkflow && { isWorkflow: true }),
-      ...((steps?.isWorkflow ?? row.parent) && { forceReason: forceReason(this.state, row) }),
+      ...((steps?.isWorkflow ?? row.parent ?? hookedJobId(jobId)) && this.advice(jobId, row)),
       ...(isPayloadChanged(spec, row) && { isPayloadChanged: true }),
       jobId,
       executionId: sequence === 0 ? "" : executionId(this.state.idSpace, sequence),
@@ -178,6 +179,21 @@ export class FollowUps {
       expiresAtMs: this.expiryOf(jobId),
     };
     return [view];
+  }
+
+  /** The judgment reads the run's steps, which are gone if it was redriven after the page was read. */
+  private advice(jobId: string, row: DeadLetterRow): Partial<DeadLetterView> {
+    const { state } = this;
+    if (findDeadLetter(state, jobId)?.sequence !== row.sequence) return {};
+    const { reason, needsForce, finalFailure, lost } = judgeRedrive(state, jobId, row);
+    return {
+      forceReason: needsForce ? reason : undefined,
+      undoneReason: reason,
+      finalFailure,
+      lostChildren: lost?.parentId === jobId ? lost.names : undefined,
+      redriveWarning: redriveWarning(state, jobId, row),
+      asideWarning: setAsideWarning(state, jobId, row),
+    };
   }
 
   /** A dead letter goes with its job, which is kept until the day on which it finished leaves the history, or its `keep` ends. */

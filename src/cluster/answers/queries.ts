@@ -68,6 +68,7 @@ import { TableCounts } from "./stats/table-counts.ts";
 import { countedAs } from "../../jobs/counted.ts";
 import { exactFirst } from "./search/exact-matches.ts";
 import { planErasures, withoutErased } from "./erasure-plans.ts";
+import { relativesOf } from "../../jobs/families/relatives.ts";
 
 /** What a node answers from its state and history, without asking other members. */
 export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" }>;
@@ -260,7 +261,9 @@ export class Queries {
   }
 
   private withActions(job: JobView, { withActions }: { readonly withActions?: true }): JobView {
-    return withActions ? { ...job, ...offeredActions(this.state, job.jobId, this.system.wallMs()) } : job;
+    if (!withActions) return job;
+    const relatives = relativesOf(this.state, job.jobId, job.spec);
+    return { ...job, ...offeredActions(this.state, job.jobId, this.system.wallMs()), relatives };
   }
 
   /** Leaves out a job that has left the wanted counts since it was found. */

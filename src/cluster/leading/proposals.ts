@@ -314,6 +314,7 @@ function answerOf(reply: Exclude<Reply, { kind: "stale" }>, idSpace: string): Ch
     ...(reply.news && { news: reply.news }),
     ...(reply.existing && { existing: reply.existing }),
     ...(reply.repeats && { repeats: reply.repeats }),
+    ...(reply.warning && { warning: reply.warning }),
     ...(reply.managedBy !== undefined && { managedBy: reply.managedBy }),
   };
 }

@@ -40,7 +40,7 @@ type PartialStep = {
   next: number;
   readonly runs: JobRangeWriter;
   readonly jobs: number[];
-  /** The jobs that this step deletes, if it orders them. */
+  /** The jobs that this step deletes. */
   readonly deleted: Set<number>;
   readonly sinceMs: number;
 };
@@ -239,26 +239,23 @@ export class OperationRunner {
     if (selector.filter.namespaces?.length === 0) return true;
     const search = searchTable(state, this.history, selector.filter, partial.next);
     const resumed = new ResumedDue(state, clockMs);
-    const order = operation.isDry === true ? undefined : selector.deletionOrder;
+    const isDeleting = operation.action === "cancel" && operation.isDry !== true;
     let isOver = false;
     for (let checkAt = partial.next + CHECK_EVERY; !isOver && runs.count < max && runs.bytes < limits.stepMaxBytes;) {
       const job = search.step();
       isOver = search.isOver || job >= operation.end;
       if (job !== 0 && job < operation.end && !partial.deleted.has(job) && selector.fits(job)) {
         const isForbidden = !selector.mayChange(job);
-        if (order !== undefined && !isForbidden && state.jobs.has(job, jobFlags.followed)) {
-          this.addDependents(partial, job, order.dependentsOf(job, max - runs.count, partial.deleted) ?? []);
-          if (runs.count >= max) {
-            search.close();
-            partial.next = job;
-            return false;
-          }
+        if (isDeleting && !isForbidden && !this.addRelatives(partial, selector, job, max)) {
+          search.close();
+          partial.next = job;
+          return false;
         }
         const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
         const isKept = operation.isDry === true && supports(state, "deletedDependantCounts") && selector.isKeptForFollowers(job);
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true && operation.action !== "wake") jobs.push(job);
-        if (order !== undefined) partial.deleted.add(job);
+        if (isDeleting) partial.deleted.add(job);
       }
       // Check the deadline right away if this iteration was slow, meaning that it found no match or had to search text.
       const wasLong = job === 0 || selector.filter.search !== undefined;
@@ -270,9 +267,27 @@ export class OperationRunner {
     return isOver;
   }
 
-  private addDependents({ runs, jobs, deleted }: PartialStep, root: number, dependents: readonly number[]): void {
+  /**
+   * Adds the selected jobs that must be deleted before this one: its ancestors, which would take its end for a failure (H44), and the
+   * dependents of each (H33). Returns false if dependents have filled the step.
+   */
+  private addRelatives(partial: PartialStep, selector: JobSelector, job: number, max: number): boolean {
+    const { runs, deleted } = partial;
+    const { deletionOrder: order } = selector;
+    for (const each of this.state.ties.has(job, "parent") ? [...selector.deletedAncestors(job), job] : [job]) {
+      if (deleted.has(each)) continue;
+      if (order !== undefined && this.state.jobs.has(each, jobFlags.followed)) {
+        this.addAhead(partial, job, order.dependentsOf(each, max - runs.count, deleted) ?? []);
+        if (runs.count >= max) return false;
+      }
+      if (each !== job) this.addAhead(partial, job, [each]);
+    }
+    return true;
+  }
+
+  private addAhead({ runs, jobs, deleted }: PartialStep, root: number, relatives: readonly number[]): void {
     const { generation, revision } = this.state.jobs;
-    for (const job of dependents) {
+    for (const job of relatives) {
       runs.add(job, generation[job] as number, revision[job] as number, root, false);
       jobs.push(job);
       deleted.add(job);

@@ -54,19 +54,17 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { forgetBackups } from "./backups.ts";
 import { supports } from "../../base/state-versions.ts";
 import { stopDeletedRuns } from "./deleted-runs.ts";
-import { restartProblem } from "./restarts.ts";
+import { rescheduleWarning, restartProblem } from "./restarts.ts";
 import { triggerRepeats } from "../repeats.ts";
-import { deletedEnd, isGroupItem, leaveGroup } from "../families/group-items.ts";
+import { deletedEnd, leaveGroup } from "../families/group-items.ts";
 import { noRunRoom } from "../run-room.ts";
 import { expectHook } from "../families/hooks.ts";
+import { findJob } from "../tables/job-ids.ts";
+import { isGroupItem } from "../families/relatives.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
-/** The job with this id, 0 when there is none in the table. */
-export function findJob(state: State, jobId: string): number {
-  const { ids, pool } = state.jobs;
-  return ids.find(hashText(jobId), (job) => pool.has(job) && definitionOf(state, job).jobId === jobId);
-}
+export { findJob };
 
 /** Whether the id still names the job, in any revision, for which the leader checked the caller's permissions. */
 export function isSameJob(state: State, jobId: string, { job, generation }: JobRef): boolean {
@@ -200,9 +198,10 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   if (reschedule && nextDueMs !== 0 && nextDueMs <= lastMs) return fields.oneShot ? tooEarly : stale;
   const definition = definitionOf(state, job);
   const { jobId } = definition;
+  const warning = reschedule ? rescheduleWarning(state, job, jobId) : undefined;
   redefine(state, job, { jobId, nextDueMs, fields, runsMax }, reschedule, definition);
   if (jobId === BACKUP_JOB) cancelRuns(state, job);
-  return { kind: "done", status: "updated", jobId, sequence: undefined, index };
+  return { kind: "done", status: "updated", jobId, sequence: undefined, index, ...(warning && { warning }) };
 }
 
 /** A run keeps its definition (H12), so an unfinished backup would still use the old address and the old number to keep (H32). */

@@ -19,7 +19,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { findItem } from "../tables/managedrows.ts";
 import { findJob } from "./applychanges.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
-import { hasDescendants } from "../families/family-table.ts";
+import { hasUnfinishedDescendants } from "../families/relatives.ts";
 import { removeBody } from "./applyretention.ts";
 
 /** Why a job that exists can't be erased now. */
@@ -31,18 +31,11 @@ export function erasureProblem(state: State, jobId: string): string | undefined 
   if (findDeleted(state, jobId) !== 0) return `${jobId} was deleted, but its last attempt still runs`;
   if (findItem(state, { kind: "job", id: jobId }) !== undefined)
     return `${jobId} is managed by \`pawl apply\`; remove it from its file first`;
-  if (hasRunningChildren(state, jobId)) return `${jobId} has unfinished children; let them finish, or delete them first`;
+  if (hasUnfinishedDescendants(state, findDeadLetter(state, jobId)))
+    return `${jobId} has unfinished children; let them finish, or delete them first`;
   const ended = findEnded(state, jobId);
   const isShared = ended !== undefined && specOf(decodeDefinition(ended.definition)).class.everyNode === true;
   return isShared ? `${jobId} runs on every node, and such jobs can't be erased` : undefined;
-}
-
-/** They would be cancelled with their parent's dead letter. */
-function hasRunningChildren(state: State, jobId: string): boolean {
-  const letter = findDeadLetter(state, jobId);
-  const log = letter?.steps === undefined ? undefined : state.steps.find(letter.sequence);
-  const family = log?.extras?.hasFamily === true ? state.families.find(log.root) : undefined;
-  return family !== undefined && hasDescendants(family);
 }
 
 function isAsPlanned(state: State, { jobId, uid, revision, ordinal }: ErasedJob): boolean {

@@ -30,6 +30,7 @@ import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
 import { noteHook } from "../families/hooks.ts";
 import { adoptChild } from "../families/children.ts";
 import { salvageMailbox } from "./mail.ts";
+import { redriveWarning, setAsideWarning } from "../families/redrives.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
@@ -54,12 +55,20 @@ export function applyRedrive(state: State, body: ByteReader, index: number): Rep
 
 /** `requested` is the sequence number of the execution to redrive, or 0 for whichever failed last. */
 export function redrive(state: State, jobId: string, requested: number, index: number, choice: RedriveChoice = {}): Reply {
-  const { steps } = choice;
   const letter = targetLetter(state, jobId, requested);
   if ("kind" in letter) return letter;
   if (!hasRoomToRerun(state, jobId)) return noRunRoom(state);
   const problem = redriveProblem(state, jobId, letter, choice);
   if (problem !== undefined) return problem;
+  const warning = redriveWarning(state, jobId, letter, choice);
+  const sequence = state.live.sequence[rerun(state, jobId, letter, choice)] as number;
+  state.redriven++;
+  return { kind: "done", status: "redriven", jobId, sequence, index, ...(warning && { warning }) };
+}
+
+/** Turns a dead letter into a new run, and returns its slot. The caller has checked that there is room. */
+function rerun(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): number {
+  const { steps } = choice;
   const found = findJob(state, jobId);
   const isPutBack = wasPutBack(state, found, letter.sequence);
   const job = found || revive(state, findEnded(state, jobId) as Ended);
@@ -72,7 +81,6 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
   if (steps === "resume") resumeLog(state, slot, letter.sequence, log, choice.retry);
   if (mailbox !== undefined) attachMailbox(state, slot, mailbox);
-  const sequence = state.live.sequence[slot] as number;
   const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};
   const inputs = letter.inputs && inputsOfRun(specOf(definitionOf(state, job)).inputs, letter.inputs);
   const news = isPutBack ? takeNow(state, job) : carried;
@@ -83,8 +91,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   // here for the rest of that sleep.
   const last = log && lastStep(log);
   if (last?.kind === "sleep" && last.endAtMs > state.clockMs) suspendExecution(state, slot, last.endAtMs, true);
-  state.redriven++;
-  return { kind: "done", status: "redriven", jobId, sequence, index };
+  return slot;
 }
 
 export function redriveProblem(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): Reply | undefined {
@@ -138,6 +145,7 @@ export function applyAside(state: State, body: ByteReader, index: number): Reply
 export function putAside(state: State, jobId: string, sequence: number, { by, reason }: Omit<Aside, "atMs">, index: number): Reply {
   const letter = targetLetter(state, jobId, sequence);
   if ("kind" in letter) return letter;
+  const warning = setAsideWarning(state, jobId, letter);
   const about = { atMs: state.clockMs, ...readExtras(state, letter), aside: { atMs: state.clockMs, by, reason } };
   state.cold.put(extrasKey(letter), encodeAbout(about));
   const job = findJob(state, jobId);
@@ -145,7 +153,7 @@ export function putAside(state: State, jobId: string, sequence: number, { by, re
   // Dependent jobs no longer need to wait for a redrive.
   if (job !== 0 && state.jobs.has(job, jobFlags.held)) tellFollowers(state, job, noEnd);
   else if (job !== 0) leaveIfDone(state, job);
-  return { kind: "done", status: "put_aside", jobId, sequence: undefined, index };
+  return { kind: "done", status: "put_aside", jobId, sequence: undefined, index, ...(warning && { warning }) };
 }
 
 /**

@@ -35,6 +35,8 @@ import { resumeProblem } from "./steplife.ts";
 import { afterAction } from "../breaks.ts";
 import { endWait, hasWait, selectedWait } from "./wake.ts";
 import { countedAs } from "../counted.ts";
+import { cancelDoomedAncestors } from "../families/descendants.ts";
+import { summaryReleasedBy } from "../families/relatives.ts";
 
 export function applyBegin(state: State, body: ByteReader, index: number): Reply {
   const fields = JSON.parse(body.string()) as OperationFields;
@@ -103,11 +105,17 @@ export function applyStep(state: State, body: ByteReader, index: number): void {
   step.close(next, isLast);
 }
 
+function firstFew<Item>(earlier: readonly Item[], added: readonly Item[]): Item[] {
+  return [...earlier, ...added].slice(0, limits.operationRefusalsMax);
+}
+
 class Step {
   private readonly state: State;
   private readonly operation: OperationRow;
   private readonly index: number;
   private readonly refusals: RefusedChange[] = [];
+  private readonly warnings: Omit<RefusedChange, "code">[] = [];
+  private readonly released: string[] = [];
   private done = 0;
   private refused = 0;
   /** The cursor position, if the step stopped early (W2). */
@@ -121,7 +129,8 @@ class Step {
   }
 
   close(next: string, isLast: boolean): void {
-    const { state, operation, done, refused, reason } = this;
+    const { state, operation, done, refused, reason, warnings, released } = this;
+    const { count = 0, jobIds = [] } = operation.released ?? {};
     state.operations.changed += operation.isDry === true ? 0 : done;
     state.operations.refused += refused;
     const after = {
@@ -129,7 +138,9 @@ class Step {
       at: this.stoppedAt ?? next,
       done: operation.done + done,
       refused: operation.refused + refused,
-      refusals: [...operation.refusals, ...this.refusals].slice(0, limits.operationRefusalsMax),
+      refusals: firstFew(operation.refusals, this.refusals),
+      ...(warnings.length > 0 && { warnings: firstFew(operation.warnings ?? [], warnings) }),
+      ...(released.length > 0 && { released: { count: count + released.length, jobIds: firstFew(jobIds, released) } }),
       ...(reason === undefined ? {} : { reason }),
     };
     if (reason !== undefined || (isLast && this.stoppedAt === undefined)) endOperation(state, after);
@@ -234,7 +245,13 @@ class Step {
     const refusal = state.jobs.is(ref.job, ref.generation, ref.revision) ? copyRefusal(state, ref.job, "cancel") : undefined;
     const otherFollowers = (): number => state.links.size - Number(state.links.followerOf(ref.job) !== undefined);
     const before = otherFollowers();
+    const hasFamilies = supports(state, "families");
+    const summary = hasFamilies && operation.dependants !== "cancel" ? summaryReleasedBy(state, ref.job) : 0;
+    const summaryIds = summary === 0 ? [] : [definitionOf(state, summary).jobId];
+    const parent = hasFamilies ? state.ties.of(ref.job).parent : undefined;
     const reply = refusal ?? cancel(state, { ...ref }, bits, "", index);
+    if (reply.kind === "done") this.released.push(...summaryIds);
+    if (reply.kind === "done" && parent !== undefined) cancelDoomedAncestors(state, parent.root);
     if (supports(state, "deletedDependantCounts") && operation.dependants === "cancel") this.done += before - otherFollowers();
     return reply;
   }
@@ -270,14 +287,17 @@ class Step {
         const reply = this.changeLetter(jobId, sequence);
         if (reply?.kind === "refused") this.refuse(() => jobId, reply.code, reply.message);
         else this.done++;
+        if (reply?.kind === "done" && reply.warning !== undefined) this.warnings.push({ jobId, message: reply.warning });
       }
     }
   }
 
   private changeLetter(jobId: string, sequence: number): Reply | undefined {
-    const { action, isDry, steps, by, note = "" } = this.operation;
+    const { action, isDry, steps, force, by, note = "" } = this.operation;
     if (action === "redrive") {
-      return isDry === true ? stepsRefusal(this.state, jobId, steps) : redrive(this.state, jobId, sequence, this.index, { steps });
+      return isDry === true
+        ? stepsRefusal(this.state, jobId, this.operation)
+        : redrive(this.state, jobId, sequence, this.index, { steps, force, isBulk: true });
     }
     return isDry === true ? undefined : putAside(this.state, jobId, sequence, { by: by.principal, reason: note }, this.index);
   }
@@ -307,13 +327,14 @@ export function isLeftOut({ jobs }: State, { select }: Pick<OperationFields, "se
 }
 
 /** Returns the refusal that a redrive of this dead letter would get because of its stored steps, so that a dry run can report it. */
-export function stepsRefusal(state: State, jobId: string, steps: OperationRow["steps"]): Reply | undefined {
+export function stepsRefusal(state: State, jobId: string, { steps, force }: Pick<OperationRow, "steps" | "force">): Reply | undefined {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined || ((letter.steps ?? letter.parent) === undefined && steps !== "resume")) return undefined;
+  const choice = { steps, force, isBulk: true } as const;
   const job = findJob(state, jobId);
-  if (job !== 0) return resumeProblem(state, letter, { steps }, definitionOf(state, job));
+  if (job !== 0) return resumeProblem(state, letter, choice, definitionOf(state, job));
   const ended = findEnded(state, jobId);
-  return ended && resumeProblem(state, letter, { steps }, decodeDefinition(ended.definition));
+  return ended && resumeProblem(state, letter, choice, decodeDefinition(ended.definition));
 }
 
 export function backfilling({ jobs, live }: State, job: number): number {

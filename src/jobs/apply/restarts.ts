@@ -6,6 +6,7 @@ import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { isWorkflow } from "../waits.ts";
 import { cancelLive } from "./executions.ts";
+import { supports } from "../../base/state-versions.ts";
 
 /** Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. */
 export function restartProblem(state: State, job: number, jobId: string): Reply | undefined {
@@ -21,6 +22,12 @@ export function restartProblem(state: State, job: number, jobId: string): Reply 
     message: `${jobId} is a workflow that ${instead}, or use restart to run every step again`,
     field: "restart",
   };
+}
+
+/** An update isn't refused, because released programs may rely on it. */
+export function rescheduleWarning(state: State, job: number, jobId: string): string | undefined {
+  if (!supports(state, "families") || restartProblem(state, job, jobId) === undefined) return undefined;
+  return `${jobId} is a workflow that has begun, so a new time adds a second run, which repeats every step with new keys`;
 }
 
 function begunRuns(state: State, job: number): number[] {

@@ -20,10 +20,13 @@ import type { RedriveChoice } from "../commandtypes.ts";
 import { limits } from "../../limits.ts";
 import { abilityBit } from "../abilities.ts";
 import { isFailedStep, timelineStep, waitsOf } from "../waits.ts";
-import { retriedOnResume, workflowRedriveProblem } from "../families/redrives.ts";
+import { workflowRedriveProblem } from "../families/redrives.ts";
 import { endTimers, setWaits } from "./waits.ts";
 import { joinedWarnings } from "../warnings.ts";
 import { unreadNote, unreadTopics } from "./mail.ts";
+import { familyOf } from "../families/relatives.ts";
+import { mustStartOver, retriedOnResume } from "../families/resumes.ts";
+import { supports } from "../../base/state-versions.ts";
 
 const NAMED_MAX = 10;
 
@@ -132,11 +135,15 @@ export function resumeProblem(state: State, letter: DeadLetterRow, choice: Redri
   return { kind: "refused", code: "conflict", message, field: "steps" };
 }
 
-function retryProblem({ steps }: State, jobId: string, letter: DeadLetterRow, retry: readonly string[]): Reply | undefined {
+function retryProblem(state: State, jobId: string, letter: DeadLetterRow, retry: readonly string[]): Reply | undefined {
   if (retry.length === 0) return undefined;
+  const { steps } = state;
   const stored = letter.steps === undefined ? [] : steps.stepsOf(required(steps.find(letter.sequence)));
   const failed = stored.filter(isFailedStep).map(({ name }) => name);
-  const wrong = retry.find((name) => !failed.includes(name) && name !== letter.steps?.failed);
+  // An earlier resume may have forgotten the failure of a child that can only start over.
+  const family = familyOf(state, letter.sequence);
+  const isLost = (name: string): boolean => family !== undefined && mustStartOver(state, family, name, letter.namespace ?? "");
+  const wrong = retry.find((name) => !failed.includes(name) && name !== letter.steps?.failed && !isLost(name));
   if (wrong === undefined) return undefined;
   const others = failed.length === 0 ? "it has no stored failure" : `these have: ${failed.slice(0, NAMED_MAX).join(", ")}`;
   return { kind: "refused", code: "conflict", message: `in ${jobId}, no step named ${wrong} has failed; ${others}`, field: "retry" };
@@ -157,7 +164,8 @@ export function resumeLog(state: State, slot: number, failed: number, log: StepL
     setWaits(log, waitsOf(log).map(afresh));
     state.live.setAbilities(slot, abilityBit.workflow | (log.extras?.abilities ?? 0));
     const family = log.extras?.hasFamily === true ? state.families.find(log.root) : undefined;
-    if (family !== undefined) state.families.write({ ...family, sequence: state.live.sequence[slot] as number });
+    const permitted = supports(state, "families") && { named: retry };
+    if (family !== undefined) state.families.write({ ...family, ...permitted, sequence: state.live.sequence[slot] as number });
   }
   adopt(state, slot, { ...log, snoozes: 0, forgiven: 0, extras: log.extras && { ...log.extras, fault: undefined, retries: undefined } });
 }

@@ -1,6 +1,5 @@
 // Applies a workflow's `call`, which creates a child and its wait in one entry (H41).
 
-import { GROUP_LABEL } from "../../base/derived-ids.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { classText } from "../../definition/stored.ts";
 import type { ChildOrder } from "../../definition/workflows.ts";
@@ -10,7 +9,6 @@ import { classFits } from "../policies.ts";
 import type { Reply } from "../reply.ts";
 import { hasRunRoomIn, noRunRoom } from "../run-room.ts";
 import type { State } from "../state.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
 import { forgetEnded } from "../tables/endedrows.ts";
 import type { Family } from "./family-table.ts";
@@ -25,10 +23,13 @@ import { makeExecution, origin } from "../apply/executions.ts";
 import { addStartedJob } from "./hooks.ts";
 import { isTaken, quotaProblem, roomFor, tableIsFull, typeProblem } from "../apply/newjob.ts";
 import { endWait, setWaits } from "../apply/waits.ts";
+import { inherit } from "./inheritance.ts";
+import { ancestorsFrom, findChild } from "./relatives.ts";
+import { isAbandoned, mustStartOver, startOverAdvice } from "./resumes.ts";
 
 type Call = { readonly jobId: string; readonly family: Family; readonly link: ParentLink; readonly deadlineMs: number | undefined };
-/** A call that is blocked waits, and is repeated. A problem fails the run. */
-type Obstacle = { readonly blocked: string } | { readonly problem: string } | undefined;
+/** A call that is blocked waits, and is repeated. A problem fails the run. One that `isResumable` counts as the call's own failure. */
+type Obstacle = { readonly blocked: string } | { readonly problem: string; readonly isResumable?: true } | undefined;
 
 /** Opens the wait, unless this returns a problem. The caller must write the log afterward. */
 export function openCall(state: State, slot: number, log: StepLog, wait: OpenWait, child: ChildOrder | undefined): string | undefined {
@@ -39,7 +40,8 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
   const { parent } = state.ties.of(live.job[slot] as number);
   const depth = (parent?.depth ?? 0) + 1;
   if (depth > limits.childDepthMax) return `children can be nested ${limits.childDepthMax} levels deep`;
-  const spec = withParentLabels(state, slot, child.spec);
+  const caller = findDefinition(state, live.job[slot] as number, live.version[slot] as number) as Definition;
+  const spec = inherit("child", specOf(caller), child.spec);
   if (Object.keys(spec.labels).length > limits.labelsMax) return `a child can have ${limits.labelsMax} labels, including its parent's`;
   const fresh = {
     root: log.root,
@@ -62,20 +64,16 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
   log.extras = { ...log.extras, hasFamily: true };
   const call = { jobId, family, link: { root: log.root, name, depth }, deadlineMs };
   const obstacle = outcome === undefined ? (obstacleTo(state, call, child, log.namespace) ?? beginChild(state, call, spec)) : undefined;
-  if (obstacle !== undefined && "problem" in obstacle) return obstacle.problem;
+  if (obstacle !== undefined && "problem" in obstacle) {
+    if (obstacle.isResumable) log.extras.fault = { name, attempt: live.attempt[slot] as number, attempts: 1, startAtMs, endAtMs: clockMs };
+    return obstacle.problem;
+  }
   const againInMs = Math.min(Math.max(limits.callRepeatMinMs, (clockMs - startAtMs) >> 2), limits.callRepeatMaxMs);
   const untilMs = Math.min(clockMs + againInMs, deadlineMs ?? Number.POSITIVE_INFINITY);
   const own = obstacle === undefined ? wait : { ...wait, ...obstacle, untilMs };
   setWaits(log, [...waitsOf(log).filter((each) => each.kind !== "call" || each.name !== name), own]);
   if (outcome !== undefined) endWait(state, log, own, outcome);
   return undefined;
-}
-
-/** So that a search or an erasure by label finds the whole family. The child's own labels come first. */
-function withParentLabels(state: State, slot: number, spec: JobSpec): JobSpec {
-  const { labels } = specOf(findDefinition(state, state.live.job[slot] as number, state.live.version[slot] as number) as Definition);
-  const inherited = Object.entries(labels).filter(([name]) => name !== GROUP_LABEL && !Object.hasOwn(spec.labels, name));
-  return { ...spec, labels: Object.fromEntries([...Object.entries(spec.labels), ...inherited]) };
 }
 
 function obstacleTo(state: State, { family }: Call, { by, denied }: ChildOrder, namespace: string): Obstacle {
@@ -87,26 +85,25 @@ function obstacleTo(state: State, { family }: Call, { by, denied }: ChildOrder, 
   }
   if (by?.index !== undefined && principals.indexOf(by.number) !== by.index)
     return { blocked: "its worker's permissions have just changed" };
-  for (let above: Family | undefined = family; above !== undefined; above = families.find(above.parent)) {
-    if (above.sequence === 0) return { blocked: "an ancestor has ended, and its descendants are being cancelled" };
-  }
-  return undefined;
+  // An ancestor without a row has finished cancelling, so this workflow was redriven afterward.
+  const isOrphaned = ancestorsFrom(state, family.root).some(({ root, sequence }) => sequence === 0 && families.find(root) !== undefined);
+  return isOrphaned ? { blocked: "an ancestor has ended, and its descendants are being cancelled" } : undefined;
 }
 
 /** A call that is retried finds its child again, which may be a dead letter or already redriven. */
 function beginChild(state: State, call: Call, spec: JobSpec): Obstacle {
   const { jobId, family, link, deadlineMs } = call;
-  const isOwn = (parent: ParentLink | undefined): boolean => parent?.root === link.root && parent.name === link.name;
-  const letter = findDeadLetter(state, jobId);
-  if (isOwn(letter?.parent)) {
+  if (findChild(state, link.root, link.name).letter !== undefined) {
     const reply = redrive(state, jobId, 0, state.appliedIndex, { steps: "resume", isByParent: true });
     if (reply.kind === "refused") return reply.code === "capacity" ? { blocked: reply.message } : { problem: reply.message };
   }
-  const found = findJob(state, jobId);
-  if (found !== 0 && isOwn(state.ties.of(found).parent)) {
-    return void adoptChild(state, state.families.find(family.root) as Family, found, link, deadlineMs);
+  const { job } = findChild(state, link.root, link.name);
+  if (job !== 0) return void adoptChild(state, state.families.find(family.root) as Family, job, link, deadlineMs);
+  const isNamed = family.named?.includes(link.name) === true;
+  if (!isNamed && mustStartOver(state, family, link.name, spec.namespace)) {
+    return { problem: startOverAdvice("this job", [link.name]), isResumable: true };
   }
-  if (isTaken(state, found, jobId) !== undefined)
+  if (!(isNamed && isAbandoned(state, jobId, spec.namespace)) && isTaken(state, findJob(state, jobId), jobId) !== undefined)
     return { problem: `its child's id is taken; delete the job ${jobId}, and redrive this run` };
   const full = roomProblem(state, family, spec);
   return full?.kind === "refused" ? { blocked: full.message } : void addChild(state, call, spec);

@@ -14,6 +14,7 @@ import { cancelNamed, namedOf, owe, revise } from "../apply/applychanges.ts";
 import { reportChild } from "./children.ts";
 import { cancelLive, dropVersion } from "../apply/executions.ts";
 import { rearm } from "../apply/holding.ts";
+import { ancestorsFrom } from "./relatives.ts";
 
 /** What the leader has found: children past their deadline, and the roots of unattended families. */
 export type Tending = { readonly jobs: readonly number[]; readonly roots: readonly number[] };
@@ -48,6 +49,20 @@ function settleFamily(state: State, family: Family): void {
   if (family.sequence !== 0 || hasDescendants(family)) return;
   if (family.hook !== undefined && state.ties.of(family.hook).awaitedRoot === family.root) releaseHook(state, family, family.hook);
   families.drop(family);
+}
+
+/**
+ * Called when a bulk deletion has taken a child of this family. The workflows between that child and a cancelled ancestor would be
+ * cancelled later anyway. Until then, they could take the child's end for a failure (H44).
+ */
+export function cancelDoomedAncestors(state: State, root: number): void {
+  const { jobs, ties } = state;
+  let isDoomed = false;
+  for (const { sequence, job } of ancestorsFrom(state, root).toReversed()) {
+    if (job !== 0 && !ties.has(job, "parent")) isDoomed = false;
+    if (isDoomed && job !== 0) cancelChild(state, job);
+    isDoomed ||= sequence === 0 || jobs.has(job, jobFlags.deleted);
+  }
 }
 
 /**

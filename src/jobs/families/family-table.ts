@@ -19,6 +19,9 @@ export type Family = {
   doomed?: number[] | undefined;
   /** The calls whose child ended while the parent wasn't waiting for it. Each outcome has a row of its own. */
   late: string[];
+  /** The calls whose child has lost a dead letter with steps, and those that the last resume named. Since state version 6. */
+  dropped?: readonly string[] | undefined;
+  named?: readonly string[] | undefined;
   /** The job of the onCancel that waits for the descendants. */
   hook?: number | undefined;
 };
@@ -60,6 +63,12 @@ export class FamilyTable {
     this.changeMembers(above, (own) => {
       own.branches = had ? own.branches.filter((root) => root !== family.root) : [...own.branches, family.root];
     });
+  }
+
+  /** Called when a child's dead letter with steps goes, for whatever reason. */
+  noteDropped(root: number, name: string): void {
+    const family = this.find(root);
+    if (family !== undefined && !family.dropped?.includes(name)) this.write({ ...family, dropped: [...(family.dropped ?? []), name] });
   }
 
   /** Called when the step log is dropped. */

@@ -2,13 +2,9 @@
 // a deletion as one more outcome.
 
 import { supports } from "../../base/state-versions.ts";
-import { GROUP_LABEL } from "../../base/derived-ids.ts";
-import type { JobSpec, UpstreamSpec } from "../../definition/spec.ts";
-import { specOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import { unnumbered, type End } from "../spans.ts";
 import type { State } from "../state.ts";
-import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Edge } from "../tables/linkrows.ts";
 import { release } from "../apply/dependencies.ts";
@@ -23,23 +19,6 @@ class DeletedEnd {
 
 /** The outcome of a deleted item. It has no history record. */
 export const deletedEnd: End = new DeletedEnd();
-
-/** Returns undefined if the job isn't the summary of any items. */
-export function itemsOf({ labels, schedule }: JobSpec): readonly UpstreamSpec[] | undefined {
-  const isSummary = schedule.kind === "after" && Object.hasOwn(labels, GROUP_LABEL);
-  return isSummary && schedule.upstreams.every(({ on }) => on === "completion") ? schedule.upstreams : undefined;
-}
-
-/** Whether this is a one-off job whose only dependent is a group's summary. */
-export function isGroupItem(state: State, job: number): boolean {
-  const { jobs, links } = state;
-  const followers = links.followersOf(job);
-  if (!supports(state, "groupActions") || followers.length !== 1 || !jobs.has(job, jobFlags.oneShot)) return false;
-  const summary = followers.last() as number;
-  // A row without a chain can't store `deletedEnd`.
-  if (links.tellings.has(job) || links.isJoin(summary) || links.followerOf(summary)?.chain === undefined) return false;
-  return itemsOf(specOf(definitionOf(state, summary))) !== undefined;
-}
 
 /** Gives a deleted item's last outcome to its summary, and unlinks the two. */
 export function leaveGroup(state: State, item: number, end: End): void {

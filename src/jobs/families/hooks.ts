@@ -5,7 +5,6 @@
 
 import { abilityType, hookedJobId, hookFor, hookId, type HookName, type HookPayload } from "../../base/abilities.ts";
 import { hashText } from "../../base/checksum.ts";
-import { GROUP_LABEL } from "../../base/derived-ids.ts";
 import { assert } from "../../base/errors.ts";
 import { executionId } from "../../base/token.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
@@ -29,6 +28,8 @@ import { needsOf } from "../apply/admission.ts";
 import { rearm } from "../apply/holding.ts";
 import { layRow } from "../apply/newjob.ts";
 import { storedValues } from "../waits.ts";
+import { findJob } from "../tables/job-ids.ts";
+import { inherit } from "./inheritance.ts";
 
 export type Hook = { readonly jobId: string; readonly spec: JobSpec };
 
@@ -52,13 +53,12 @@ export function hookOf(state: State, slot: number, ending: number, error: string
     inputs: inputsOfRun(spec.inputs, about && decodeAbout(about).inputs) ?? {},
     steps: log ? storedValues(state, log) : [],
   };
-  const { [GROUP_LABEL]: _, ...labels } = spec.labels;
   const own = { schedule: { kind: "at", atMs: state.clockMs }, paused: false, inputs: undefined, keepsResult: undefined } as const;
   const shared = hookClass({ ...needsOf(state, slot), concurrencyKey: spec.class.concurrencyKey }, name);
   // The hook of a failure completes, but holds a copy of the failed job's data.
   const failedMs = name === "onFailure" ? spec.keep?.failedMs || state.groups.spaces.get(spec.namespace)?.keep?.failedMs : undefined;
   const keep = failedMs ? { keep: { completedMs: failedMs, failedMs } } : {};
-  return { jobId: hookId(definition.jobId, name, sequence), spec: { ...spec, ...own, ...keep, class: shared, payload, labels } };
+  return { jobId: hookId(definition.jobId, name, sequence), spec: inherit("hook", spec, { ...own, ...keep, class: shared, payload }) };
 }
 
 /** A hook waits where its run did, but doesn't share the limits that may have ended it. A copy's node may be gone for good. */
@@ -119,10 +119,9 @@ export function expectHook(state: State, job: number, jobId: string): void {
 
 /** The job no longer blocks an id, so a job that waits under that id can start. */
 export function unblock(state: State, job: number): void {
-  const { ids, pool } = state.jobs;
   const jobId = state.hooks.drop(job);
   if (jobId === undefined) return;
-  const waiting = ids.find(hashText(jobId), (each) => pool.has(each) && definitionOf(state, each).jobId === jobId);
+  const waiting = findJob(state, jobId);
   if (waiting !== 0) rearm(state, waiting);
 }
 

@@ -15,6 +15,7 @@ import type { RepeatedWork } from "../../definition/actions.ts";
 const scratch = new ByteWriter(256);
 const GENERATION_MS = 3_600_000;
 const SCOPE_SEPARATOR = "|";
+const WARNING_STATUSES: readonly string[] = ["redriven", "put_aside", "updated"];
 
 /** Moves to the generation that the elapsed time says. */
 export function turnKeys(state: State): void {
@@ -68,6 +69,7 @@ function seenIn(state: State, scope: string, key: KeyLookup): Reply | undefined 
   const index = input.u48();
   const refused = takeRefused(input);
   if (status === "triggered" && input.left > 0) return { ...reply, index, repeats: input.string() as RepeatedWork };
+  if (WARNING_STATUSES.includes(status) && input.left > 0) return { ...reply, index, warning: input.string() };
   return { ...reply, index, ...(refused && { refused }), ...(input.left > 0 && { existing: takeExisting(input) }) };
 }
 
@@ -86,6 +88,7 @@ export function rememberKey(state: State, key: KeyUse, reply: Extract<Reply, { k
   out.u48(reply.index);
   putRefused(out, reply.refused);
   if (reply.repeats !== undefined) out.string(reply.repeats);
+  if (reply.warning !== undefined) out.string(reply.warning);
   if (reply.existing !== undefined) putExisting(out, reply.existing);
   const [scope = key.scope] = scopesOf(state, key);
   state.cold.put(coldKeys.idempotency(scope), out.copy());

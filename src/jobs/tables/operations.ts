@@ -76,6 +76,8 @@ export type OperationFields = {
   readonly dependants?: "cancel" | undefined;
   /** For a redrive. Requires state version 4. */
   readonly steps?: RedriveSteps | undefined;
+  /** For a redrive. Requires state version 6. */
+  readonly force?: true | undefined;
   /** Why dead letters are set aside. */
   readonly note?: string | undefined;
   readonly backfill?: BackfillSpec | undefined;
@@ -94,6 +96,9 @@ export type OperationRow = OperationFields & {
   readonly refused: number;
   /** Only the first few refusals are kept. */
   readonly refusals: readonly RefusedChange[];
+  /** The first few warnings, and the summaries that a deletion has left with no item to wait for. Since state version 6. */
+  readonly warnings?: readonly Omit<RefusedChange, "code">[];
+  readonly released?: { readonly count: number; readonly jobIds: readonly string[] };
   /** 0 while the operation is running. */
   readonly endedAtMs: number;
   readonly reason?: string | undefined;

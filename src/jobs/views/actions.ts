@@ -5,7 +5,7 @@ import { jobActionNames, type OfferedActions } from "../../definition/actions.ts
 import { findJob } from "../apply/applychanges.ts";
 import { redriveProblem } from "../apply/applyfailures.ts";
 import { copiesToTrigger } from "../apply/everynode.ts";
-import { isGroupItem } from "../families/group-items.ts";
+import { isGroupItem } from "../families/relatives.ts";
 import { canSummarize } from "../families/summarize.ts";
 import { canWake } from "../apply/wake.ts";
 import { triggerRepeats } from "../repeats.ts";
@@ -14,8 +14,9 @@ import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
-import { restartProblem } from "../apply/restarts.ts";
+import { rescheduleWarning, restartProblem } from "../apply/restarts.ts";
 import { deletedRowOf } from "./show.ts";
+import { redriveWarning } from "../families/redrives.ts";
 
 export function offeredActions(state: State, jobId: string, wallMs = 0): OfferedActions {
   const { jobs, live, everyNode } = state;
@@ -45,5 +46,10 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
     cancel_run: newest !== 0 && live.state[newest] !== liveState.cancelling,
     cancel: isOwn && (!jobs.has(job, jobFlags.followed) || isGroupItem(state, job)),
   };
-  return { actions: jobActionNames.filter((name) => offers[name]), ...(offers.trigger && { triggerRepeats: triggerRepeats(state, job) }) };
+  return {
+    actions: jobActionNames.filter((name) => offers[name]),
+    ...(offers.trigger && { triggerRepeats: triggerRepeats(state, job) }),
+    ...(letter && { redriveWarning: redriveWarning(state, jobId, letter) }),
+    ...(offers.update && { rescheduleWarning: rescheduleWarning(state, job, jobId) }),
+  };
 }

@@ -12,7 +12,7 @@ export type SurveyQuestion = Continued &
     | { readonly kind: "suggestions"; readonly field: "label" | "owner"; readonly filter: JobFilter; readonly limit: number }
     | ({ readonly kind: "operation_preview"; readonly action: OperationAction; readonly isLiteral?: boolean } & Pick<
         OperationFields,
-        "select" | "steps" | "dependants"
+        "select" | "steps" | "force" | "dependants"
       >)
   );
 

@@ -537,13 +537,14 @@ class DeadLettersRoutes:
         return self._caller.json(call)
 
     def redrive_many(self, *, jobs: builtins.list[types.DeadLettersRedriveManyJobsItem], steps: Optional[Literal["resume", "fresh"]] = None,
-            retry: Optional[builtins.list[str]] = None, idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveManyResponse:
+            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveManyResponse:
         """POST /api/v1/dead-letters/redrive
 
         Redrives many dead letters, each at most once, and lists those that were refused
         """
-        call = Call("POST", "/api/v1/dead-letters/redrive", body=fields_body({"jobs": jobs}, {"steps": steps, "retry": retry}),
-                key=key_or_new(idempotency_key))
+        call = Call("POST", "/api/v1/dead-letters/redrive", body=fields_body({"jobs": jobs}, {"steps": steps, "retry": retry,
+                "force": force}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def redrive(self, job_id: str, *, execution_id: Optional[str] = None, steps: Optional[Literal["resume", "fresh"]] = None,
@@ -931,14 +932,14 @@ class OperationsRoutes:
     def start(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
             select: types.OperationsStartSelect, all: Optional[bool] = None, rate: Optional[int] = None, dry_run: Optional[bool] = None,
             running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
-            steps: Optional[Literal["resume", "fresh"]] = None, reason: Optional[str] = None,
+            steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None, reason: Optional[str] = None,
             idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/operations
 
         Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs
         """
         call = Call("POST", "/api/v1/operations", body=fields_body({"action": action, "select": select}, {"all": all, "rate": rate,
-                "dry_run": dry_run, "running": running, "dependants": dependants, "steps": steps, "reason": reason}),
+                "dry_run": dry_run, "running": running, "dependants": dependants, "steps": steps, "force": force, "reason": reason}),
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
@@ -968,14 +969,14 @@ class OperationsRoutes:
         return self._caller.json(call)
 
     def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
-            select: types.OperationsStartSelect, steps: Optional[Literal["resume", "fresh"]] = None,
+            select: types.OperationsStartSelect, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
             dependants: Optional[Literal["cancel"]] = None, cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
         Counts the jobs that an operation would change, and names some of them
         """
         call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
-                "dependants": dependants, "cursor": cursor}))
+                "force": force, "dependants": dependants, "cursor": cursor}))
         return self._caller.json(call)
 
 

@@ -511,6 +511,7 @@ class _JobOptional(TypedDict, total=False):
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
     trigger_repeats: Literal["job", "steps"]
+    reschedule_warning: str
     copies: JobCopies
     copy_of: str
     waiting_for: JobWaitingFor
@@ -585,6 +586,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
     trigger_repeats: Literal["job", "steps"]
+    reschedule_warning: str
     copies: JobCopies
     copy_of: str
     waiting_for: JobWaitingFor
@@ -1104,6 +1106,11 @@ class _DeadLetterOptional(TypedDict, total=False):
     failed_step: str
     workflow: bool
     needs_force: str
+    may_be_undone: str
+    final_failure: str
+    needs_retry: list[str]
+    redrive_warning: str
+    aside_warning: str
     payload_changed: bool
     paused: bool
 
@@ -1451,6 +1458,7 @@ class _JobsUpdateResponseRequired(TypedDict):
 
 class _JobsUpdateResponseOptional(TypedDict, total=False):
     managed_by: str
+    warning: str
 
 
 class JobsUpdateResponse(_JobsUpdateResponseRequired, _JobsUpdateResponseOptional):
@@ -1734,6 +1742,16 @@ class JobsBackfillResponseRefusalsItem(TypedDict):
     message: str
 
 
+class JobsBackfillResponseWarningsItem(TypedDict):
+    job_id: str
+    message: str
+
+
+class JobsBackfillResponseReleasedSummaries(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
 JobsBackfillResponseBackfill = TypedDict("JobsBackfillResponseBackfill", {
     "job_id": str,
     "from": str,
@@ -1763,6 +1781,9 @@ class _JobsBackfillResponseRequired(TypedDict):
 class _JobsBackfillResponseOptional(TypedDict, total=False):
     warning: str
     steps: Literal["resume", "fresh"]
+    force: bool
+    warnings: list[JobsBackfillResponseWarningsItem]
+    released_summaries: JobsBackfillResponseReleasedSummaries
     backfill: JobsBackfillResponseBackfill
 
 
@@ -1835,10 +1856,18 @@ class ExecutionsHeartbeatResponse(TypedDict):
     execution_id: str
 
 
-class ExecutionsRedriveResponse(TypedDict):
+class _ExecutionsRedriveResponseRequired(TypedDict):
     status: Literal["redriven"]
     job_id: str
     execution_id: str
+
+
+class _ExecutionsRedriveResponseOptional(TypedDict, total=False):
+    warning: str
+
+
+class ExecutionsRedriveResponse(_ExecutionsRedriveResponseRequired, _ExecutionsRedriveResponseOptional):
+    pass
 
 
 class ErasuresStartResponse(TypedDict):
@@ -2133,9 +2162,17 @@ class DeadLettersRedriveManyJobsItem(_DeadLettersRedriveManyJobsItemRequired, _D
     pass
 
 
-class DeadLettersRedriveManyResponse(TypedDict):
+class _DeadLettersRedriveManyResponseRequired(TypedDict):
     redriven: int
     refused: list[JobsBackfillResponseRefusalsItem]
+
+
+class _DeadLettersRedriveManyResponseOptional(TypedDict, total=False):
+    warnings: list[JobsBackfillResponseWarningsItem]
+
+
+class DeadLettersRedriveManyResponse(_DeadLettersRedriveManyResponseRequired, _DeadLettersRedriveManyResponseOptional):
+    pass
 
 
 class _DeadLettersPutAsideResponseRequired(TypedDict):
@@ -2145,6 +2182,7 @@ class _DeadLettersPutAsideResponseRequired(TypedDict):
 
 class _DeadLettersPutAsideResponseOptional(TypedDict, total=False):
     managed_by: str
+    warning: str
 
 
 class DeadLettersPutAsideResponse(_DeadLettersPutAsideResponseRequired, _DeadLettersPutAsideResponseOptional):
@@ -2610,11 +2648,6 @@ class SecretsRemoveResponse(TypedDict):
     namespace: str
 
 
-class CalendarsListResponseItemNeverDue(TypedDict):
-    count: int
-    job_ids: list[str]
-
-
 class _CalendarsListResponseItemNextItemRequired(TypedDict):
     date: str
 
@@ -2637,7 +2670,7 @@ class _CalendarsListResponseItemRequired(TypedDict):
 
 
 class _CalendarsListResponseItemOptional(TypedDict, total=False):
-    never_due: CalendarsListResponseItemNeverDue
+    never_due: JobsBackfillResponseReleasedSummaries
 
 
 class CalendarsListResponseItem(_CalendarsListResponseItemRequired, _CalendarsListResponseItemOptional):
@@ -2653,7 +2686,7 @@ class _CalendarsGetResponseRequired(TypedDict):
 
 
 class _CalendarsGetResponseOptional(TypedDict, total=False):
-    never_due: CalendarsListResponseItemNeverDue
+    never_due: JobsBackfillResponseReleasedSummaries
 
 
 class CalendarsGetResponse(_CalendarsGetResponseRequired, _CalendarsGetResponseOptional):

@@ -23,7 +23,7 @@ import { limits } from "../../../limits.ts";
 import { hasTraits } from "./tablesearch.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 import { supports } from "../../../base/state-versions.ts";
-import { isGroupItem } from "../../../jobs/families/group-items.ts";
+import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
 import { DeletionOrder } from "./deletion-order.ts";
 
@@ -145,6 +145,15 @@ export class JobSelector {
       }
     }
     return false;
+  }
+
+  /** The job's ancestors that a deletion takes too, outermost first. A copy of an every-node job goes with that job. */
+  deletedAncestors(job: number): number[] {
+    const { state, operation } = this;
+    return ancestorsOf(state, job)
+      .flatMap((each) => (each.job === 0 ? [] : (state.everyNode.copies.get(each.job)?.parent ?? each.job)))
+      .filter((each) => each < (operation.end ?? Infinity) && this.changes(each) && !this.isKeptForFollowers(each))
+      .toReversed();
   }
 
   /** Checks a job that the table search hasn't found against the whole selection. */

@@ -113,8 +113,7 @@ async function scanLetters({ state, cold }: PreviewSources, read: Read, preview:
 function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rights, counts, selector, name }: Preview): void {
   const item = selector().letter(jobId, decodeDeadLetter(stored));
   if (item === undefined || (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? ""))) return;
-  if (item.isForbidden || (query.action === "redrive" && stepsRefusal(state, jobId, query.steps) !== undefined))
-    return void counts.refused++;
+  if (item.isForbidden || (query.action === "redrive" && stepsRefusal(state, jobId, query) !== undefined)) return void counts.refused++;
   counts.total++;
   if (state.jobs.has(findJob(state, jobId), jobFlags.paused)) counts.paused++;
   name(jobId, findDefinition(state, jobId)?.uid ?? 0);

@@ -1,0 +1,193 @@
+// What bulk actions and redrives do to jobs that have relatives (H44).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { DeadLetter } from "../../src/client/index.ts";
+import { defineJob, defineWorkflow } from "../../src/library/index.ts";
+import { testPawl, type TestPawl } from "../../src/testing/index.ts";
+import { WorkflowPlay, down, now } from "./workflow-play.ts";
+
+const { start } = WorkflowPlay;
+const once = { retry: { attempts: 1 } };
+const unserved = { type: "unserved", options: {} };
+
+async function letterOf({ client }: TestPawl, type: string): Promise<DeadLetter> {
+  for await (const letter of client.deadLetters.list({ job_type: type })) return letter;
+  return assert.fail(`${type} has no dead letter`);
+}
+
+/** Jobs that fail until the warehouse is repaired. */
+function warehouse() {
+  const own = { isDown: true, done: [] as string[] };
+  const send = (): string => (own.isDown ? down() : (own.done.push("ship"), "sent"));
+  const ship = defineJob("ship", { ...once, run: (_: void) => send() });
+  const packed = defineWorkflow("packed", {
+    ...once,
+    run: (_: void, { step }) => step("pack", () => own.done.push("pack")).then(() => step("ship", send)),
+  });
+  const middle = defineWorkflow("middle", { run: (_: void, { call }) => call("ship", ship) });
+  return Object.assign(own, { ship, packed, middle, others: [ship, packed, middle] });
+}
+
+test("a bulk cancel takes ancestors first, although their descendants have earlier rows", async () => {
+  for (const middleTeam of ["a", "other"]) {
+    const seen: string[] = [];
+    const labels = { team: "a" };
+    const hooks = { onCancel: () => seen.push("onCancel"), onFailure: () => seen.push("onFailure") };
+    const filler = defineJob("filler", { run: (_: number) => undefined });
+    const middle = defineWorkflow("middle", {
+      ...hooks,
+      run: (_: void, { call }) => call("leaf", unserved, undefined, { labels }).catch(() => seen.push("catch")),
+    });
+    const top = defineWorkflow("top", {
+      ...hooks,
+      run: (_: number, { call, step }) =>
+        Promise.all([
+          call("middle", middle, undefined, { labels: { team: middleTeam } }).catch(() => seen.push("catch")),
+          step("slow", (): Promise<void> => pawl.delay("20s")),
+        ]),
+    });
+    await using pawl: TestPawl = await testPawl({ jobs: [filler, middle, top], now, patience: "30s" });
+    const { items } = await pawl.enqueueMany(filler, [1, 2, 3, 4], { in: "1d" });
+    await pawl.enqueueMany(top, [1, 2], { labels, in: "1s" });
+    for (const item of items) await pawl.cancel(item);
+    await pawl.advance("5s");
+    await pawl.client.operations.begin({ action: "cancel", select: { labels }, rate: 1 });
+    await pawl.advance("1m");
+    assert.deepEqual(seen, Array(4).fill("onCancel"), middleTeam);
+  }
+});
+
+test("a bulk redrive skips a child whose ancestor may have undone its work, and a redrive by id warns", async () => {
+  for (const undoing of ["parent's hook", "grandparent's hook", "grandparent's catch", "nobody"]) {
+    const shop = warehouse();
+    await using play = await start(
+      ({ call, step }) =>
+        call("it", undoing === "parent's hook" ? shop.ship : shop.middle).catch(async (error: unknown) => {
+          if (undoing.endsWith("catch")) await step("refund", () => 1);
+          throw error;
+        }),
+      { others: shop.others, ...(undoing.endsWith("hook") && { onFailure: () => undefined }) },
+    );
+    const { pawl } = play;
+    const { job_id: id, may_be_undone: reason = "none", needs_force: refusal } = await letterOf(pawl, "ship");
+    shop.isDown = false;
+    const { changed, refusals } = await pawl.jobs(shop.ship).redrive();
+    assert.deepEqual([changed, refusal], [Number(undoing === "nobody"), undefined], undoing);
+    if (undoing === "nobody") continue;
+    const texts = [
+      refusals[0]?.message,
+      (await pawl.client.deadLetters.redriveAll([{ job_id: id }])).refused[0]?.message,
+      (await pawl.client.jobs.why(id)).text,
+      (await pawl.client.deadLetters.redrive(id, { idempotencyKey: "k" })).warning,
+      (await pawl.client.deadLetters.redrive(id, { idempotencyKey: "k" })).warning,
+    ];
+    for (const text of texts) assert.ok(text?.includes(`may have been undone, because ${reason}`), text);
+    await pawl.advance();
+    assert.deepEqual(shop.done, ["ship"]);
+  }
+});
+
+test("force works in bulk, and a parent's resume resumes its descendants", async () => {
+  for (const way of ["operation", "list", "id"]) {
+    const shop = warehouse();
+    await using play = await start(({ call }) => call("it", shop.middle), { others: shop.others, onFailure: () => undefined });
+    const { pawl, job, id } = play;
+    const choice = { steps: "resume", force: true } as const;
+    shop.isDown = false;
+    assert.equal((await pawl.jobs(job).redrive({ steps: "resume" })).refused, 1);
+    if (way === "list") await pawl.client.deadLetters.redriveAll([{ job_id: id }], choice);
+    else await pawl.jobs(job).redrive({ ...choice, ...(way === "id" && { id }) });
+    assert.equal(await pawl.result(id), "sent");
+  }
+});
+
+test("a saga that has refunded says that resuming won't ship, and a bulk retry doesn't either", async () => {
+  await using play = await start(
+    ({ step }) => step("ship", down).catch((error: unknown) => step("refund", () => 1).then(() => Promise.reject(error))),
+    once,
+  );
+  const { deadLetters } = play.pawl.client;
+  const { may_be_undone: reason, final_failure: name } = await letterOf(play.pawl, "flow");
+  assert.deepEqual([reason, name], ["refund ran after ship had failed", "ship"]);
+  for (const choice of [{ steps: "resume" }, { retry: ["ship"] }] as const) {
+    assert.equal((await deadLetters.redriveAll([{ job_id: play.id }], choice)).redriven, 0);
+  }
+  assert.match((await deadLetters.redrive(play.id, { steps: "resume" })).warning ?? "", /Resuming won't run ship again/);
+});
+
+test("whatever was done to a failed child, its parent can resume, and repeats the child's work only if it is told to", async () => {
+  for (const type of ["ship", "packed"] as const) {
+    for (const move of ["aside", "delete", "redrive"]) {
+      const shop = warehouse();
+      await using play = await start(
+        ({ call, step }) => step("charge", () => shop.done.push("charge")).then(() => call("it", shop[type])),
+        { others: shop.others },
+      );
+      const { pawl, id } = play;
+      const { deadLetters, jobs } = pawl.client;
+      const child = (await letterOf(pawl, type)).job_id;
+      shop.isDown = false;
+      if (move === "aside") assert.match((await deadLetters.putAside(child, "twice")).warning ?? "", /its parent/);
+      if (move === "delete") await jobs.cancel(child);
+      if (move === "redrive") await deadLetters.redrive(child, { steps: "resume" });
+      await pawl.advance("1s");
+      const isGone = move === "aside" || (type === "packed" && move !== "redrive");
+      assert.deepEqual((await letterOf(pawl, "flow")).needs_retry, isGone ? ["it"] : undefined, `${type} ${move}`);
+      if (isGone) await assert.rejects(deadLetters.redrive(id, { steps: "resume", force: true }), { field: "retry", message: /repeats/ });
+      await pawl.jobs().redrive({ id, steps: "resume", ...(isGone && { retry: ["it"] }) });
+      assert.equal(await pawl.result(id), "sent");
+      assert.deepEqual(shop.done, ["charge", ...(type === "ship" ? [] : isGone ? ["pack", "pack"] : ["pack"]), "ship"]);
+    }
+  }
+});
+
+test("a resume names the descendant that has to start its own child over", async () => {
+  const shop = warehouse();
+  await using play = await start(({ call }) => call("it", shop.middle), { others: shop.others });
+  const { deadLetters } = play.pawl.client;
+  const middle = (await letterOf(play.pawl, "middle")).job_id;
+  await play.pawl.jobs(shop.ship).setAside();
+  shop.isDown = false;
+  await assert.rejects(deadLetters.redrive(play.id, { steps: "resume" }), new RegExp(`resume ${middle} with retry: ship`));
+  await deadLetters.redrive(middle, { retry: ["ship"] });
+  await deadLetters.redrive(play.id, { steps: "resume" });
+  assert.equal(await play.pawl.result(play.id), "sent");
+});
+
+test("a child that is deleted between its parent's resume and the call doesn't start over either", async () => {
+  const shop = warehouse();
+  await using play = await start(({ call }) => call("it", shop.packed), { others: shop.others });
+  const { deadLetters, queues, jobs } = play.pawl.client;
+  shop.isDown = false;
+  await queues.pause("default");
+  await deadLetters.redrive(play.id, { steps: "resume" });
+  await jobs.cancel((await letterOf(play.pawl, "packed")).job_id);
+  await queues.resume("default");
+  await assert.rejects(play.pawl.result(play.id), /repeats its work/);
+  await deadLetters.redrive(play.id, { retry: ["it"] });
+  assert.deepEqual([await play.pawl.result(play.id), shop.done], ["sent", ["pack", "pack", "ship"]]);
+});
+
+test("a hook whose job has completed since still runs, with a warning", async () => {
+  let isDown = true;
+  const seen: string[] = [];
+  const work = (what: string) => () => (isDown ? down() : seen.push(what));
+  const scan = defineJob("scan", { ...once, run: work("run"), onFailure: work("hook") });
+  await using pawl = await testPawl({ jobs: [scan], now });
+  await pawl.enqueue(scan);
+  await pawl.advance("1d");
+  isDown = false;
+  assert.equal((await pawl.jobs(scan).redrive()).warnings, undefined);
+  await pawl.advance("1s");
+  assert.match((await pawl.jobs().redrive()).warnings?.[0]?.message ?? "", /has completed since/);
+  await pawl.advance("1s");
+  assert.deepEqual(seen, ["run", "hook"]);
+});
+
+test("a new time for a workflow that has begun warns of the second run", async () => {
+  await using play = await start(({ sleep }) => sleep("rest", "1d"));
+  const { jobs } = play.pawl.client;
+  assert.equal((await jobs.update(play.id, { description: "late" })).warning, undefined);
+  assert.match((await jobs.update(play.id, { schedule_time: "2027-03-01T01:00:00Z" })).warning ?? "", /repeats every step/);
+});
