@@ -50,7 +50,7 @@ const required = ["sim/sim.", "lifecycle/pairs."];
 /** These depend on how long elections and leases take, so no other cluster runs beside them. */
 const alone = under("process", "failover pause chaos health");
 /** These run several clusters at once. */
-const wide = [...under("process", "deploy workercheck"), "python/cases.", "dashboard/pages.", "released/commands."];
+const wide = [...under("process", "deploy workercheck"), "python/cases.", "dashboard/pages."];
 /** Each case of these files is a group of its own. The module exports the cases' `names`, and the environment variable selects one. */
 const splitFiles = {
   "docs/typed.test.ts": { module: "../test/docs/typed-pages.ts", variable: "PAWL_PAGES" },

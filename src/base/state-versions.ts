@@ -114,6 +114,7 @@ export const introducedIn = {
   heldStops: 6,
   /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
   keyOrder: 6,
+  ratesByValue: 6,
   /** The overlap policy applies to the times that pass while an earlier one waits for a limit. */
   skipsWhileWaiting: 6,
 } as const;

@@ -19,7 +19,8 @@ export function scheduleParts(state: State, text: string): PolicyParts {
   return supports(state, "perCustomer") ? splitWindow(text) : { shared: text };
 }
 
-export function assignParts({ keys, windows }: State, job: number, { key, window }: PolicyParts): void {
+export function assignParts({ keys, windows, version }: State, job: number, { key, window }: PolicyParts): void {
+  if (key !== undefined && supports(version, "keyOrder")) keys.arrive(job);
   if (key !== undefined) keys.assign(job, key);
   if (window !== undefined) windows.assign(job, window);
 }

@@ -312,6 +312,7 @@ export class State {
     if (this.version > 3) this.classes.reserved = (text) => (text.includes('"concurrencyKey":') ? limits.classesWithoutKeysReserve : 0);
     if (supports(this, "perCustomer")) this.classes.reserved = () => 0;
     if (supports(this, "sharedRoom")) this.settings.cold = this.cold;
+    this.keys.comparesRatesByValue = supports(this, "ratesByValue");
     this.nodes.rules.tellTypes = this.version > 1;
     this.nodes.rules.nameTags = this.version > 2;
   }
@@ -341,6 +342,7 @@ export class State {
     if (this.version === 1) return out.take();
     this.settings.encode(out);
     if (supports(this, "perCustomer")) out.f64(this.keys.lastTurnMs);
+    if (supports(this, "keyOrder")) out.f64(this.keys.lastArrival);
     out.f64(this.deadLetters);
     out.u32(this.principals.last);
     out.u32(this.secrets);
@@ -388,6 +390,7 @@ export class State {
     if (format !== SETTINGS_FORMAT) return;
     this.settings.restore(input);
     if (supports(this, "perCustomer")) this.keys.lastTurnMs = input.f64();
+    if (supports(this, "keyOrder")) this.keys.lastArrival = input.f64();
     this.deadLetters = input.f64();
     this.principals.last = input.u32();
     this.secrets = input.u32();

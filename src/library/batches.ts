@@ -1,6 +1,7 @@
 // Batches new jobs into requests. A single job is sent immediately. Jobs share a request if they are added in the same turn of the event
 // loop, or while an earlier request is in flight. A batch fits into one of the chunks that the server splits bulk requests into, so the
-// batch is applied atomically and can be retried as a whole.
+// batch is applied atomically and can be retried as a whole. A batch waits for any earlier one with a job of the same concurrency key, so
+// that the jobs are created in order.
 
 import { PawlError, type ErrorCode, type Outcome } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
@@ -17,7 +18,14 @@ export type CreateReply = Pick<JobHandle, "status" | "receipt">;
 type Problem = { readonly code: ErrorCode; readonly message: string; readonly field?: string; readonly outcome?: Outcome };
 type Line = CreateReply & { readonly line?: number; readonly error?: Problem };
 type Entry = { readonly text: string; resolve(reply: CreateReply): void; reject(error: unknown): void };
-type Batch = { readonly entries: Entry[]; bytes: number };
+type Batch = {
+  readonly number: number;
+  readonly entries: Entry[];
+  bytes: number;
+  /** Each resolves once an earlier batch is done, with its error if the cluster was unreachable. */
+  readonly earlier: Set<Promise<PawlError | void>>;
+  done?: Promise<PawlError | void>;
+};
 /** Only jobs with the same query parameters can share a request. */
 type Lane = { readonly query: string; readonly repeatable: boolean; readonly waiting: Batch[]; inFlight: number; isScheduled: boolean };
 
@@ -25,27 +33,44 @@ export class JobBatches {
   private readonly link: ClusterLink;
   private readonly jobsMax: number;
   private readonly lanes = new Map<string, Lane>();
+  private readonly lastWithKey = new Map<string, Batch>();
+  private made = 0;
 
   constructor(link: ClusterLink, jobsMax: number = limits.bulkChunkLinesMax) {
     this.link = link;
     this.jobsMax = jobsMax;
   }
 
-  add(job: WireFields, query: string, repeatable: boolean): Promise<CreateReply> {
-    return new Promise((resolve, reject) => {
-      const text = jobJson(job);
-      const bytes = byteLength(text) + 1;
-      const lane: Lane = this.lanes.get(query) ?? { query, repeatable, waiting: [], inFlight: 0, isScheduled: false };
-      this.lanes.set(query, lane);
-      let batch = lane.waiting.at(-1);
-      if (batch === undefined || batch.entries.length >= this.jobsMax || batch.bytes + bytes >= limits.bulkChunkMaxBytes) {
-        batch = { entries: [], bytes: 0 };
-        lane.waiting.push(batch);
-      }
-      batch.entries.push({ text, resolve, reject });
-      batch.bytes += bytes;
-      this.schedule(lane);
-    });
+  async add(job: WireFields, query: string, repeatable: boolean): Promise<CreateReply> {
+    const text = jobJson(job);
+    const bytes = byteLength(text) + 1;
+    const lane: Lane = this.lanes.get(query) ?? { query, repeatable, waiting: [], inFlight: 0, isScheduled: false };
+    this.lanes.set(query, lane);
+    const key = orderKeyOf(job);
+    const previous = key === undefined ? undefined : this.lastWithKey.get(key);
+    const batch = this.batchIn(lane, bytes, previous?.number ?? 0);
+    const reply = new Promise<CreateReply>((resolve, reject) => void batch.entries.push({ text, resolve, reject }));
+    batch.bytes += bytes;
+    this.schedule(lane);
+    if (key === undefined || previous === batch) return await reply;
+    if (previous?.done !== undefined) batch.earlier.add(previous.done);
+    batch.done ??= reply.then(() => undefined, outageIn);
+    this.lastWithKey.set(key, batch);
+    try {
+      return await reply;
+    } finally {
+      if (this.lastWithKey.get(key) === batch) this.lastWithKey.delete(key);
+    }
+  }
+
+  /** A batch waits only for batches with lower numbers, so that two can't wait for each other. */
+  private batchIn({ waiting }: Lane, bytes: number, numberMin: number): Batch {
+    const last = waiting.at(-1);
+    const hasRoom = last !== undefined && last.entries.length < this.jobsMax && last.bytes + bytes < limits.bulkChunkMaxBytes;
+    if (hasRoom && last.number >= numberMin) return last;
+    const batch: Batch = { number: ++this.made, entries: [], bytes: 0, earlier: new Set() };
+    waiting.push(batch);
+    return batch;
   }
 
   private schedule(lane: Lane): void {
@@ -60,14 +85,19 @@ export class JobBatches {
     });
   }
 
-  private async send(lane: Lane, { entries }: Batch): Promise<void> {
+  private async send(lane: Lane, { entries, earlier }: Batch): Promise<void> {
     lane.inFlight++;
     try {
+      for (const done of earlier) {
+        const outage = await done;
+        if (outage !== undefined) throw new PawlError(outage.code, outage.message);
+      }
       const replies = await this.request(lane, entries);
       replies.forEach((reply, at) => (reply instanceof PawlError ? entries[at]?.reject(reply) : entries[at]?.resolve(reply)));
     } catch (error) {
       for (const { reject } of entries) reject(error);
-      if (error instanceof PawlError && (error.code === "unavailable" || error.code === "no_quorum")) shedBacklog(lane, error);
+      const outage = outageIn(error);
+      if (outage !== undefined) shedBacklog(lane, outage);
     }
     lane.inFlight--;
     this.schedule(lane);
@@ -82,6 +112,15 @@ export class JobBatches {
       (response, maybeDone) => readReplies(response, entries.length, maybeDone),
     );
   }
+}
+
+function outageIn(error: unknown): PawlError | undefined {
+  return error instanceof PawlError && (error.code === "unavailable" || error.code === "no_quorum") ? error : undefined;
+}
+
+/** The job's concurrency key, if that orders it. */
+function orderKeyOf({ concurrency_key: key, max_concurrent: limit }: WireFields): string | undefined {
+  return typeof key === "string" && (limit ?? 1) === 1 ? key : undefined;
 }
 
 function jobJson(job: WireFields): string {

@@ -11,6 +11,7 @@ import type { PawlConnection } from "./connection-types.ts";
 import { referenceOf } from "./ids.ts";
 import { Lifetime, closedError } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
+import { EnqueueTurns } from "./enqueue-turns.ts";
 import { OrderedCalls } from "./ordering.ts";
 import { OutboxSender, outboxOn } from "./outbox.ts";
 import { readOutcome, snapshotOf, waitForResult, type OutcomeSource } from "./outcomes.ts";
@@ -73,14 +74,7 @@ export function createConnection(
     await link.options.transport.close();
   };
   return {
-    enqueue: (job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}) =>
-      life.call(async () => {
-        const preparing = prepareJob(link, job, payload, options);
-        if (!isObject(options) || !("key" in options)) return await keep(await preparing, false);
-        return ordered.add("keep", idOf(link, job, options.key), preparing, async (prepared) =>
-          isUnique(job.options, options) ? handleOf(prepared, await changes.keepUnfinished(prepared)) : keep(prepared, true),
-        );
-      }),
+    enqueue: enqueueCall(link, life, ordered, { keep, keepUnfinished: async (job) => handleOf(job, await changes.keepUnfinished(job)) }),
     enqueueMany: enqueueMany as Pawl["enqueueMany"],
     set: (job, payload, options) =>
       life.call(() => ordered.add("set", idOf(link, job, options?.key), prepareSet(link, job, payload, options), replace)),
@@ -105,6 +99,23 @@ export function createConnection(
     close,
     [Symbol.asyncDispose]: close,
   };
+}
+
+type Creators = Readonly<Record<"keep" | "keepUnfinished", (job: WireJob, hasKey: boolean) => Promise<JobHandle>>>;
+
+function enqueueCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, { keep, keepUnfinished }: Creators): Pawl["enqueue"] {
+  const turns = new EnqueueTurns();
+  const keepUnkeyed = (job: WireJob): Promise<JobHandle> => keep(job, false);
+  return (job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}) =>
+    life.call(() =>
+      turns.run(options?.concurrencyKey ?? job?.options?.concurrencyKey, async (inTurn) => {
+        const preparing = prepareJob(link, job, payload, options);
+        if (!isObject(options) || !("key" in options)) return await inTurn(keepUnkeyed)(await preparing);
+        const send = async (prepared: WireJob): Promise<JobHandle> =>
+          (isUnique(job.options, options) ? keepUnfinished : keep)(prepared, true);
+        return ordered.add("keep", idOf(link, job, options.key), preparing, inTurn(send));
+      }),
+    );
 }
 
 function signalInOrder(link: ClusterLink, ordered: OrderedCalls, given: readonly unknown[]): Promise<JobReference> {

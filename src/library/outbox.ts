@@ -223,12 +223,24 @@ function columnText(value: unknown): string | null {
   return value instanceof Uint8Array ? new TextDecoder().decode(value) : JSON.stringify(value);
 }
 
-/** Groups rows that can be sent concurrently. A cancellation or a job with dependencies gets its own group, because its order matters. */
+/**
+ * Groups rows that can be sent concurrently. A cancellation or a job with dependencies gets its own group, because its order matters. Rows
+ * with one concurrency key share a group only if they go through the same batches, which keep their order.
+ */
 function concurrentGroups(rows: readonly Row[]): Row[][] {
   const groups: Row[][] = [[]];
+  const lastWithKey = new Map<string, { readonly group: number; readonly isBatched: boolean }>();
   for (const row of rows) {
-    if (row.text === null || /"(?:depends_on|cancel)"/.test(row.text)) groups.push([row], []);
-    else groups.at(-1)?.push(row);
+    if (row.text === null || /"(?:depends_on|cancel)"/.test(row.text)) {
+      groups.push([row], []);
+      continue;
+    }
+    const keys = Array.from(row.text.matchAll(/"concurrency_key"\s*:\s*"([^"]*)/g), ([, key = ""]) => key);
+    const isBatched = !row.isFollowed && !row.text.includes('"idempotency_key"');
+    const earlier = keys.map((key) => lastWithKey.get(key));
+    if (earlier.some((last) => last?.group === groups.length && !(isBatched && last.isBatched))) groups.push([]);
+    groups.at(-1)?.push(row);
+    for (const key of keys) lastWithKey.set(key, { group: groups.length, isBatched });
   }
   return groups;
 }

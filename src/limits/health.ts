@@ -43,4 +43,6 @@ export const healthLimits = {
   secretsPerPage: 100,
   /** How often secrets are checked again while some are unreadable. */
   secretsRescanMs: 2_000,
+  /** How long the note about a concurrency key with two rates stays. */
+  mixedRatesMs: 600_000,
 } as const;

@@ -7,6 +7,7 @@ import { KeyColumn, wordOf, type KeyId } from "../jobs/tables/key-ids.ts";
 import { NumberIndex } from "../jobs/tables/numberindex.ts";
 import { sparseColumn } from "../jobs/tables/sparse.ts";
 import type { Line, RunClaim, RunLine } from "./line.ts";
+import { PlaceHeaps, type Rank } from "./place-heaps.ts";
 import { RowHeap } from "../base/row-heap.ts";
 
 const OPEN = 0;
@@ -28,10 +29,9 @@ export class KeyLines {
   readonly throttled: RowHeap;
   /** One more than the highest row that was ever used. */
   end = 1;
-  /** For each place: its row, or 0 in a backlog; and its neighbors in that row's circular list. */
+  /** For each place: its row, or 0 in a backlog. */
   readonly rowOf: Uint32Array;
-  private readonly after: Uint32Array;
-  private readonly before: Uint32Array;
+  readonly heaps: PlaceHeaps;
   private readonly keys: KeyColumn;
   private readonly status: Uint8Array;
   private readonly index: NumberIndex;
@@ -42,7 +42,8 @@ export class KeyLines {
   constructor(places: number, lineAt: (place: number) => Line) {
     const column = (): Uint32Array => sparseColumn<Uint32Array>(Uint32Array, places + 1);
     [this.first, this.count, this.heapIndex, this.startedAt] = [column(), column(), column(), column()];
-    [this.rowOf, this.after, this.before] = [column(), column(), column()];
+    this.rowOf = column();
+    this.heaps = new PlaceHeaps(places + 1);
     this.order = sparseColumn<Float64Array>(Float64Array, places + 1);
     this.status = sparseColumn<Uint8Array>(Uint8Array, places + 1);
     this.keys = new KeyColumn(places + 1);
@@ -79,17 +80,25 @@ export class KeyLines {
     return this.status[row] === THROTTLED;
   }
 
-  lastOf(row: number): number {
-    return this.before[this.first[row] as number] as number;
+  /** `running` has the number of attempts that hold each key. A key that none holds is parked behind an earlier run. */
+  countBlocked(running: ReadonlyMap<KeyId, number>): Map<Line, number> {
+    const counts = new Map<Line, number>();
+    const count = (row: number): unknown => counts.set(this.lineOf(row), (counts.get(this.lineOf(row)) ?? 0) + (this.count[row] as number));
+    for (const [key, attempts] of running) {
+      for (const row of this.allOf(key))
+        if (attempts >= (this.lineOf(row).shared.spec.maxConcurrent ?? 1) && !this.isThrottled(row)) count(row);
+    }
+    for (const [key, rows] of this.parked) if (!running.has(key)) for (const row of rows) count(row);
+    return counts;
   }
 
   /** Makes an open row for a place of the line. */
-  create(line: Line, key: KeyId, place: number, order: number): number {
+  create(line: Line, key: KeyId, place: number, rank: Rank, order: number): number {
     const row = this.free === 0 ? this.end++ : this.free;
     if (row === this.free) this.free = this.heapIndex[row] as number;
     this.keys.set(row, key);
     this.index.add(row);
-    this.first[row] = this.after[place] = this.before[place] = place;
+    this.first[row] = this.heaps.add(0, place, rank);
     this.rowOf[place] = row;
     this.count[row] = 1;
     if (this.startedAt[row] !== 0) this.startedAt[row] = 0;
@@ -97,28 +106,20 @@ export class KeyLines {
     return row;
   }
 
-  add(row: number, place: number, inFront: boolean): void {
-    const [first, last] = [this.first[row] as number, this.lastOf(row)];
-    this.after[last] = this.before[first] = place;
-    this.after[place] = first;
-    this.before[place] = last;
+  add(row: number, place: number, rank: Rank): void {
+    this.first[row] = this.heaps.add(this.first[row] as number, place, rank);
     this.rowOf[place] = row;
-    if (inFront) this.first[row] = place;
     this.count[row] = (this.count[row] as number) + 1;
     if (this.isThrottled(row)) this.lineOf(row).throttled++;
   }
 
   /** Call it while the place is still in the line. Returns the place's row, or 0 if that had no other. */
   remove(line: Line, place: number): number {
-    const { after, before } = this;
     const row = this.rowOf[place] as number;
     if (row === 0) return 0;
     this.rowOf[place] = 0;
-    const [next, previous] = [after[place] as number, before[place] as number];
-    if (next === place) return this.drop(line, row);
-    after[previous] = next;
-    before[next] = previous;
-    if (this.first[row] === place) this.first[row] = next;
+    if (this.count[row] === 1) return this.drop(line, row);
+    this.first[row] = this.heaps.remove(this.first[row] as number, place);
     this.count[row] = (this.count[row] as number) - 1;
     if (this.isThrottled(row)) line.throttled--;
     return row;

@@ -124,6 +124,8 @@ export class Flow {
   startedAtMs = 0;
   /** When a claim last held it back for an older run. The health check counts that as progress. */
   yieldedAtMs = 0;
+  /** When a key's limit or rate last held one of its runs back. */
+  limitedAtMs = 0;
   /** Nothing more from this flow can start in the current plan. */
   isClosed = false;
 
@@ -146,6 +148,11 @@ export class Flow {
     if (this.hasSteps) return resumed;
     return this.isReady ? ready : due;
   }
+}
+
+/** Whether a limit has held back runs like the line's since `dueMs`. */
+export function hasWaitedForLimit({ flow, key }: RunLine, dueMs: number): boolean {
+  return flow.share.limitedAtMs >= dueMs || (key !== undefined && flow.limitedAtMs >= dueMs);
 }
 
 /** The flows of one priority, earliest first: `ready` for existing executions, and `due` for due jobs or a fair queue. */
@@ -219,6 +226,8 @@ export class QueueShare {
   /** The index in the heap of busy queues, or -1 if the queue can start nothing more in this plan. */
   at = -1;
   isClosed = false;
+  /** When its limit or rate last held a run back, or a run waited for its turn. */
+  limitedAtMs = 0;
   /** A copy of the queue's setting, which the heaps depend on. */
   isFair: boolean;
 

@@ -7,6 +7,7 @@
 //      Both are rechecked when an execution of that key or job ends. The first few parked entries are also polled, in case a wakeup is
 //      missed or a limit changes.
 
+import { keepsKeyOrder } from "../jobs/key-order.ts";
 import { stepsObstacle } from "../jobs/steps.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { State } from "../jobs/state.ts";
@@ -14,6 +15,7 @@ import { limits } from "../limits.ts";
 import { KeyLine, KeyLines } from "./key-lines.ts";
 import { jobOf, LineIndex } from "./line-index.ts";
 import { Line, WaitList, type RunLine } from "./line.ts";
+import { ranksBefore, type Rank } from "./place-heaps.ts";
 import { Turns } from "./turns.ts";
 import { Places } from "./waitplaces.ts";
 import { Shares } from "./shares.ts";
@@ -23,6 +25,8 @@ import { hasRunRoomIn } from "../jobs/run-room.ts";
 const OPENS_PER_PLAN = 65_536;
 /** One plan takes up to this many runs from backlogs. */
 const SPLITS_PER_PLAN = 32_768;
+/** A run without an arrival number is numbered as it joins its key line, from a range below all real ones. */
+const UNNUMBERED = -(2 ** 52);
 
 export class Lines {
   readonly shares: Shares;
@@ -39,6 +43,9 @@ export class Lines {
   private fairnessChanges: number;
   private nowMs = 0;
   private splitsLeft = 0;
+  private joined = 0;
+  /** The lines whose backlogs may have runs that keep their key's order. */
+  private readonly backlogged = new Set<Line>();
 
   private readonly isDue: (item: number) => boolean;
 
@@ -104,19 +111,43 @@ export class Lines {
     this.placed(line);
   }
 
-  /** For each line, how many of its runs have a key that is at its limit, and aren't throttled. */
-  countBlockedByKeys(): ReadonlyMap<Line, number> {
-    const { madeKeyLines: rows } = this;
-    const counts = new Map<Line, number>();
-    if (rows === undefined) return counts;
-    for (const [key, running] of this.state.keys.running) {
-      for (const row of rows.allOf(key)) {
-        const line = rows.lineOf(row);
-        const isBlocked = running >= (line.shared.spec.maxConcurrent ?? 1) && !rows.isThrottled(row);
-        if (isBlocked) counts.set(line, (counts.get(line) ?? 0) + (rows.count[row] as number));
+  keepsOrder(item: number): boolean {
+    return keepsKeyOrder(this.state, jobOf(this.state, item), this.state.liveOfItem(item));
+  }
+
+  private rankOf(item: number, inFront = false): Rank {
+    const arrival = this.state.keys.arrivals[jobOf(this.state, item)] as number;
+    return { sinceMs: this.waitingSinceMs(item), arrival: arrival || UNNUMBERED + (inFront ? -1 : 1) * ++this.joined };
+  }
+
+  /** Takes the runs that go before the line's first one out of the backlogs. Returns false if they are too many for this plan. */
+  splitBefore({ first }: RunLine, counts: (line: Line) => boolean): boolean {
+    const rank = this.keyLines.heaps.rankAt(first);
+    for (const line of this.backlogged) {
+      if (line.backlog.first === 0) this.backlogged.delete(line);
+      while (line.backlog.first !== 0) {
+        const item = this.places.item[line.backlog.first] as number;
+        if ((this.isDue(item) && this.keepsOrder(item) && !ranksBefore(this.rankOf(item), rank)) || !counts(line)) break;
+        if (this.splitsLeft-- <= 0) return false;
+        this.split(line);
       }
     }
-    return counts;
+    return true;
+  }
+
+  /** Whether another line has a run with this key that goes first. */
+  hasEarlier({ first, key }: RunLine, counts: (line: Line) => boolean): boolean {
+    const { keyLines: rows } = this;
+    return rows.allOf(key as KeyId).some((row) => {
+      let place = 0;
+      while ((place = rows.first[row] as number) !== 0 && !this.isDue(this.places.item[place] as number)) this.leaveFrom(place);
+      return place !== 0 && ranksBefore(rows.heaps.rankAt(place), rows.heaps.rankAt(first)) && counts(rows.lineOf(row));
+    });
+  }
+
+  /** For each line, how many of its runs wait for another run with their key, and aren't throttled. */
+  countBlockedByKeys(): ReadonlyMap<Line, number> {
+    return this.madeKeyLines?.countBlocked(this.state.keys.running) ?? new Map();
   }
 
   /** Returns all wait lists, for statistics. All but one are Lines. The other holds runs blocked by a job's concurrency limit. */
@@ -161,30 +192,36 @@ export class Lines {
       line = this.index.lineFor(item);
     }
     const place = this.places.take(item);
-    if (inFront) this.prepend(line, place);
-    else this.append(line, place);
     const isLong = line.backlog.first !== 0 || (line.keyLines?.size ?? 0) >= limits.openKeyLinesMax;
-    if (isLong && !inFront) line.backlog.add(place, this.sinceAt(place));
+    const rank = isLong && this.keepsOrder(item) ? this.rankOf(item) : undefined;
+    const isLast = !inFront && line.backlog.accepts(rank);
+    if (isLast) this.append(line, place);
+    else this.prepend(line, place);
+    if (isLong && isLast) line.backlog.add(place, this.sinceAt(place), rank);
     else if (key !== undefined) this.joinKey(line, key, place, inFront);
+    if (rank !== undefined) this.backlogged.add(line);
     this.placed(line);
   }
 
-  /** In a fair queue, a run that is now due later than its key's others goes behind them. At their head, it would delay the key's turn. */
+  /** A run with a key moves if its rank has changed. In a fair queue, so does one that is now due last, and would delay its line's turn. */
   private keepsPlace(line: Line, key: KeyId | undefined, place: number): boolean {
     if (this.places.line[place] !== line.id) return false;
-    const row = key === undefined ? 0 : (this.keyLines.rowOf[place] as number);
-    if (key !== undefined && (row === 0 || this.keyLines.keyOf(row) !== key)) return false;
-    return !line.flow.share.isFair || this.sinceAt(place) <= this.sinceAt(row === 0 ? line.last : this.keyLines.lastOf(row));
+    if (key === undefined) return !line.flow.share.isFair || this.sinceAt(place) <= this.sinceAt(line.last);
+    const row = this.keyLines.rowOf[place] as number;
+    if (row === 0 || this.keyLines.keyOf(row) !== key) return false;
+    const [before, now] = [this.keyLines.heaps.rankAt(place), this.rankOf(this.places.item[place] as number)];
+    return before.sinceMs === now.sinceMs && (now.arrival < 0 || before.arrival === now.arrival);
   }
 
   private joinKey(line: Line, key: KeyId, place: number, inFront: boolean): void {
     const { keyLines } = this;
     const known = keyLines.find(line, key);
+    const rank = this.rankOf(this.places.item[place] as number, inFront);
     if (known !== 0) {
-      keyLines.add(known, place, inFront);
-      return inFront ? this.reorder(known) : undefined;
+      keyLines.add(known, place, rank);
+      return keyLines.first[known] === place ? this.reorder(known) : undefined;
     }
-    const row = keyLines.create(line, key, place, this.turnAt(line, key, place));
+    const row = keyLines.create(line, key, place, rank, this.turnAt(line, key, place));
     // A new leader may find millions of keys that wait for their rates. It mustn't look at each before it gets to one that can start.
     const opensAtMs = this.state.keys.opensAtMs(key, line.shared);
     if (opensAtMs > this.nowMs) keyLines.throttle(row, opensAtMs);
@@ -232,7 +269,9 @@ export class Lines {
   waitingSinceMs(item: number): number {
     const { live, memory } = this.state;
     const slot = this.state.liveOfItem(item);
-    const wasDueTime = slot !== 0 && live.attempt[slot] === 0 && !live.isOfPast(slot);
+    const wasDueTime =
+      slot !== 0 &&
+      (live.attempt[slot] === 0 ? !live.isOfPast(slot) : this.isDue(item) && live.awaitsAttempt(slot) && this.keepsOrder(item));
     return (wasDueTime ? live.scheduledAtMs[slot] : memory.dueAtMs[item]) as number;
   }
 
@@ -309,7 +348,7 @@ export class Lines {
     this.append(this.full, this.places.take(item));
   }
 
-  /** Parks the key line because its key is at its limit (L3). */
+  /** Parks the key line because its key is at its limit (L3), or an earlier run goes first (key-order.ts). */
   parkKey(line: RunLine): void {
     const { row, whole } = line as KeyLine;
     this.keyLines.park(row);
@@ -393,7 +432,7 @@ export class Lines {
   }
 
   /** Unparks a key's lines after one of its executions ends or frees its slot. */
-  private reopen(key: KeyId): void {
+  reopen(key: KeyId): void {
     for (const row of this.madeKeyLines?.parked.get(key) ?? []) this.open(row);
   }
 

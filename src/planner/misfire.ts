@@ -5,7 +5,7 @@
 // - In state version 1, the policy applies only to runs more than `within` late, because the plan items for newer runs need version 2.
 
 import { supports } from "../base/state-versions.ts";
-import type { ClassSpec } from "../definition/spec.ts";
+import { ownMax, type ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import { pauseOf, type ShardClass } from "../jobs/tables/classes.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
@@ -82,6 +82,23 @@ export function missedItem(
   const { generation, revision } = state.jobs;
   const { count, lastMs } = book.missed(job, dueMs, toMs);
   writer[item](job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
+}
+
+/**
+ * Applies the overlap policy "skip" to the times that passed while the one at `dueMs` waited for a limit (H9d). Call it after writing that
+ * time's item. Returns the number of items written.
+ */
+export function skipOverlapping(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number, nowMs: number): number {
+  const { spec } = state.classOf(job);
+  const fromMs = spec.overlap === "skip" && supports(state, "skipsWhileWaiting") ? book.next(job, dueMs) : 0;
+  if (fromMs === 0 || fromMs > nowMs) return 0;
+  const passed = book.between(job, fromMs, nowMs);
+  const room = ownMax(spec) - 1;
+  if (passed.count <= room) return 0;
+  const { count, lastMs } = room === 0 ? passed : firstDueTimes(book, job, fromMs, passed.count - room);
+  const { generation, revision } = state.jobs;
+  writer.passed(job, generation[job] as number, revision[job] as number, fromMs, lastMs, count, book.next(job, lastMs));
+  return 1;
 }
 
 /** Writes an "unknown" record for the due times that may have run before a restore (H15). The misfire policy doesn't apply. */

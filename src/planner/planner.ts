@@ -30,9 +30,10 @@ import { Claims } from "./claims.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Intake } from "./intake.ts";
 import type { DueLists } from "./intake.ts";
+import { KeyOrder } from "./key-order.ts";
 import { Lines } from "./lines.ts";
-import type { Flow, RunLine } from "./line.ts";
-import { isMisfire, misfireItems, servedSince, staysDue, unsureItem } from "./misfire.ts";
+import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
+import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
@@ -58,6 +59,7 @@ export class Planner {
   /** (P6) On the clock of the entries; Infinity: all is judged by now. */
   private readonly lookedAfterSinceMs: (withinMs: number) => number;
   private readonly lines: Lines;
+  private readonly order: KeyOrder;
   private readonly suspects: Suspects;
   /** 1: proposed; 2: proposed, and read again since then: it was armed anew, perhaps for another time (P1). */
   private readonly inFlight: Uint8Array;
@@ -108,6 +110,7 @@ export class Planner {
     this.lookedAfterSinceMs = servedSinceMs;
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
+    this.order = new KeyOrder(state, lines);
     const heads = { head: lines.head.bind(lines), turnOf: lines.turnOf.bind(lines), waitingSinceMs: this.headSinceMs.bind(this) };
     this.claims = new Claims(state, heads, this.pools, this.reserved);
     const items = { due, mayOverrun, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
@@ -170,6 +173,7 @@ export class Planner {
   private backInLine(item: number, seen: number): void {
     const wasRead = this.inFlight[item] === 2;
     this.inFlight[item] = 0;
+    this.order.settled(item);
     if (!this.due.isDue(item) || !(wasRead || this.unchanged(item, seen))) return;
     if (this.state.memory.lanes[item] === lane.deadline) this.deadlines.werePassed = true;
     else this.lines.enter(item, !wasRead);
@@ -295,10 +299,13 @@ export class Planner {
     // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
     if (lines.fallsBack(line)) return 0;
     if (this.isBarred(line, from, nowMs)) return 0;
+    const isOrdered = line.key !== undefined && lines.keepsOrder(item) && !this.waitsForOwn(line);
+    if (isOrdered && this.pools.hasRoomFor(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
     const taken = this.taken.length;
     const slot = this.state.liveOfItem(item);
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
+      if (isOrdered && this.taken.length === taken) this.order.proposed(item);
       lines.shift(line);
       // What no node can run is queued to be seen, which must not cost the others of its queue their turns.
       const isQueued = this.taken.length === taken && this.isToQueue(line, limits.queueAfterMs);
@@ -306,6 +313,7 @@ export class Planner {
       if (!isHopeless) lines.shares.started(from, this.sinceMs);
     } else if (lines.head(line) === item) {
       lines.shares.closeFlow(from);
+      if (from.share.isFair) from.share.limitedAtMs = nowMs;
       if (this.pools.free > 0 || line.needs.resources !== undefined) this.claims.lacks(line, "node");
     }
     return used;
@@ -318,6 +326,7 @@ export class Planner {
     if (barrier === undefined) return false;
     // What its own job holds it waits for aside, or stops: else it would hide those behind it, and `cancel_running` would never cancel.
     if (this.state.settings.halt === undefined && pauseOf(line.shared) === undefined && this.waitsForOwn(line)) return false;
+    (barrier === "key" || barrier === "key_rate" ? from : from.share).limitedAtMs = nowMs;
     if (barrier === "key") {
       this.claims.lacks(line, "key");
       this.lines.parkKey(line);
@@ -450,7 +459,7 @@ export class Planner {
     const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;
     if (passed === undefined || passed.count === 1) {
       this.fire(line, job, dueMs, book.next(job, dueMs), session, isCaughtUp);
-      return 1;
+      return isCaughtUp || !hasWaitedForLimit(line, dueMs) ? 1 : 1 + skipOverlapping(state, book, this.writer, job, dueMs, nowMs);
     }
     const { jobs } = state;
     const { count, lastMs, beforeLastMs } = passed;

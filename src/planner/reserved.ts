@@ -60,7 +60,7 @@ export class Reserved {
   }
 }
 
-function add<Of>(counts: Map<Of, number>, of: Of, by: number): void {
+export function add<Of>(counts: Map<Of, number>, of: Of, by: number): void {
   const after = (counts.get(of) ?? 0) + by;
   if (after === 0) counts.delete(of);
   else counts.set(of, after);

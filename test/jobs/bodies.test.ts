@@ -103,7 +103,7 @@ async function played(script: readonly Step[], play = new BodyPlay()): Promise<u
 
 /** As if every finished job stayed whole in the state. */
 async function withoutFiles<T>(work: () => Promise<T>): Promise<T> {
-  Object.assign(introducedIn, { bodyFiles: 6 });
+  Object.assign(introducedIn, { bodyFiles: Infinity });
   return work().finally(() => Object.assign(introducedIn, { bodyFiles: 5 }));
 }
 

@@ -38,6 +38,7 @@ import { attaching } from "./workers.ts";
 import { working } from "./working.ts";
 import type { Mutant } from "./mutant.ts";
 import { oneRun } from "./onerun.ts";
+import { keyOrder } from "./key-order.ts";
 import { stopping } from "./stopping.ts";
 import { overruns } from "./overruns.ts";
 import { upserts } from "./upserts.ts";
@@ -67,6 +68,7 @@ export const mutants: readonly Mutant[] = [
   ...httpWorkers,
   ...overruns,
   ...stopping,
+  ...keyOrder,
   ...bulk,
   ...limiting,
   ...claims,

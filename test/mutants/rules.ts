@@ -13,9 +13,9 @@ export const timelines: readonly string[] = [
   ...lettered("H4", "f"),
   ...lettered("H5", "d"),
   ...lettered("H6", "n"),
-  ...lettered("H7", "e"),
+  ...lettered("H7", "g"),
   ...lettered("H8", "f"),
-  ...lettered("H9", "c"),
+  ...lettered("H9", "d"),
   ...lettered("H10", "f"),
   ...lettered("H11", "d"),
   ...lettered("H12", "b"),
@@ -50,6 +50,7 @@ export const timelines: readonly string[] = [
   ...lettered("H40", "e"),
   ...lettered("H41", "f"),
   ...lettered("H42", "e"),
+  ...lettered("H46", "e"),
 ];
 
 /** Why there is nothing to put back. */

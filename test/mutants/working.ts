@@ -106,8 +106,8 @@ export const working: readonly Mutant[] = [
   }),
   mutant("H6k", "an attempt that was handed back is due again at once", jobsExecutions, {
     file: "src/jobs/apply/executions.ts",
-    find: "queue(state, slot, Math.max(usualMs, notBeforeMs));",
-    put: "queue(state, slot, usualMs);",
+    find: "Math.max(usualMs, notBeforeMs)",
+    put: "usualMs",
   }),
   mutant("H6k", "a fractional retry time crashes every node", SEEDS, {
     file: "src/planner/retry.ts",

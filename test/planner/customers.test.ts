@@ -2,104 +2,24 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import type { AnySpec, ClassSpec, RuleSpec, ScheduleSpec } from "../../src/definition/spec.ts";
+import type { AnySpec, RuleSpec, ScheduleSpec } from "../../src/definition/spec.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
+import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import { limits } from "../../src/limits.ts";
-import { planChange, type Plannable } from "../../src/planner/changes.ts";
-import { KeyUpkeep } from "../../src/planner/key-upkeep.ts";
+import { planChange } from "../../src/planner/changes.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
-import { at, HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
+import { at, HOUR, hourly, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Fairness } from "../sim/fairness.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";
-import { Leader } from "./leader.ts";
+import { key, Shop } from "./shop.ts";
 
 const MINUTE = 60 * SECOND;
-const key = (name: string, more: Partial<ClassSpec> = {}): Partial<ClassSpec> => ({ concurrencyKey: `default/${name}`, ...more });
-
-/** One node. A job's id is its customer, a dot and a number. */
-class Shop {
-  machine: Machine;
-  leader: Leader;
-  readonly starts: string[] = [];
-  onStart: (slot: number) => void = () => undefined;
-  private made = 0;
-
-  constructor({ slots = 1, version = 5, jobsMax = 200, fair = false } = {}) {
-    this.machine = new Machine({ jobsMax, liveMax: 200 });
-    this.machine.entry([{ kind: "raiseVersion", to: version }]);
-    this.machine.up("n", { slots });
-    this.leader = this.lead();
-    if (fair) this.set({ weight: 1, fair });
-  }
-
-  private lead(): Leader {
-    const { state } = this.machine;
-    const started = (slot: number): void => {
-      this.starts.push(definitionOf(state, state.live.job[slot] as number).jobId.split(".")[0] as string);
-      this.onStart(slot);
-    };
-    state.watcher = { ...state.watcher, started };
-    return Object.assign(new Leader(this.machine), { servedSinceMs: 0 });
-  }
-
-  /** A new process loads the state from a checkpoint, and leads. */
-  restart(): void {
-    const before = this.machine;
-    this.machine = before.restarted();
-    assert.equal(this.machine.state.hash().hash, before.state.hash().hash);
-    this.leader = this.lead();
-  }
-
-  change(change: Plannable): unknown {
-    const { state, clockMs } = this.machine;
-    const { settle, command } = planChange(state, new ScheduleBook(state), change, undefined, clockMs);
-    return this.machine.entry(settle ? [{ kind: "plan", items: settle }, command] : [command]).at(-1);
-  }
-
-  set(value: object | undefined): void {
-    this.change({ kind: "set", name: settingNames.queue("default"), value, what: "queue" });
-  }
-
-  add(customer: string, count = 1, policy = key(customer), when: ScheduleSpec = at(this.machine.clockMs)): string {
-    const writer = new BulkWriter();
-    for (let left = count; left > 0; left--) writer.add(`${customer}.${++this.made}`, spec(when, { timeoutMs: 24 * HOUR, ...policy }));
-    assert.deepEqual((this.change({ kind: "create_many", batch: writer.take() }) as { refused: unknown }).refused, []);
-    return `${customer}.${this.made}`;
-  }
-
-  running(): number[] {
-    const { state } = this.machine;
-    return Array.from({ length: state.live.pool.end }, (_, slot) => slot).filter(
-      (slot) => state.live.pool.has(slot) && state.occupies(slot),
-    );
-  }
-
-  /** Each step ends what is running, and starts what can start. Returns the customers that started. */
-  run(steps: number, stepMs = 10): string {
-    const from = this.starts.length;
-    for (let left = steps; left > 0; left--) {
-      this.leader.pass(stepMs);
-      const slots = this.running();
-      const results = slots.length === 0 ? undefined : this.machine.resultsOf(slots, "completed");
-      this.leader.apply(this.leader.plan(results), results);
-      this.leader.settle();
-    }
-    return this.starts.slice(from).join(" ");
-  }
-
-  upkeep(): void {
-    const { machine, leader } = this;
-    const upkeep = new KeyUpkeep(machine.state, () => leader.planner?.earliestTurns());
-    machine.entry(upkeep.look(0, { read: () => ({ nowMs: machine.clockMs, trusted: true }) }));
-  }
-}
 
 test("keys and windows add no classes or schedules, and survive a restart", () => {
   const shop = new Shop({ slots: 100 });
@@ -393,4 +313,29 @@ test("in random fair queues, no key starts twice while another waits", (t) => {
     }
   }
   assert.ok(counted > 10 * fixed, `only ${counted} starts were checked`);
+});
+
+test("a key's equal rates are one limit, also across the upgrade, and health names a job whose key has two different ones", () => {
+  const shop = new Shop({ slots: 9 });
+  const mixed = (): unknown => stateFacts(shop.machine.state).mixedRates?.map(({ namespace }) => namespace);
+  shop.add("a", 30, key("a", { rate: "60/1m" }));
+  assert.equal(shop.run(1), "a");
+  shop.machine.entry([{ kind: "raiseVersion", to: 6 }]);
+  assert.equal(shop.run(9, 100), "");
+  shop.run(1, 100);
+  shop.add("a", 30, key("a", { rate: "1/1s" }));
+  assert.deepEqual([shop.run(30, 100), mixed()], ["a a a", []]);
+  shop.add("a", 1, key("a", { rate: "30/1m" }));
+  shop.run(30, 100);
+  assert.deepEqual(mixed(), ["default"]);
+  shop.run(2, HOUR);
+  assert.deepEqual(mixed(), []);
+});
+
+test("H9d: a schedule that waits for a node in a fair queue runs once", () => {
+  const shop = new Shop({ version: 6, fair: true });
+  shop.add("a", 1, { overlap: "skip", placement: { tags: ["worker"], mode: "all" } }, { kind: "every", everyMs: 5 * SECOND, anchorMs: 0 });
+  shop.run(71, SECOND);
+  shop.machine.up("worker", { tags: ["worker"] });
+  assert.equal(shop.run(20), "a");
 });

@@ -27,6 +27,7 @@
 //   I30                  revisions.ts: each revision that is kept is what the job was then
 //   I31                  upserts.ts: the last set of a job is followed by a run with its payload
 //   I47                  fairness.ts: in a fair queue, no key starts twice while another waits
+//   I85                  key-order.ts: one-off jobs with one concurrency key start in order
 //   I50 to I52           hooks.ts: every marked run gets its hook, before any new run; an unfinished job is kept
 //   I32                  turns.ts: a job that starts in the entry that creates it overtakes nothing
 //   I33                  stepledger.ts: no stored step runs again, and no sleep ends early

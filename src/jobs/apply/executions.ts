@@ -48,6 +48,7 @@ import { attachMailbox, beginWorkflowAttempt, changeKind, closeLog, finalNote } 
 import { supports } from "../../base/state-versions.ts";
 import { endingAfterDeletion, leaveGroup } from "../families/group-items.ts";
 import { countLostNode } from "./failing.ts";
+import { skipsPause } from "../key-order.ts";
 import { isSuspect } from "../suspects.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
 import { isWorkflow } from "../waits.ts";
@@ -181,7 +182,7 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   if (why !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(why));
   state.events.attemptErrors.add(state.live.token[slot] as number, cause);
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
-  queue(state, slot, Math.max(usualMs, notBeforeMs));
+  queue(state, slot, skipsPause(state, slot, notBeforeMs) ? usualMs : Math.max(usualMs, notBeforeMs));
   event(state, eventCode["execution.retrying"], slot, 0);
   cancelIfDeletedCopy(state, slot);
 }

@@ -97,6 +97,17 @@ export const conditions = {
     command: "pawl alert add --on cluster --email ADDRESS",
     find: ({ hasClusterAlert }) => when(hasClusterAlert === false, "no alert reports cluster problems"),
   },
+  rates_differ: {
+    class: "note",
+    command: "pawl job ls",
+    find: ({ mixedRates = [] }) =>
+      mixedRates.map(({ namespace, jobType, rate }) => ({
+        subject: namespace,
+        namespace,
+        text: `${jobType} jobs with the rate ${rate} share a concurrency key with jobs that have another rate, so the rates add up`,
+        command: `pawl job ls --type ${shellQuote(jobType)}`,
+      })),
+  },
   voter_count: { class: "note", command: "pawl cluster add --help", find: voterCount },
   member_drained: {
     class: "note",

@@ -80,6 +80,7 @@ export type HealthFacts = {
   readonly failingJobs?: readonly { readonly namespace: string; readonly count: number; readonly jobId: string }[];
   /** Why workflows have lately been unable to create a child. */
   readonly deniedCalls?: readonly { readonly namespace: string; readonly text: string }[];
+  readonly mixedRates?: readonly { readonly namespace: string; readonly jobType: string; readonly rate: string }[];
   /** The longest hold in each namespace. */
   readonly holds?: readonly { readonly namespace: string; readonly jobId: string; readonly sinceMs: number }[];
   readonly inPausedQueues?: readonly (Stuck & { readonly queue: string })[];

@@ -41,6 +41,7 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
     }),
     holds: longestHolds(state),
     deniedCalls: deniedCalls(state),
+    mixedRates: mixedRates(state),
     tokens: programTokens(state),
     hasClusterAlert: state.alerts.hears("cluster"),
     fullBooks: books.filter((book) => state.audit.last(book) >= healthLimits.nearShare * limits.auditRecordsMax),
@@ -51,6 +52,13 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
 function deniedCalls({ families, principals, clockMs }: State): NonNullable<HealthFacts["deniedCalls"]> {
   return [...families.denials].flatMap(([text, { namespace, atMs, by }]) => {
     return clockMs - atMs < 2 * limits.callRepeatMaxMs && principals.indexOf(by.number) === by.index ? { namespace, text } : [];
+  });
+}
+
+function mixedRates({ groups, keys, clockMs }: State): NonNullable<HealthFacts["mixedRates"]> {
+  return [...groups.spaces.values()].flatMap((space) => {
+    const last = keys.mixedRates.get(space);
+    return last && clockMs - last.atMs < healthLimits.mixedRatesMs ? { namespace: space.name, jobType: last.jobType, rate: last.rate } : [];
   });
 }
 

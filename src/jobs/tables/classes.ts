@@ -17,8 +17,7 @@ export type ShardClass = {
   readonly hasKey: boolean;
   /** Before state version 5, a key was part of the class. */
   readonly key: KeyId | undefined;
-  /** Jobs with the same key and the same `scope` share a rate limit. */
-  readonly rate: (Rate & { readonly scope: number }) | undefined;
+  readonly rate: KeyRate | undefined;
   readonly space: Space;
   /**
    * Whether manually triggered runs also obey the job's concurrency limit, ownMax(). Users who set an explicit limit expect it to cover all
@@ -66,8 +65,11 @@ export function classFrom(text: string, groups: Groups): ShardClass {
   return { spec, lane, queue, own, hasKey, key: key === undefined ? key : keyIdOf(key), rate, space, isStrict, runs };
 }
 
+/** Jobs with the same key and scope share a rate limit. `valueScope` is the same for all ways to write one rate. */
+export type KeyRate = Rate & { readonly scope: number; readonly valueScope: number };
+
 function keyRateOf(spec: ClassSpec): ShardClass["rate"] {
   if (spec.rate === undefined) return undefined;
   const rate = rateOf(spec.rate, spec.burst);
-  return { ...rate, scope: hashText(`${rate.count}/${rate.perMs}`) };
+  return { ...rate, scope: hashText(`${rate.count}/${rate.perMs}`), valueScope: hashText(`1/${rate.perMs / rate.count}`) };
 }

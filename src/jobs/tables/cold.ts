@@ -141,6 +141,7 @@ export const coldKeys = {
   goneWorker: (number: number): string => `gone/${hex(number, 4)}`,
   /** Pages of columns (paged-columns.ts). */
   jobKeys: "jobkeys/",
+  keyArrivals: "keyarrivals/",
   keyRates: "keyrates/",
   keyTurns: "keyturns/",
   windows: "windows/",

@@ -3,11 +3,13 @@
 
 import { limits } from "../../limits.ts";
 import { nextFreeAtMs, opensAtMs } from "../../definition/rate.ts";
-import type { ShardClass } from "./classes.ts";
+import type { KeyRate, ShardClass } from "./classes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
+import type { Space } from "./groups.ts";
 import { KeyColumn, type KeyId } from "./key-ids.ts";
 import { KeyTimes } from "./key-times.ts";
 import { PagedColumns } from "./paged-columns.ts";
+import { sparseColumn } from "./sparse.ts";
 
 const PAGE_JOBS = 64;
 const FREED_KEPT = 16_384;
@@ -32,17 +34,27 @@ export class ConcurrencyKeys {
   /** By key, fair queue and priority: the turn of the last start. */
   readonly turns: KeyTimes;
   lastTurnMs = 0;
+  /** Numbers the jobs with keys as they are created or changed, to order those that are due together (H46). 0 before state version 6. */
+  readonly arrivals: Float64Array;
+  lastArrival = 0;
+  /** From state version 6, "60/1m" and "1/1s" are one rate. */
+  comparesRatesByValue = false;
   /** Derived: how many classes still include a key, as before state version 5 (apply/reclass.ts). */
   interned = 0;
   /** How often a key has had an attempt end in this process, and the latest such keys. Not state. */
   freedCount = 0;
+  /** For each namespace, the last start whose key was also limited by another rate. For the health check; not state. */
+  readonly mixedRates = new WeakMap<Space, { readonly jobType: string; readonly rate: string; readonly atMs: number }>();
   private readonly freed: KeyId[] = [];
   private readonly ofJob: KeyColumn;
   private readonly pages: PagedColumns;
+  private readonly arrivalPages: PagedColumns;
 
   constructor(cold: ColdRows, jobRoom: number, jobRows: number) {
     this.ofJob = new KeyColumn(jobRows);
     this.pages = new PagedColumns(cold, coldKeys.jobKeys, PAGE_JOBS, this.ofJob.words);
+    this.arrivals = sparseColumn<Float64Array>(Float64Array, jobRows);
+    this.arrivalPages = new PagedColumns(cold, coldKeys.keyArrivals, PAGE_JOBS, [this.arrivals]);
     this.rates = new KeyTimes(cold, coldKeys.keyRates, keyTimesMax(jobRoom));
     this.turns = new KeyTimes(cold, coldKeys.keyTurns, keyTimesMax(jobRoom));
   }
@@ -57,6 +69,11 @@ export class ConcurrencyKeys {
     if (this.ofJob.is(job, key)) return;
     this.ofJob.set(job, key);
     this.pages.touch(job);
+  }
+
+  arrive(job: number): void {
+    this.arrivals[job] = ++this.lastArrival;
+    this.arrivalPages.touch(job);
   }
 
   runningWith(key: KeyId): number {
@@ -78,12 +95,21 @@ export class ConcurrencyKeys {
 
   /** When the class's rate next allows a start with this key, after `before` others at `nowMs`. */
   opensAtMs(key: KeyId, { rate }: ShardClass, before = 0, nowMs = 0): number {
-    return rate === undefined ? 0 : opensAtMs(rate, this.rates.get(key, rate.scope), before, nowMs);
+    return rate === undefined ? 0 : opensAtMs(rate, this.freeAtMs(key, rate), before, nowMs);
+  }
+
+  private scopeOf(rate: KeyRate): number {
+    return this.comparesRatesByValue ? rate.valueScope : rate.scope;
+  }
+
+  /** The key's last start may be from before the upgrade. */
+  private freeAtMs(key: KeyId, rate: KeyRate): number {
+    return this.rates.get(key, this.scopeOf(rate)) || this.rates.get(key, rate.scope);
   }
 
   /** Whether a start would need a row in `rates`, and none is free. */
   lacksRateRoom(key: KeyId, { rate }: ShardClass, jobsMax: number): boolean {
-    return rate !== undefined && this.rates.size >= keyTimesMax(jobsMax) && this.rates.get(key, rate.scope) === 0;
+    return rate !== undefined && this.rates.size >= keyTimesMax(jobsMax) && this.rates.get(key, this.scopeOf(rate)) === 0;
   }
 
   /** Jobs without a key take their turns together. */
@@ -96,7 +122,10 @@ export class ConcurrencyKeys {
     if (rate === undefined && !queue.isFair) return;
     const [key, max] = [this.of(job, shared), keyTimesMax(jobsMax)];
     if (rate !== undefined && key !== undefined) {
-      this.rates.set(key, rate.scope, nextFreeAtMs(rate, this.rates.get(key, rate.scope), clockMs), max);
+      this.rates.set(key, this.scopeOf(rate), nextFreeAtMs(rate, this.freeAtMs(key, rate), clockMs), max);
+      if (this.rates.hasOther(key, [rate.scope, rate.valueScope], clockMs)) {
+        this.mixedRates.set(shared.space, { jobType: shared.spec.jobType, rate: shared.spec.rate as string, atMs: clockMs });
+      }
     }
     if (!queue.isFair) return;
     this.lastTurnMs = turnAfter(this.lastTurnMs, clockMs);
@@ -112,6 +141,7 @@ export class ConcurrencyKeys {
 
   flush(): void {
     this.pages.flush();
+    this.arrivalPages.flush();
     this.rates.pages.flush();
     this.turns.pages.flush();
   }
@@ -120,6 +150,7 @@ export class ConcurrencyKeys {
   get held(): readonly (readonly [string, (name: string, value: Uint8Array) => void])[] {
     return [
       [coldKeys.jobKeys, (name, value) => this.pages.restore(name, value)],
+      [coldKeys.keyArrivals, (name, value) => this.arrivalPages.restore(name, value)],
       [coldKeys.keyRates, (name, value) => this.rates.restore(name, value)],
       [coldKeys.keyTurns, (name, value) => this.turns.restore(name, value)],
     ];

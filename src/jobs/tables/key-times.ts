@@ -38,6 +38,12 @@ export class KeyTimes {
     return this.atMs[this.find(key, scope)] as number;
   }
 
+  /** Whether the key has a time after `afterMs` in any but these scopes. */
+  hasOther(key: KeyId, scopes: readonly number[], afterMs: number): boolean {
+    const isOther = (row: number): boolean => !scopes.includes(this.scope[row] as number) && (this.atMs[row] as number) > afterMs;
+    return this.index.find(wordOf(key, 0), (row) => isOther(row) && this.keys.is(row, key)) !== 0;
+  }
+
   /** Adds a row only while the table has fewer than `max`. */
   set(key: KeyId, scope: number, atMs: number, max: number): void {
     let row = this.find(key, scope);

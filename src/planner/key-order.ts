@@ -1,0 +1,65 @@
+// Holds a run back while an earlier one with its key waits in the same queue and priority (H46). Each key line is in order by itself, so
+// this looks at the other places where the earlier run can be: another line, a backlog, or an entry in flight.
+
+import { hasResources, mayRun } from "../jobs/apply/admission.ts";
+import { isExclusive } from "../jobs/key-order.ts";
+import type { State } from "../jobs/state.ts";
+import type { KeyId } from "../jobs/tables/key-ids.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { jobOf } from "./line-index.ts";
+import type { Line, RunLine } from "./line.ts";
+import type { Lines } from "./lines.ts";
+import { add } from "./reserved.ts";
+
+export class KeyOrder {
+  private readonly state: State;
+  private readonly lines: Lines;
+  /** The keys of items in flight that don't start a run. Such a run is on its way to being queued, and is in no line meanwhile. */
+  private readonly keyOfItem = new Map<number, KeyId>();
+  private readonly inFlight = new Map<KeyId, number>();
+
+  constructor(state: State, lines: Lines) {
+    this.state = state;
+    this.lines = lines;
+  }
+
+  proposed(item: number): void {
+    const key = this.state.keyOf(jobOf(this.state, item)) as KeyId;
+    this.keyOfItem.set(item, key);
+    add(this.inFlight, key, 1);
+  }
+
+  settled(item: number): void {
+    const key = this.keyOfItem.size === 0 ? undefined : this.keyOfItem.get(item);
+    if (key === undefined) return;
+    this.keyOfItem.delete(item);
+    add(this.inFlight, key, -1);
+    this.lines.reopen(key);
+  }
+
+  /** Whether the line's first run can't start yet. The line is then set aside, or its first run has changed. */
+  holdsBack(line: RunLine, isReading: boolean, nowMs: number): boolean {
+    const { lines } = this;
+    const { first } = line;
+    const counts = (other: Line): boolean => this.competes(line, other, nowMs);
+    if (isReading || !lines.splitBefore(line, counts)) {
+      lines.shares.closeFlow(line.flow);
+      return true;
+    }
+    if (line.first !== first) return true;
+    if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts)) return false;
+    // It couldn't use a node that it has reserved.
+    line.claim = undefined;
+    lines.parkKey(line);
+    return true;
+  }
+
+  /** A run that can't start even on an idle cluster holds nobody back. A node that a new leader hasn't heard from yet still counts. */
+  private competes({ flow, key }: RunLine, other: Line, nowMs: number): boolean {
+    const { shared, needs } = other;
+    if (other.flow.share !== flow.share || other.flow.priority !== flow.priority || other.flow.hasSteps) return false;
+    if (!isExclusive(shared) || this.lines.lacksRoom(other) || this.state.keys.opensAtMs(key as KeyId, shared) > nowMs) return false;
+    const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
+    return this.state.nodes.rows.some((node) => node.session !== 0 && mayRun(node, needs) && isLarge(node));
+  }
+}

@@ -1,0 +1,60 @@
+// What an application sees of concurrency keys, on the test clock: their order (H46), their rates, and schedules that wait for them (H9d).
+
+import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { test } from "node:test";
+import { defineJob } from "../../src/library/index.ts";
+import { testPawl } from "../../src/testing/index.ts";
+
+const numbers = Array.from({ length: 12 }, (_, at) => at);
+
+async function started() {
+  const ran: unknown[] = [];
+  const run = (payload: unknown): void => void ran.push(payload);
+  const [follow, unfollow] = [defineJob("follow", { run }), defineJob("unfollow", { run })];
+  const slow = defineJob("slow", { run: (): Promise<void> => pawl.delay("57s") });
+  const pawl = await testPawl({ jobs: [follow, unfollow, slow], strict: true, now: "2027-03-27T00:30:00Z" });
+  return { pawl, ran, follow, slow, typeOf: (at: number) => (at % 2 === 0 ? follow : unfollow), [Symbol.asyncDispose]: () => pawl.close() };
+}
+
+test("calls with one concurrency key run in call order, whatever their types and keys, and although one is invalid", async () => {
+  await using app = await started();
+  const ways = (at: number): object[] => [{ key: `${at}`.repeat(200) }, {}, { key: at, unique: "unfinished" }, { key: at }, { key: "" }];
+  await Promise.allSettled(numbers.map((at) => app.pawl.enqueue(app.typeOf(at), at, { concurrencyKey: "ann", ...ways(at)[at % 5] })));
+  await app.pawl.advance("1s");
+  assert.deepEqual(
+    app.ran,
+    numbers.filter((at) => at % 5 !== 4),
+  );
+});
+
+test("outbox rows with one concurrency key run in the order of the rows", async () => {
+  await using app = await started();
+  const db = new DatabaseSync(":memory:");
+  db.exec("CREATE TABLE pawl_outbox (id INTEGER PRIMARY KEY, job_id TEXT NOT NULL, job TEXT, error TEXT)");
+  for (const at of numbers)
+    await app.pawl.outbox(db)[at % 3 === 2 ? "set" : "enqueue"](app.typeOf(at), at, { concurrencyKey: "ann", key: at });
+  await app.pawl.sendOutbox(db, { once: true });
+  await app.pawl.advance("1s");
+  assert.deepEqual(app.ran, numbers);
+});
+
+for (const [limit, options] of [
+  ["key", { concurrencyKey: "ann" }],
+  ["queue", { queue: "default:narrow" }],
+] as const) {
+  test(`H9d: the overlap policy applies to the times that pass while an earlier one waits for its ${limit}`, async () => {
+    await using app = await started();
+    const { pawl, follow } = app;
+    await pawl.queue("default:narrow").set({ concurrency: 1 });
+    await pawl.enqueue(app.slow, undefined, options);
+    for (const overlap of ["skip", "allow"] as const) await pawl.set(follow, overlap, { ...options, key: overlap, every: "5s", overlap });
+    await pawl.advance("59s");
+    assert.deepEqual(
+      ["skip", "allow"].map((name) => app.ran.filter((each) => each === name).length),
+      [1, 11],
+    );
+    const runs = await Array.fromAsync(pawl.client.executions.list({ job_id: await pawl.idOf(follow, "skip") }));
+    assert.deepEqual(runs.map(({ status }) => status).toSorted(), ["completed", "skipped"]);
+  });
+}

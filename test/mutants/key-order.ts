@@ -1,0 +1,31 @@
+// Mutants for the order that a concurrency key gives, and for schedules that wait for a limit.
+
+import { mutant, type Mutant } from "./mutant.ts";
+
+const units = "test/planner/key-order.test.ts";
+const order = "src/planner/key-order.ts";
+
+// oxfmt-ignore
+export const keyOrder: readonly Mutant[] = [
+  mutant("H46a", "a job doesn't wait for an earlier one of another type", "test/sim/key-order.test.ts", {
+    file: order, find: " && !lines.hasEarlier(line, counts)", put: "",
+  }),
+  mutant("H46a", "an earlier job is hidden in a backlog", units, {
+    file: order, find: " || !lines.splitBefore(line, counts)", put: "",
+  }),
+  mutant("H46b", "a restart forgets which job came first", units, {
+    file: "src/jobs/tables/concurrency-keys.ts", find: "this.arrivalPages.touch(job);", put: "",
+  }),
+  mutant("H46c", "a job overtakes those that are being queued", units, {
+    file: order, find: "!this.inFlight.has(line.key as KeyId) && ", put: "",
+  }),
+  mutant("H46d", "a run that is handed back goes last", units, {
+    file: "src/jobs/key-order.ts", find: "live.lossesOf(slot)", put: "0",
+  }),
+  mutant("H46e", "a job that no node can run blocks its key", units, {
+    file: order, find: " && mayRun(node, needs)", put: "",
+  }),
+  mutant("H9d", "a schedule replays the times that passed while it waited for a limit", "test/library/key-order.test.ts", {
+    file: "src/planner/planner.ts", find: "!hasWaitedForLimit(line, dueMs)", put: "true",
+  }),
+];

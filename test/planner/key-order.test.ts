@@ -1,0 +1,112 @@
+// Tests the order that a concurrency key gives (H46), with the real planner and state.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ClassSpec } from "../../src/definition/spec.ts";
+import { resultOutcome, ResultWriter } from "../../src/jobs/items.ts";
+import { limits } from "../../src/limits.ts";
+import type { Planned } from "../../src/planner/planner.ts";
+import { seeded } from "../../src/testing/eventqueue.ts";
+import { at } from "../jobs/machine.ts";
+import { KeyOrderCheck } from "../sim/key-order.ts";
+import { sized } from "../support/depth.ts";
+import { seeds } from "../support/seeds.ts";
+import { key, Shop } from "./shop.ts";
+
+const on = (tag: string): Partial<ClassSpec> => ({ placement: { tags: [tag], mode: "all" } });
+
+test("H46c: a worker that arrives while the first jobs are being queued doesn't get a later one", () => {
+  const shop = new Shop({ version: 6 });
+  for (let number = 1; number <= 12; number++) {
+    shop.add(String(number), 1, key("a", on("worker")));
+    shop.leader.pass(1);
+  }
+  shop.leader.pass(limits.queueAfterMs - 6);
+  const queueing = shop.leader.plan();
+  assert.equal(queueing?.count, 7);
+  shop.machine.up("worker", { tags: ["worker"] });
+  for (const planned of [queueing, shop.leader.plan()]) shop.leader.apply(planned);
+  shop.run(12);
+  assert.equal(shop.starts.join(" "), "1 2 3 4 5 6 7 8 9 10 11 12");
+});
+
+test("H46d: a run that is handed back keeps its place", () => {
+  const shop = new Shop({ version: 6 });
+  for (const name of ["a", "b", "c"]) shop.add(name, 1, key("a"));
+  shop.run(1);
+  const [{ state, clockMs }, [slot = 0], writer] = [shop.machine, shop.running(), new ResultWriter()];
+  const [sequence = 0, token = 0] = [state.live.sequence[slot], state.live.token[slot]];
+  writer.add(sequence, token, resultOutcome.notStarted, 0, 0, clockMs + limits.takeGivenBackMs, "");
+  shop.leader.apply(undefined, writer.take());
+  assert.equal(shop.run(3), "a b c");
+});
+
+test("H46e: a job waits for an earlier one whose nodes are busy, but not for one without a node, or under a higher limit", () => {
+  for (const [tag, maxConcurrent, starts, waitForKey] of [
+    ["busy", 1, "other", 1],
+    ["missing", 1, "other second", 0],
+    ["busy", 2, "other second", 0],
+  ] as const) {
+    const shop = new Shop({ version: 6 });
+    shop.machine.up("worker", { tags: ["busy"], slots: 1 });
+    shop.add("other", 1, on("busy"));
+    shop.leader.settle();
+    shop.add("first", 1, key("a", { ...on(tag), maxConcurrent }));
+    shop.add("second", 1, key("a", { maxConcurrent }));
+    shop.leader.settle();
+    assert.equal(shop.starts.join(" "), starts);
+    if (tag === "busy") assert.equal(shop.leader.planner?.waits(shop.machine.clockMs).reasons.key, waitForKey);
+  }
+});
+
+function play(seed: number): number {
+  const random = seeded(seed);
+  const below = (count: number): number => Math.floor(count * random());
+  const [shop, check] = [new Shop({ version: 6, fair: seed % 3 === 0, jobsMax: 400 }), new KeyOrderCheck()];
+  for (const tag of ["0", "1"]) shop.machine.up(`worker-${tag}`, { tags: [tag], slots: 1 + below(2) });
+  check.watch(shop.machine.state);
+  const inFlight: (Planned | undefined)[] = [];
+  for (let step = 0; step < 250; step++) {
+    const { leader, machine } = shop;
+    const dice = random();
+    if (dice < 0.35) {
+      // A job from the past can't overtake a start that is already proposed.
+      const job = { key: String(below(4)), dueAtMs: machine.clockMs + below(3) - (inFlight.length === 0 ? below(3) : 0) };
+      check.created({
+        ...job,
+        id: shop.add("job", 1, key(job.key, { ...on(String(below(2))), timeoutMs: 1e8 + below(2) }), at(job.dueAtMs)),
+      });
+    } else if (dice < 0.55) inFlight.push(leader.plan());
+    else if (dice < 0.78) leader[random() < 0.9 ? "apply" : "lose"](inFlight.shift());
+    else if (dice < 0.9) leader.apply(undefined, machine.resultsOf(shop.running().slice(below(2)), "completed"));
+    else if (dice < 0.96) leader.pass(random() < 0.3 ? limits.queueAfterMs : 1);
+    else if (dice < 0.985) {
+      const jobId = [...check.waiting.keys()][below(check.waiting.size)] ?? "none";
+      check.waiting.delete(jobId);
+      shop.change({ kind: "cancel", jobId, running: "cancel" });
+    } else {
+      inFlight.length = 0;
+      shop.restart();
+      check.watch(shop.machine.state);
+    }
+  }
+  for (const planned of inFlight) shop.leader.apply(planned);
+  shop.run(check.waiting.size + 1, limits.rereadMs);
+  assert.deepEqual([...check.waiting.keys()], []);
+  return check.counted;
+}
+
+test("H46a, H46b: random jobs start in their key's order, through backlogs, lost entries, reused rows and restarts", (t) => {
+  const { openKeyLinesMax } = limits;
+  t.after(() => Object.assign(limits, { openKeyLinesMax }));
+  let counted = 0;
+  for (const seed of seeds(sized(8, 60))) {
+    Object.assign(limits, { openKeyLinesMax: seed % 2 === 0 ? 1 : openKeyLinesMax });
+    try {
+      counted += play(seed);
+    } catch (error) {
+      throw new Error(`replay with PAWL_SEED=${seed}`, { cause: error });
+    }
+  }
+  assert.ok(counted > 200, `only ${counted} starts were checked`);
+});
