@@ -91,7 +91,8 @@ export function accessCalls({ caller, json, page, pages }: AccessParts): AccessC
       remove: (name, options) => change("DELETE", `/tokens/${encodeURIComponent(name)}`, options),
     },
     auth: {
-      login: (by) => post("/auth/login", by),
+      // A code sets the password and is then spent, so the refusal of a second try doesn't show that the first failed.
+      login: (by) => json({ method: "POST", path: `${API}/auth/login`, body: by, change: "code" in { ...by }, repeatable: true }),
       logout: () => post("/auth/logout"),
       // If the first try succeeded unseen, the second is refused for its old password. As a change, its outcome is then unknown.
       setPassword: (password, next) =>

@@ -198,6 +198,11 @@ test("what is larger than a server takes is refused before it is sent", async ()
   assert.equal(sent.length, 1);
 });
 
+test("a login whose code may have been spent by an unanswered try has an unknown outcome", async () => {
+  const { client } = scriptedClient([lost(), problem(401, "unauthorized", "rejected")]);
+  await assert.rejects(client.auth.login({ code: "4hT9", password: "a new password" }), refusal("unauthorized", "unknown"));
+});
+
 test("the outcome of a change that may have happened stays unknown (C1, C3)", async () => {
   const rows: readonly (readonly [Try[], string, string, number])[] = [
     [[unreached(), unreached(), unreached(), unreached()], "unavailable", "rejected", 4],
