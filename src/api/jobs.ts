@@ -37,13 +37,13 @@ import { modeOf, presentAccepted, specInMode, submitBatch } from "./job-input/if
 import { jobFilterOf } from "./routes/list-filters.ts";
 import { erasureRoutes } from "./routes/erasures.ts";
 import { jobGroupRoutes } from "./routes/job-groups.ts";
-import { scheduleSetRoute } from "./apply/schedule-sets.ts";
+import { scheduleSetRoutes } from "./apply/schedule-sets.ts";
 import { signalRoutes } from "./routes/signals.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     ...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system), ...holdRoutes(backend),
-    ...jobGroupRoutes(backend), scheduleSetRoute(backend, system),
+    ...jobGroupRoutes(backend), ...scheduleSetRoutes(backend, system),
     ...signalRoutes(backend, system),
     ...erasureRoutes(backend),
   ];

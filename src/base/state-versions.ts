@@ -110,8 +110,8 @@ export const introducedIn = {
   stoppingWork: 6,
   /** A restart can pass unread signals to the next run. */
   carriedSignals: 6,
-  /** A stopped attempt can keep its slot and key until its handler ends. */
-  heldStops: 6,
+  /** A set of schedules remembers an outdated caller, and an identical `set` of one of its jobs is unchanged. */
+  scheduleRollbacks: 6,
   /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
   keyOrder: 6,
   ratesByValue: 6,

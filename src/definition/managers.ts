@@ -16,3 +16,7 @@ export function managerText(set: string): string {
   const own = splitScheduleSet(set);
   return own === undefined ? `pawl apply --name ${set}` : `setSchedules("${own.name}")`;
 }
+
+export function resetCommand({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
+  return `pawl schedule reset ${name} --namespace ${namespace}`;
+}

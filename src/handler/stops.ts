@@ -12,3 +12,15 @@ export const workStops: StopStyle = {
   reason: (why, isTimeout) => new DOMException(why, isTimeout ? "TimeoutError" : "AbortError"),
   waitMs: libraryLimits.farewellMs,
 };
+
+/** The mark is on the signal, which every host gives its handler. The two can come from different copies of the package. */
+const ASKS_FOR_WAIT = Symbol.for("pawl.waitWhenStopped");
+
+/** Asks the host to wait for this handler after a stop, for as long as after a timeout. */
+export function askForWait(signal: AbortSignal): void {
+  Object.defineProperty(signal, ASKS_FOR_WAIT, { value: true });
+}
+
+export function asksForWait(signal: AbortSignal): boolean {
+  return ASKS_FOR_WAIT in signal;
+}

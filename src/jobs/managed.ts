@@ -41,6 +41,8 @@ export type SetRow = {
   readonly isCommitInherited?: boolean | undefined;
   /** The `version` that `setSchedules` was last called with (H38). */
   readonly release?: number | undefined;
+  /** Set while the newest call had this lower version, and another list. */
+  readonly outdated?: { readonly release: number; readonly sinceMs: number } | undefined;
   readonly counts: readonly (readonly [namespace: string, count: number])[];
 };
 
@@ -64,7 +66,12 @@ export type ItemRow = {
 };
 
 /** `plannedOn` is the set's version when planning began, or 0 for a new set. */
-export type ApplyBegin = Pick<SetRow, "commit" | "release"> & { readonly set: string; readonly plannedOn: number };
+export type ApplyBegin = Pick<SetRow, "commit" | "release"> & {
+  readonly set: string;
+  readonly plannedOn: number;
+  /** Only records that `release` was turned away. */
+  readonly isOutdated?: true;
+};
 
 export type ApplyStep = ManagedItem & {
   readonly set: string;

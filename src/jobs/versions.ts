@@ -132,6 +132,7 @@ export function newContainerField(jobType = "container", payload: unknown = null
 
 const keepingUnfinished: Need = { version: introducedIn.uniqueWhileUnfinished, field: "if_exists", value: "keep_unfinished" };
 const scheduleSet: Need = { version: introducedIn.scheduleSets, field: "a set of schedules" };
+const outdatedCall: Need = { version: introducedIn.scheduleRollbacks, field: "an outdated set of schedules" };
 const holding: Need = { version: introducedIn.orderedChanges, field: "hold" };
 
 function workflowField(change: Parameters<typeof neededBy>[0]): string | undefined {
@@ -178,7 +179,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   }
   if (change.kind === "create" || change.kind === "replace") needs.push(...needsOf(change.spec));
   if (change.kind === "manage_step") needs.push(...stepNeeds(change.change));
-  if (change.kind === "manage_begin" && change.begin.release !== undefined) return scheduleSet;
+  if (change.kind === "manage_begin" && change.begin.release !== undefined) return change.begin.isOutdated ? outdatedCall : scheduleSet;
   if (change.kind === "manage_begin" && (change.begin.commit?.isDirty ?? change.begin.commit?.repository) !== undefined) {
     needs.push({ version: 4, field: "commit" });
   }

@@ -2,9 +2,12 @@
 
 import { durationMsOf } from "../base/duration-option.ts";
 import { isObject } from "../base/values.ts";
+import { limits } from "../limits.ts";
 import { checkNames, invalid } from "./errors.ts";
+import { concurrencyKeyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import type { KeepSettings } from "./retention-types.ts";
+import { warnOfLost, warnOfUnused } from "./setting-warnings.ts";
 import { traceparentOf } from "./trace.ts";
 import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySettings } from "./types.ts";
 
@@ -41,7 +44,11 @@ export function isoDuration(value: Duration | undefined, field: string): string 
 /** All fields except the id, namespace and payload. */
 export function jobFields(link: ClusterLink, job: JobDefinition, options: EnqueueOptions): Record<string, unknown> {
   const fields = { job_type: job.type, keep_result: true };
-  if (mayHaveSettings(job.options) || mayHaveSettings(options)) addDefined(fields, settingFields(job.options, options));
+  if (mayHaveSettings(job.options) || mayHaveSettings(options)) {
+    link.noteQueue(addDefined(fields, settingFields(job.options, options))["queue"]);
+    warnOfLost(link, job, options, SETTINGS);
+    if ((options.cron ?? options.every) !== undefined) warnOfUnused(link, job, "schedule", options);
+  }
   if ("retry" in fields) warnOfCap(link, job, options);
   return addDefined(fields, timeFields(options, link.system.wallMs()));
 }
@@ -80,7 +87,7 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
     heartbeat_timeout: isoDuration(get("heartbeatTimeout"), "heartbeatTimeout"),
     priority: get("priority"),
     queue: get("queue"),
-    concurrency_key: get("concurrencyKey"),
+    concurrency_key: concurrencyKeyText(get("concurrencyKey")),
     max_concurrent: get("maxConcurrent"),
     rate: get("rate"),
     burst: get("burst"),
@@ -100,7 +107,11 @@ function keepFields(defaults: KeepSettings, own: KeepSettings): WireFields {
     if (!isObject(each)) throw invalid("keep", 'expected an object, like { completed: "1h" }');
     checkNames(each, KEEP_OPTIONS, "keep");
   }
-  return Object.fromEntries(KEEP_OPTIONS.map((name) => [name, isoDuration(own[name] ?? defaults[name], `keep.${name}`)]));
+  return Object.fromEntries(KEEP_OPTIONS.map((name) => [name, keepDuration(own[name] ?? defaults[name], `keep.${name}`)]));
+}
+
+function keepDuration(value: Duration | undefined, field: string): string | undefined {
+  return value === undefined ? undefined : isoDuration(Math.max(limits.keepMinMs, durationMsOf(value, field)), field);
 }
 
 function retryFields(defaults: RetrySettings, own: RetrySettings): WireFields {
@@ -131,7 +142,8 @@ function timeFields(options: EnqueueOptions, nowMs: number): WireFields {
     if (options.key === undefined) throw invalid("key", "a recurring job needs a key, or every call would add another schedule");
     return { schedule: { cron, every: isoDuration(every, "every"), timezone } };
   }
-  const delayMs = options.in === undefined ? 0 : durationMsOf(options.in, "in");
+  const isPast = Number.isFinite(options.in) && Number(options.in) < 0;
+  const delayMs = options.in === undefined || isPast ? 0 : durationMsOf(options.in, "in");
   const time = delayMs > 0 ? new Date(nowMs + delayMs) : at;
   return { schedule_time: instantOf(time, first ?? "at"), traceparent: traceparentOf(options.traceparent) };
 }

@@ -13,6 +13,7 @@ import type { WorkflowSteps } from "../handler/workflow-steps.ts";
 import type { WaitOptions } from "../handler/workflow-types.ts";
 import { childRequest } from "./children.ts";
 import type { CallOptions } from "./workflow-types.ts";
+import { askForWait } from "../handler/stops.ts";
 
 type Optional = "namespace" | "labels" | "inputs" | "traceparent" | "upstream" | "checkpoint" | "progress" | "step" | "sleep";
 
@@ -112,6 +113,7 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
     throw new GiveUp(`${message}; to retry during a deployment, define the job with \`retry: { invalid: true }\``);
   }
   host.begin?.();
+  if (options.waitWhenStopped === true) askForWait(host.signal);
   if (isWorkflow !== true) return await options.run?.(verdict.value, context);
   if (host[WORKFLOW] === undefined) return unsupported();
   const runtime = host[WORKFLOW]() as WorkflowSteps | undefined;

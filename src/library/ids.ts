@@ -9,6 +9,7 @@ import type { JobReference } from "./types.ts";
 import { sha256 } from "../base/derived-ids.ts";
 
 const LABEL_DIGITS = 32;
+const KEY_PREFIX_CHARS = 100;
 const encoder = new TextEncoder();
 
 export function keyText(key: unknown): string {
@@ -16,6 +17,14 @@ export function keyText(key: unknown): string {
   if (typeof key !== "string" || key === "") throw invalid("key", "expected a whole number, or a text that isn't empty");
   if (!key.isWellFormed()) throw invalid("key", "has an unpaired Unicode surrogate");
   return key;
+}
+
+/** Fits a whole number or any text to the API's rule. Two keys with one hash would only share a limit, so FNV-1a is enough. */
+export function concurrencyKeyText(key: unknown): unknown {
+  if (Number.isSafeInteger(key)) return String(key);
+  if (typeof key !== "string" || /^[ -~\P{ASCII}]{0,128}$/u.test(key)) return key;
+  const hash = encoder.encode(key).reduce((sum, byte) => BigInt.asUintN(64, (sum ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);
+  return `${key.replaceAll(/[^ -~]/gu, "_").slice(0, KEY_PREFIX_CHARS)}#${hash.toString(16)}`;
 }
 
 export async function groupLabel(summaryType: string | null, payloads: readonly unknown[]): Promise<string> {

@@ -8,6 +8,7 @@ import { TransportError, type TransportResponse } from "../client/transport.ts";
 import type { JobSetCounts, JobSetEntry, JobSetFilter, JobSetStatus } from "./job-set-types.ts";
 import type { Lifetime } from "./lifetime.ts";
 import { API, type ClusterLink } from "./link.ts";
+import { queueIn } from "./queue-names.ts";
 
 export const unfinishedStatuses = ["scheduled", "waiting", "running", "retrying", "sleeping", "paused"] as const;
 const PAGE_JOBS = "100";
@@ -44,7 +45,8 @@ export class JobSetReader {
   }
 
   async scopeFields(): Promise<Query> {
-    return { namespace: await this.link.namespace(), job_type: this.scope.type, queue: this.scope.queue };
+    const namespace = await this.link.namespace();
+    return { namespace, job_type: this.scope.type, queue: queueIn(namespace, this.scope.queue) };
   }
 
   async counts(): Promise<JobSetCounts> {

@@ -9,6 +9,7 @@ import { Rights } from "../jobs/access.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { System } from "../system.ts";
 import { invalid } from "./errors.ts";
+import { QueueNames } from "./queue-names.ts";
 
 export const API = "/api/v1";
 const NEW_NAMES = ["if_exists", "at_latest", "declare_type", "restart", "traceparent", "finished"];
@@ -33,6 +34,7 @@ export class ClusterLink {
   readonly system: System;
   private knownNamespace: Promise<string> | undefined;
   private readonly warned = new Set<string>();
+  private readonly queues = new QueueNames();
   private fallbackUntilMs: number | undefined;
 
   constructor(options: ClusterLinkOptions) {
@@ -50,6 +52,11 @@ export class ClusterLink {
     if (this.warned.has(topic)) return;
     this.warned.add(topic);
     this.options.warn(message);
+  }
+
+  noteQueue(name: unknown): void {
+    const warning = typeof name === "string" && this.queues.add(name);
+    if (warning) this.warnOnce(warning, warning);
   }
 
   json<T>(call: ClientCall): Promise<T> {

@@ -9,6 +9,7 @@ import { checkedPayload } from "./payload.ts";
 import type { EnqueueOptions, JobDefinition, SetJobOptions } from "./types.ts";
 import { derivedId } from "../base/derived-ids.ts";
 import { isObject } from "../base/values.ts";
+import { isRelativeQueue, queueIn } from "./queue-names.ts";
 
 export type PreparedSet = { readonly job: WireJob; readonly parameters: ReplaceParameters };
 
@@ -29,7 +30,8 @@ export async function prepareJob(link: ClusterLink, job: JobDefinition, given: u
   if (key === undefined && isUnique(job.options, options)) throw invalid("key", `${job.type} is unique while unfinished, so it needs one`);
   const fields = jobFields(link, job, options);
   fields["payload"] = await checkedPayload(job, given, "payload");
-  const namespace = key === undefined ? link.options.namespace : await link.namespace();
+  const namespace = key === undefined && !isRelativeQueue(fields["queue"]) ? link.options.namespace : await link.namespace();
+  if ("queue" in fields) fields["queue"] = queueIn(namespace as string, fields["queue"]);
   fields["job_id"] = key === undefined ? randomId(link.system) : await derivedId(namespace as string, job.type, key);
   fields["namespace"] = namespace;
   return fields as WireJob;

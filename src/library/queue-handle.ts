@@ -10,6 +10,7 @@ import { jobsHandle } from "./job-set.ts";
 import type { Lifetime } from "./lifetime.ts";
 import { API, type ClusterLink } from "./link.ts";
 import type { QueueHandle, QueueLimits, QueueSnapshot } from "./queue-types.ts";
+import { isRelativeQueue, queueIn } from "./queue-names.ts";
 
 export type QueueHandleParts = {
   readonly link: ClusterLink;
@@ -20,11 +21,13 @@ export type QueueHandleParts = {
 
 export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: string): QueueHandle {
   if (typeof name !== "string" || name === "") throw invalid("name", 'expected the name of a queue, like "shop:mail"');
-  const path = `${API}/queues/${encodeURIComponent(name)}`;
+  link.noteQueue(name);
+  const fullName = async (): Promise<string> => (isRelativeQueue(name) ? queueIn(await link.namespace(), name) : name);
+  const path = async (): Promise<string> => `${API}/queues/${encodeURIComponent(await fullName())}`;
   const change = <T>(method: "PUT" | "POST", rest: string, body?: object): Promise<T> =>
-    inOrder(async () => link.json<T>({ method, path: `${path}${rest}?namespace=${await link.namespace()}`, body, change: true })).catch(
-      (error: unknown) => explainOlderMember(error, "queue"),
-    );
+    inOrder(async () =>
+      link.json<T>({ method, path: `${await path()}${rest}?namespace=${await link.namespace()}`, body, change: true }),
+    ).catch((error: unknown) => explainOlderMember(error, "queue"));
   return {
     set: async (limits) => snapshotOf(await change<Queue>("PUT", "", changeOf(limits))),
     async pause(options = {}) {
@@ -35,10 +38,10 @@ export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: str
     status: () =>
       inOrder(async () => {
         try {
-          return snapshotOf(await link.json<Queue>({ method: "GET", path }));
+          return snapshotOf(await link.json<Queue>({ method: "GET", path: await path() }));
         } catch (error) {
           // A queue exists only while it has jobs or settings.
-          if (!hasCode(error, "not_found") || name.split(":")[0] !== (await link.namespace())) throw error;
+          if (!hasCode(error, "not_found") || (await fullName()).split(":")[0] !== (await link.namespace())) throw error;
           return { concurrency: undefined, rate: undefined, burst: 0, fair: false, paused: undefined };
         }
       }),

@@ -23,7 +23,7 @@ type SchedulePayload<Job extends JobDefinition> = {
 
 /** Options for `setSchedules`. */
 export type SetSchedulesOptions = {
-  /** A number that grows with each deployment. If the set's is higher, nothing changes, so an old process can't undo it. Defaults to 0. */
+  /** A number that grows with each deployment and rollback. If the set's is higher, nothing changes. Defaults to 0. */
   readonly version?: number | undefined;
 };
 

@@ -11,6 +11,7 @@ import type { ClusterLink } from "./link.ts";
 import { storedPayload } from "./payload.ts";
 import type { Schedule, ScheduleChanges, SetSchedulesOptions } from "./schedule-types.ts";
 import type { OrderedCalls } from "./ordering.ts";
+import { queueIn } from "./queue-names.ts";
 
 const FIELDS = ["job", "payload", "key", "cron", "every", "timezone", ...SETTINGS];
 
@@ -35,7 +36,7 @@ async function prepareSchedules(
   checkNames(options, ["version"]);
   const { version = 0 } = options;
   if (typeof name !== "string") throw invalid("name", 'expected the name of the set, like "system"');
-  if (!isWholeNumber(version)) throw invalid("version", "expected a whole number, such as a build number");
+  if (!isWholeNumber(version)) throw invalid("version", "expected a whole number, such as the time of the deployment");
   if (!Array.isArray(schedules)) throw invalid("schedules", "expected a list, like [{ job, cron }]");
   const jobs = await Promise.all(schedules.map((schedule: Schedule, at) => prepareSchedule(link, name, schedule, `schedules.${at}`)));
   const twice = jobs.findIndex(({ job_id: id }, at) => jobs.findIndex((other) => other["job_id"] === id) < at);
@@ -56,7 +57,8 @@ async function prepareSchedule(link: ClusterLink, name: string, schedule: Schedu
   const key = keyText("key" in options ? options.key : name);
   const fields = jobFields(link, job, { ...options, key });
   const payload = await storedPayload(job, given, `${field}.payload`);
-  return { ...fields, payload, job_id: await derivedId(await link.namespace(), job.type, key) };
+  const namespace = await link.namespace();
+  return { ...fields, queue: queueIn(namespace, fields["queue"]), payload, job_id: await derivedId(namespace, job.type, key) };
 }
 
 async function sendSchedules(link: ClusterLink, body: ScheduleSetBody): Promise<ScheduleChanges> {
@@ -64,7 +66,8 @@ async function sendSchedules(link: ClusterLink, body: ScheduleSetBody): Promise<
     .set(body)
     .catch(explainOldServer("setSchedules"));
   if (changes.status === "outdated") {
-    link.options.warn(`the schedules "${body.name}" weren't changed, because their version is ${changes.version}, above ${body.version}`);
+    const problem = `the schedules "${body.name}" weren't changed, because their version is ${changes.version}, above ${body.version}`;
+    link.options.warn(`${problem}. After a rollback, run \`pawl schedule reset ${body.name} --namespace ${body.namespace}\`, and restart`);
   }
   return changes;
 }

@@ -39,7 +39,7 @@ export type JobSettings = {
   readonly heartbeatTimeout?: Duration | undefined;
   /** Which jobs start first when all workers are busy. Defaults to "medium". */
   readonly priority?: "high" | "medium" | "low" | undefined;
-  /** The queue to wait in. With a name like "NAMESPACE:mail", `pawl.queue()` can limit and pause it. */
+  /** The queue to wait in. With a name like ":mail", it belongs to your namespace, and `pawl.queue()` can limit and pause it. */
   readonly queue?: string | undefined;
   /** Jobs with the same concurrency key share the limit `maxConcurrent`, across all workers. */
   readonly concurrencyKey?: string | undefined;
@@ -76,6 +76,8 @@ export type DefineOptions<Payload, Result, Item extends JobDefinition = JobDefin
   readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;
   /** With "unfinished", `enqueue` needs a `key`, which is free again once that job has finished. */
   readonly unique?: "unfinished" | undefined;
+  /** A stopped attempt keeps its slot and concurrency key until the handler ends, for up to 30 seconds instead of about five. */
+  readonly waitWhenStopped?: boolean | undefined;
 };
 
 /** A type of job, from `defineJob`. Pass it to `enqueue` and to `work`. */
@@ -86,6 +88,7 @@ export type JobDefinition<Payload = unknown, Result = unknown> = {
   readonly options: JobSettings & {
     readonly input?: StandardSchema | undefined;
     readonly unique?: "unfinished" | undefined;
+    readonly waitWhenStopped?: boolean | undefined;
     run?(payload: unknown, ctx: unknown): unknown;
     onFailure?(payload: unknown, ctx: unknown): unknown;
     onCancel?(payload: unknown, ctx: unknown): unknown;
@@ -188,7 +191,7 @@ export type AroundHook = (ctx: JobContext, next: () => Promise<unknown>) => unkn
 
 /** When a one-off job runs. Without `in` or `at`, it runs now. */
 export type OneOffOptions = JobSettings & {
-  /** Runs the job after this delay, such as "10m". */
+  /** Runs the job after this delay, such as "10m". A negative number means now. */
   readonly in?: Duration | undefined;
   /** Runs the job at this time: a Date, or a text such as "2027-03-27T09:00:00Z". A time in the past means now. */
   readonly at?: Date | string;

@@ -17,6 +17,8 @@ export const healthLimits = {
   workerTokenNoticeMs: HOUR_MS,
   /** A hold that lasts this long may have lost its outbox sender. */
   longHoldMs: 10 * MINUTE_MS,
+  /** During a deployment, a newer process soon follows an outdated caller of `setSchedules`. */
+  outdatedSetMs: 60_000,
   /** A due run that no limit holds is stuck after this long. A pod gets longer, to pull its image or wait for a new machine. */
   stuckMs: MINUTE_MS,
   podStuckMs: 5 * MINUTE_MS,

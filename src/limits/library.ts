@@ -43,6 +43,10 @@ export const libraryLimits = {
   lightCountMin: 5,
   lightMeanMs: 50,
   lightProcessorMs: 4,
+  /** A type stops being light if no window has confirmed it for this long. */
+  lightExpiryMs: 2_000,
+  /** How many queues' names a connection remembers, to warn of similar ones. */
+  queueNamesMax: 1_000,
   progressEveryMs: 200,
   /**
    * How long a worker waits for an aborted handler to stop. A departing worker waits equally long for the cluster to confirm that it has

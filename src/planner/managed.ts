@@ -38,9 +38,10 @@ export function authorizeManage(state: State, change: ManageChange, rights: Righ
   if (held.includes(EVERYWHERE)) need("jobs:read", EVERYWHERE);
   if (spaces.length === 0 && (held.length > 0 || !rights.mayAnywhere("jobs:write"))) need("jobs:write", EVERYWHERE);
   if (change.kind === "manage_begin") {
-    const { commit } = change.begin;
+    const { commit, isOutdated } = change.begin;
+    const action = isOutdated === true ? "apply.outdated" : "apply.begin";
     const target = commit === undefined ? set : `${set} at ${commit.id}`;
-    return { book: "work", action: "apply.begin", target, ...(spaces.length === 1 && { namespace: spaces[0] }) };
+    return { book: "work", action, target, ...(spaces.length === 1 && { namespace: spaces[0] }) };
   }
   const { kind, id, namespace, row } = change.step;
   need(permissions[kind], namespace);

@@ -67,6 +67,7 @@ export const auditLabels: Readonly<Record<string, string>> = {
   "jobs.put_aside": "started setting aside the failures of",
   "operation.cancel": "stopped bulk operation",
   "apply.begin": "started applying",
+  "apply.outdated": "sent an outdated version of the schedules",
   "apply.record": "let pawl apply manage the",
   "apply.release": "stopped pawl apply from managing the",
   "alert.mute": "muted or unmuted",

@@ -6,9 +6,15 @@ import { NAMESPACE } from "../definition/fields.ts";
 import { limits } from "../limits.ts";
 import { count, input, text } from "./schema-parts.ts";
 
-export const scheduleSetBody = input({
+const target = {
   name: Type.String({ pattern: "^[A-Za-z0-9._-]{1,63}$", description: "1 to 63 letters, digits, . _ or -" }),
   namespace: Type.Optional(Type.String({ pattern: NAMESPACE })),
+};
+
+export const scheduleSetTarget = input(target);
+
+export const scheduleSetBody = input({
+  ...target,
   version: Type.Optional(
     Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "If the set's is higher, nothing changes. Default: 0" }),
   ),

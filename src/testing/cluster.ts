@@ -39,6 +39,8 @@ import { nextTendingMs } from "../planner/workflow-changes.ts";
 const never = Number.POSITIVE_INFINITY;
 /** This is long enough to mean "never", but still a small integer to V8. That lets `pace` share a hidden class with `usualPace`. */
 const SELDOM_MS = 2 ** 30 - 1;
+/** Removing the bodies whose `keep` has passed takes the leader several rounds. */
+const KEEP_ROUNDS_MS = 5 * limits.upkeepMs;
 /** Effectively disables state hash checks and history cleanup: a simulation has no replicas and keeps all history. */
 const pace = {
   ...usualPace,
@@ -88,6 +90,8 @@ export class SimulatedCluster {
   readonly wheel: Wheel;
   readonly queries: Queries;
   readonly outputs = new OutputStore();
+  /** Whether the clock stops when a `keep` passes. Otherwise, the bodies stay until other work has made it stop a few times. */
+  stopsForKeep = false;
   private readonly options: ClusterOptions;
   private readonly cold = new MemoryRows();
   private readonly history = new MemoryHistory();
@@ -353,6 +357,7 @@ export class SimulatedCluster {
     const times = [
       wheel.nextWakeMs(),
       Math.max(nowMs, nextTendingMs(state)),
+      this.stopsForKeep ? Math.max(nowMs + limits.upkeepMs, state.segments.nextDueMs(nowMs - KEEP_ROUNDS_MS)) : never,
       isLosing ? nowMs + limits.beatMs : never,
       operations.running > 0 ? nowMs + limits.rereadMs : never,
       alerts.hears("overdue") || alerts.hears("cluster") ? nowMs + pace.lookoutMs : never,

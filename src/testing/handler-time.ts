@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { RunOutcome } from "../handler/host.ts";
-import { workStops } from "../handler/stops.ts";
+import { askForWait, asksForWait, workStops } from "../handler/stops.ts";
 import { realSystem, type System } from "../system.ts";
 import type { Supervisor } from "./standins.ts";
 import { isWorkflowAttempt, onSimulatedClock } from "./workflow-time.ts";
@@ -40,12 +40,14 @@ export function handlerSupervisor(patienceMs: number, warn: ((difference: string
       if (warn === undefined) late.abort(workStops.reason(error, true));
       else warn(`a handler would have ${error}`);
     });
+    const signal = AbortSignal.any([context.signal, late.signal]);
     const waitUntimed = (time: Promise<void>): Promise<void> => {
       // The test may take any amount of real time before it moves the clock.
       timer.cancel();
+      if (asksForWait(signal)) askForWait(context.signal);
       return wait(time);
     };
-    const outcome = await currentWait.run(waitUntimed, run, { ...context, signal: AbortSignal.any([context.signal, late.signal]) });
+    const outcome = await currentWait.run(waitUntimed, run, { ...context, signal });
     timer.cancel();
     return late.signal.aborted ? { ok: false, error, deadline: "missed" } : outcome;
   };

@@ -1,6 +1,7 @@
 // What the runner knows about an attempt that it holds, and how that decides the attempt's ending.
 
 import { formatDuration } from "../base/time.ts";
+import { asksForWait } from "../handler/stops.ts";
 import type { Timer } from "../system.ts";
 import type { RunOutcome } from "./executor.ts";
 import type { Pulse } from "./invoke.ts";
@@ -39,7 +40,8 @@ export function verdictOn({ verdict, pod }: RunnerAttempt, outcome: RunOutcome):
   return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
 }
 
-export function isOverrunning({ mayOverrun, verdict }: RunnerAttempt): boolean {
+export function isOverrunning({ mayOverrun, verdict, controller }: RunnerAttempt): boolean {
+  if (verdict === "cancelled") return asksForWait(controller.signal);
   return mayOverrun && (verdict === "timeout" || verdict === "silent");
 }
 

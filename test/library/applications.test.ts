@@ -40,6 +40,19 @@ test("workers in one process get their own names, and a second one for a type is
   await Promise.all(ends);
 });
 
+test("a worker that replaces a draining one isn't reported", async () => {
+  const [cluster, stop] = [new Scripted(), new AbortController()];
+  const ends = [cluster.pawl.work([mail], { signal: stop.signal })];
+  await cluster.sent();
+  stop.abort();
+  ends.push(cluster.pawl.work([mail]));
+  const settled = Promise.allSettled(ends);
+  for (const { refuse } of await cluster.sent()) refuse(403, "forbidden");
+  await cluster.sent(1_000);
+  await settled;
+  assert.deepEqual(cluster.warnings, []);
+});
+
 test("a signal stops workers and then senders, and is raised again only if the program can't have noticed it", async () => {
   const ignore = (): void => undefined;
   const programs: [raised: boolean, program: (process: EventEmitter, work: Promise<void>) => unknown, isFaked?: true][] = [

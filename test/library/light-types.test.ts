@@ -39,6 +39,19 @@ test("a type stops being light while one of its attempts runs long", () => {
   assert.deepEqual([process.light.types, process.second(MAIL), process.second(MAIL)], [[], [], ["mail"]]);
 });
 
+test("a type stops being light after a pause, and the attempts before it no longer count", () => {
+  const process = new Process();
+  const { light } = process;
+  process.second(MAIL);
+  for (let left = 200; left > 0; left--) light.ended("mail", 0, 1_500);
+  light.expire(2_500);
+  assert.deepEqual(light.types, ["mail"]);
+  light.expire(3_000);
+  assert.deepEqual(light.types, []);
+  light.ended("mail", 900, 90_000);
+  assert.deepEqual(light.types, []);
+});
+
 test("a member passes the types on to the leader", () => {
   const own = { node: "w", session: 1, sentAtMs: 1, wallMs: 2, leaving: false, diskLow: false, newest: 0 };
   const beat = { kind: "beat", ...own, lightTypes: ["mail"] } as const;

@@ -14,9 +14,10 @@ const QUIET = { attempts: [], cancel: [], leave: false };
 async function working(
   handlers: ((ctx: JobContext, cluster: Scripted) => unknown)[],
   features: string[] = [],
+  settings: object = {},
 ): Promise<{ cluster: Scripted; done: Promise<void> }> {
   const cluster = new Scripted();
-  const done = cluster.pawl.work([defineJob("job", { run: (at: number, ctx) => handlers[at]?.(ctx, cluster) })]);
+  const done = cluster.pawl.work([defineJob("job", { ...settings, run: (at: number, ctx) => handlers[at]?.(ctx, cluster) })]);
   const attempts = handlers.map((_, at) => ({
     token: String(at + 9),
     type: "job",
@@ -63,12 +64,14 @@ test("one request reports a whole round and takes the next, and is repeated unti
 test("a worker names its own light types, and only to a cluster that offers groups", async (t) => {
   t.mock.property(processLightTypes, "types", ["another worker's", "job"]);
   t.mock.method(processLightTypes, "ended", () => undefined);
+  const expire = t.mock.method(processLightTypes, "expire", () => undefined);
   const named: unknown[] = [];
   for (const features of [[], ["light_types"]]) {
     const { cluster } = await working([() => 1], features);
     named.push((await cluster.one()).lines[0]?.["light_types"]);
   }
   assert.deepEqual(named, [undefined, ["job"]]);
+  assert.equal(expire.mock.callCount(), 1);
 });
 
 test("during a backlog, taking more attempts doesn't wait for the results", async () => {
@@ -139,6 +142,19 @@ test("a handler that returns on its signal hasn't completed, and one that ignore
   await cluster.one();
   cluster.system.now += 5_000;
   assert.deepEqual(resultsOf(await cluster.one(100)), [{ outcome: "interrupted" }]);
+});
+
+test("with waitWhenStopped, a handler that ignores its signal keeps its slot for 30 seconds", async () => {
+  const { cluster } = await working([() => new Promise(() => undefined)], [], { waitWhenStopped: true });
+  (await cluster.one()).reply({ ...QUIET, cancel: ["9"] });
+  let [seconds, results] = [0, [] as object[]];
+  for (; results.length === 0 && seconds < 60; seconds++) {
+    const calls = await cluster.sent(1_000);
+    results = calls.flatMap(resultsOf);
+    for (const call of calls) call.reply(QUIET);
+  }
+  assert.deepEqual(results, [{ outcome: "interrupted" }]);
+  assert.ok(seconds >= 30 && seconds <= 32, `${seconds} seconds`);
 });
 
 test("a timeout is held back while its handler runs, if the cluster waits and the worker stays", async () => {

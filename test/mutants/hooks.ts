@@ -54,14 +54,19 @@ export const hooks: readonly Mutant[] = [
   }),
   mutant("H38b", "all sets of a namespace share their jobs", library, {
     file: sets,
-    find: "scheduleSetName(namespace, name)",
-    put: 'scheduleSetName(namespace, "all")',
+    find: "set: scheduleSetName(namespace, name)",
+    put: 'set: scheduleSetName(namespace, "all")',
   }),
   mutant("H38c", "a lower version is applied", library, { file: sets, find: "if (release < present)", put: "if (false)" }),
   mutant("H38c", "a higher version isn't stored if the list is the same", library, {
     file: sets,
     find: "steps.length === 0 && release === present",
     put: "steps.length === 0",
+  }),
+  mutant("H38c", "recording an outdated call lowers the version", library, {
+    file: "src/jobs/apply/applymanaged.ts",
+    find: "{ ...before, outdated:",
+    put: "{ ...before, release, outdated:",
   }),
   mutant("H38d", "a removed job is deleted with its due runs", library, {
     file: sets,

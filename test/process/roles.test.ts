@@ -45,6 +45,7 @@ submitter  job        POST   /api/v1/jobs/JOB/wake
 submitter  job        POST   /api/v1/jobs/JOB/signal                 {"topic":"go"}
 viewer     list       GET    /api/v1/job-groups?job_type=noop&key=k&namespace=NS
 submitter  body       POST   /api/v1/schedule-sets                   {"name":"none","jobs":[],"namespace":"NS"}
+submitter  body       POST   /api/v1/schedule-sets/reset             {"name":"none","namespace":"NS"}
 submitter  list       POST   /api/v1/job-groups/cancel               {"job_type":"noop","key":"k","namespace":"NS"}
 submitter  list       POST   /api/v1/job-groups/summarize            {"job_type":"noop","key":"k","namespace":"NS"}
 viewer     job        GET    /api/v1/jobs/JOB/executions

@@ -10,6 +10,7 @@ await test("the Python client retries, resumes and reports outcomes", options, (
 await test("the Python job library reads values back, derives ids and falls back", options, () => runUnittest("test_library.py"));
 
 await test("a Python test moves the clock of the real scheduler", options, () => runUnittest("test_clock.py"));
+await test("Python fits settings to the API, and warns of those without effect", options, () => runUnittest("test_settings.py"));
 await test("Python's hooks follow failed and cancelled runs", options, () => runUnittest("test_hooks.py"));
 await test("Python runs workflows", options, () => runUnittest("test_workflows.py"));
 

@@ -30,6 +30,7 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "DELETE /jobs/{job_id}/skip": ["jobs.unskip"],
   "GET /executions/{execution_id}/logs": ["executions.logs", "executions.follow"],
   "POST /schedule-sets": ["schedule_sets.set"],
+  "POST /schedule-sets/reset": ["schedule_sets.reset"],
   "GET /job-groups": ["job_groups.get"],
   "POST /dead-letters/redrive": ["dead_letters.redrive_many"],
   "DELETE /dead-letters/{job_id}": ["dead_letters.put_aside"],

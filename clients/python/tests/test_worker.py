@@ -33,6 +33,17 @@ class LightTypesTest(unittest.TestCase):
             light.running("t", 1)
             self.assertEqual(light.types, [])
 
+    def test_a_type_stops_being_light_after_a_pause(self):
+        light = LightTypes(lambda: 0)
+        for count in range(70):
+            light.ended("t", 0, count / 40)
+        light.expire(2.5)
+        self.assertEqual(light.types, ["t"])
+        light.expire(3)
+        self.assertEqual(light.types, [])
+        light.ended("t", 0.9, 90)
+        self.assertEqual(light.types, [])
+
 
 class WorkerTest(unittest.TestCase):
     def start(self, handler, *answers, refuse=lambda body: None, types=("t",), **options):

@@ -24,6 +24,7 @@ import { isJobId, isNamespace, isPlainName, isQueueName, namespaceChange, newCal
 import { bodyCheck } from "../validation.ts";
 import { quotaOf } from "../routes/namespaces.ts";
 import { refuseKeep, showKeep } from "../job-input/keep.ts";
+import { splitScheduleSet } from "../../definition/managers.ts";
 
 export type WantedItem = {
   readonly text: string;
@@ -51,8 +52,8 @@ export function checkName({ kind, name }: ApplyItem): void {
   throw new PawlError("invalid", `${field}: expected ${form ?? "1 to 63 letters, digits, . _ or -"}`, { field });
 }
 
-export function parseItem({ kind, name, definition }: ApplyItem, known: Known, caller: Requester): WantedItem {
-  if (kind === "job") return wantedJob(name, definition, known, caller);
+export function parseItem({ kind, name, definition }: ApplyItem, known: Known, caller: Requester, set: string): WantedItem {
+  if (kind === "job") return wantedJob(name, definition, known, caller, set);
   if (kind === "queue") return { text: JSON.stringify(mergeQueueSettings(undefined, checkedQueue(definition))) };
   if (kind === "calendar") return { text: JSON.stringify(parseCalendarBody(checkedCalendar(definition))) };
   const quota = quotaOf(checkedNamespace(definition ?? {}));
@@ -61,10 +62,10 @@ export function parseItem({ kind, name, definition }: ApplyItem, known: Known, c
   throw new PawlError("invalid", `jobs_max: ${why}`, { field: "jobs_max" });
 }
 
-function wantedJob(jobId: string, definition: unknown, known: Known, caller: Requester): WantedItem {
+function wantedJob(jobId: string, definition: unknown, known: Known, caller: Requester, set: string): WantedItem {
   const { traceparent: _, ...body } = placed(checkedJobBody(definition, checkedJob, known, LONG_AGO_MS), caller);
   if ((body.job_id ?? jobId) !== jobId) throw new PawlError("invalid", "job_id: differs from the item's name", { field: "job_id" });
-  refuseKeep(body.keep, "a job from `pawl apply`");
+  if (splitScheduleSet(set) === undefined) refuseKeep(body.keep, "a job from `pawl apply`");
   if (RELATIVE.test(body.schedule_time ?? "")) throw relativeTimeError("schedule_time");
   // Parse without a clock, so relative phrases like "in 2 hours" are rejected.
   const timeless = body.schedule?.when === undefined ? body : { ...body, schedule: withoutPhrase(body.schedule, {}) };

@@ -117,7 +117,7 @@ export async function examine<Item extends ApplyItem>(context: ApplyContext, ite
   for (const [at, item] of items.entries()) {
     try {
       checkName(item);
-      readable.push({ at, item, wanted: item.definition === undefined ? undefined : parseItem(item, known, caller) });
+      readable.push({ at, item, wanted: item.definition === undefined ? undefined : parseItem(item, known, caller, set) });
     } catch (error) {
       examined.push({ at, error: asRefusal(error) });
     }

@@ -2,6 +2,8 @@
 // job differs: its schedule ends, so that the runs that are already due can finish.
 
 import { PawlError } from "../../base/errors.ts";
+import { ignoreErrors } from "../../base/fallbacks.ts";
+import { supports } from "../../base/state-versions.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { scheduleSetName } from "../../definition/managers.ts";
 import { isTimed, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
@@ -9,7 +11,13 @@ import { upgradePending } from "../../jobs/versions.ts";
 import type { ChangeOrigin, StepChange } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { ApplyItem } from "../../protocol/apply.ts";
-import { scheduleSetBody, scheduleSetResponse, type ScheduleSetBody, type ScheduleSetResult } from "../../protocol/schedule-sets.ts";
+import {
+  scheduleSetBody,
+  scheduleSetResponse,
+  scheduleSetTarget,
+  type ScheduleSetBody,
+  type ScheduleSetResult,
+} from "../../protocol/schedule-sets.ts";
 import type { System } from "../../system.ts";
 import { need } from "../access/authentication.ts";
 import { defaultNamespace } from "../access/new-jobs.ts";
@@ -26,7 +34,11 @@ import { applyItem, checkAllowed, examine, type ApplyContext, type Decided } fro
 
 type Step = Decided<ApplyItem>;
 
-export function scheduleSetRoute(backend: Backend, system: System): Route {
+export function scheduleSetRoutes(backend: Backend, system: System): Route[] {
+  return [declareRoute(backend, system), resetRoute(backend)];
+}
+
+function declareRoute(backend: Backend, system: System): Route {
   return route({
     ...changes("POST", `${PREFIX}/schedule-sets`, "jobs:write", "body"),
     summary: "Makes a named set of recurring jobs equal to a list. Safe to repeat",
@@ -46,6 +58,24 @@ export function scheduleSetRoute(backend: Backend, system: System): Route {
         if (result !== undefined) return { body: result };
       }
       throw new PawlError("overloaded", `other requests keep changing the set ${name}; try again`, { outcome: "unknown" });
+    },
+  });
+}
+
+function resetRoute(backend: Backend): Route {
+  return route({
+    ...changes("POST", `${PREFIX}/schedule-sets/reset`, "jobs:write", "body"),
+    summary: "Sets the version of a set of schedules to 0, so that the next call applies",
+    body: scheduleSetTarget,
+    answers: { 200: scheduleSetResponse },
+    handle: async ({ body, caller, origin }) => {
+      const { name, namespace = defaultNamespace(caller, "jobs:write") } = body;
+      for (const permission of ["jobs:write", "jobs:read"] as const) need(caller, permission, namespace);
+      const set = scheduleSetName(namespace, name);
+      const { row } = (await read(backend, caller, { kind: "managed_set", set, limit: 1 }, "linearizable")).answer;
+      if (row === undefined) throw new PawlError("not_found", `there is no set of schedules named ${name} in ${namespace}`);
+      await backend.change({ kind: "manage_begin", begin: { set, plannedOn: row.version, release: 0 } }, origin);
+      return { body: resultOf("changed", 0, []) };
     },
   });
 }
@@ -73,16 +103,23 @@ function unlessOvertaken(error: unknown): undefined {
 async function reconcile(context: ApplyContext, items: ApplyItem[], release: number, origin: ChangeOrigin): Promise<ScheduleSetResult> {
   const { backend, caller, set } = context;
   const { answer } = await read(backend, caller, { kind: "managed_set", set, limit: limits.applyPageMax }, "linearizable");
-  const { version: plannedOn = 0, release: present = 0 } = answer.row ?? {};
+  const { version: plannedOn = 0, release: present = 0, outdated } = answer.row ?? {};
   const begin = { kind: "manage_begin", begin: { set, plannedOn, release } } as const;
   const tooNew = upgradePending(answer.stateVersion, begin);
   if (tooNew !== undefined) throw tooNew;
-  if (release < present) return resultOf("outdated", present, []);
   const wanted = new Set(items.map(({ name }) => name));
   const unwanted = answer.items.filter(({ id }) => !wanted.has(id)).map(({ kind, id }) => ({ kind, name: id }));
+  if (release < present) {
+    const isNews = supports(answer.stateVersion, "scheduleRollbacks") && outdated?.release !== release;
+    // The record is only for the health check, so an old process starts even if it can't be made.
+    if (isNews && (await plan(context, [...items, ...unwanted]).catch(ignoreErrors()))?.length !== 0) {
+      await backend.change({ ...begin, begin: { ...begin.begin, isOutdated: true } }, origin).catch(ignoreErrors());
+    }
+    return resultOf("outdated", present, []);
+  }
   const steps = await plan(context, [...items, ...unwanted]);
   // Even with nothing to change, a higher version must be stored, and must stop an older request that is still under way.
-  if (steps.length === 0 && release === present) return resultOf("unchanged", release, []);
+  if (steps.length === 0 && release === present && outdated === undefined) return resultOf("unchanged", release, []);
   const { index } = await backend.change(begin, origin);
   // Removals go first, so that the set never has more jobs than one page lists.
   for (const isRemoval of [true, false]) {

@@ -3,13 +3,15 @@
 import type { JobView, HookView } from "../../jobs/views.ts";
 import type { Cause } from "./facts.ts";
 import { afterWaiting } from "./run-outcome.ts";
+import { leftoverAdvice } from "../../jobs/views/leftovers.ts";
 
 export function withHook(cause: Cause, hook: HookView | undefined): Cause {
   if (hook === undefined) return cause;
   const text = `${cause.text} The run's ${hook.name} hook ${hookState(hook)}.`;
   if (hook.status === "completed" || hook.status === "cancelled") return { ...cause, text };
   const own = hook.status === "failed" ? redriveStep(hook.jobId) : `\`pawl job why ${hook.jobId}\` explains the hook`;
-  return { ...cause, text, next: `${cause.next}; ${own}` };
+  if (cause.next.includes(own)) return { ...cause, text };
+  return { ...cause, text, next: [cause.next, own, leftoverAdvice(hook.jobId, hook.waitingFor?.text ?? "") ?? []].flat().join("; ") };
 }
 
 function hookState({ status, error, waitingFor }: HookView): string {

@@ -12,6 +12,7 @@ import { isSkipNote } from "../../jobs/onerun.ts";
 import { explainSkipped } from "./skips.ts";
 import { NODE_GONE } from "../../jobs/everynode.ts";
 import { explainWaits } from "./waits.ts";
+import { leftoverAdvice } from "../../jobs/views/leftovers.ts";
 
 type Explanation = Pick<Cause, "code" | "text" | "next">;
 
@@ -236,7 +237,8 @@ export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, du
   const { reason, text } = wait;
   const begin = reason === "upstream" ? "It is waiting" : "It is due, but is waiting";
   const blocker = job.blockers?.find((each) => each.text === text);
-  const next = blocker === undefined ? steps[reason](job) : stepFor(job, blocker);
+  const step = blocker === undefined ? steps[reason](job) : stepFor(job, blocker);
+  const next = [step, leftoverAdvice(job.jobId, text) ?? []].flat().join("; ");
   return { code: "waiting", text: `${begin}${afterWaiting(text)}.`, next };
 }
 
@@ -248,7 +250,8 @@ export function afterWaiting(text: string): string {
 function ownStep({ jobId, waitingFor }: Facts["job"]): string {
   const text = waitingFor?.text ?? "";
   if (text === ON_HOLD.text) return `start the outbox's sender; \`pawl job resume ${jobId}\` ends the hold without it`;
-  if (text.startsWith(HOOK_WAIT)) return `\`pawl job why ${text.slice(HOOK_WAIT.length)}\` explains the hook`;
+  const hook = text.startsWith(HOOK_WAIT) && text.slice(HOOK_WAIT.length);
+  if (hook) return `\`pawl job why ${hook}\` explains the hook; \`pawl job rm ${hook}\` drops it`;
   return `\`pawl job history ${jobId}\` shows what is running; \`pawl execution cancel\` stops a run`;
 }
 

@@ -1,15 +1,19 @@
 // Explains times when a schedule is inactive: before start_at, after end_at, or after reaching max_executions.
 
 import { countBetween, type DueTimes } from "../../schedule/schedule.ts";
+import { managerText, resetCommand, splitScheduleSet } from "../../definition/managers.ts";
 import type { AnySpec } from "../../definition/spec.ts";
 import type { Cause, Facts } from "./facts.ts";
 
 const code = "outside_window";
 
-export function explainOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: number): Cause {
+export function explainOutside(facts: Facts, spec: AnySpec, atMs: number): Cause {
+  const { job, clock, nowMs } = facts;
   const { jobId } = job;
   const { schedule } = job.spec;
   const isBefore = spec.startMs !== undefined && atMs < spec.startMs;
+  const removed = isBefore || schedule !== spec ? undefined : explainRemoved(facts, spec);
+  if (removed !== undefined) return removed;
   const edgeMs = (isBefore ? spec.startMs : spec.endMs) ?? atMs;
   const [did, does] = isBefore ? ["started", "starts"] : ["ended", "ends"];
   const text = `Its schedule ${edgeMs > nowMs ? does : did} at ${clock.at(edgeMs)}: nothing is due ${isBefore ? "before" : "after"} that.`;
@@ -18,7 +22,8 @@ export function explainOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs
 }
 
 /** Explains that the job finished because its schedule ended. Returns undefined if the schedule has no end. */
-export function explainEnded({ job, clock }: Facts, schedule: DueTimes | undefined): Cause | undefined {
+export function explainEnded(facts: Facts, schedule: DueTimes | undefined): Cause | undefined {
+  const { job, clock } = facts;
   const { jobId, lastScheduledAtMs } = job;
   const { schedule: spec } = job.spec;
   if (spec.kind !== "any") return undefined;
@@ -28,10 +33,19 @@ export function explainEnded({ job, clock }: Facts, schedule: DueTimes | undefin
   const isOver = runsMax === undefined || schedule?.nextAfter(lastScheduledAtMs ?? 0) === undefined;
   if (endMs !== undefined && isOver) {
     const text = `Its schedule ended at ${clock.at(endMs)}, so the job is finished: nothing is due after that.`;
-    return { code, text, next: `${again} a later \`--end-at\`` };
+    return explainRemoved(facts, spec) ?? { code, text, next: `${again} a later \`--end-at\`` };
   }
   if (runsMax === undefined) return undefined;
   return { code, text: `It had reached its limit of ${runsText(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
+}
+
+/** A set removes a job by ending its schedule, and then no longer manages it. */
+function explainRemoved({ job, past, clock }: Facts, { endMs }: AnySpec): Cause | undefined {
+  const set = past?.turns.findLast(({ did }) => did === "reschedule")?.apply?.name ?? "";
+  const own = splitScheduleSet(set);
+  if (own === undefined || endMs === undefined || job.managedBy !== undefined) return undefined;
+  const text = `Its schedule ended at ${clock.at(endMs)}, when \`${managerText(set)}\` no longer listed it.`;
+  return { code, text, next: `add it to that list again; after a rollback, run \`${resetCommand(own)}\`, and restart the application` };
 }
 
 /** Explains that max_executions rules out a run at this due time. Returns undefined if the limit allows the run. */

@@ -22,6 +22,7 @@ import { scheduleInWords } from "../../schedule/words.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import { upcomingText } from "../format/timestamps.ts";
+import { addScheduleReset } from "./schedule-reset.ts";
 
 type NextOptions = GlobalOptions & {
   readonly tz?: string;
@@ -51,6 +52,7 @@ export function addSchedule(program: Command, context: Context): void {
       const options = command.optsWithGlobals<NextOptions>();
       show(expression, await previewed(expression, options, context), options, context);
     });
+  addScheduleReset(schedule, context);
 }
 
 function withOptions(command: Command): Command {

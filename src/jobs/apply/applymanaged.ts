@@ -12,7 +12,18 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { dropItem, findItem, findSet, hasRunOut, isUntouched, markOf, putItem, putSet, setCount } from "../tables/managedrows.ts";
+import {
+  dropItem,
+  findItem,
+  findSet,
+  hasRunOut,
+  isUntouched,
+  listAsOutdated,
+  markOf,
+  putItem,
+  putSet,
+  setCount,
+} from "../tables/managedrows.ts";
 import { settingNames } from "../tables/settings.ts";
 import { findJob } from "./applychanges.ts";
 
@@ -72,12 +83,18 @@ function done(index: number): Reply {
 }
 
 export function applyManageBegin(state: State, body: ByteReader, index: number): Reply {
-  const { set, plannedOn, commit, release } = JSON.parse(body.string()) as ApplyBegin;
+  const { set, plannedOn, commit, release, isOutdated } = JSON.parse(body.string()) as ApplyBegin;
   const before = findSet(state, set);
   if ((before?.version ?? 0) !== plannedOn) return refused("superseded", `another apply changed ${set} after this plan; plan again`);
   if (before === undefined && setCount(state) >= limits.applyNamesMax) {
     return refused("capacity", `the limit of ${limits.applyNamesMax} apply names has been reached; reuse one`);
   }
+  if (isOutdated === true && before !== undefined) {
+    putSet(state, set, { ...before, outdated: { release: release ?? 0, sinceMs: before.outdated?.sinceMs ?? state.clockMs } });
+    listAsOutdated(state, set, true);
+    return done(index);
+  }
+  if (before?.outdated !== undefined) listAsOutdated(state, set, false);
   const by = state.changedBy ?? "";
   const row = { apply: index, version: index, atMs: state.clockMs, by, commit: commit ?? before?.commit, counts: before?.counts ?? [] };
   const inherited = commit === undefined && row.commit !== undefined && { isCommitInherited: true };

@@ -192,14 +192,15 @@ function outcomeWithoutChange(state: State, { job, ended, definition, spec, last
   const problem = identityProblem(jobId, spec, wanted);
   if (problem !== undefined) return problem;
   const manager = managerOf(state, jobId, uid);
-  if (manager !== undefined && splitScheduleSet(manager) !== undefined) {
-    return refused("exists", `job ${jobId} is managed by \`${managerText(manager)}\`; change it in that list`);
+  if (manager !== undefined && splitScheduleSet(manager) === undefined) {
+    return refused("exists", `job ${jobId} is managed by \`pawl apply\` as ${manager}; change it in its file`);
   }
-  if (manager !== undefined) return refused("exists", `job ${jobId} is managed by \`pawl apply\` as ${manager}; change it in its file`);
   const comparable = (each: JobSpec): string => specText({ ...each, paused: false, traceparent: undefined });
-  if (wanted.schedule.kind !== "at" && comparable(spec) === comparable(wanted)) {
+  const mayBeUnchanged = wanted.schedule.kind !== "at" && (manager === undefined || supports(state, "scheduleRollbacks"));
+  if (mayBeUnchanged && comparable(spec) === comparable(wanted)) {
     return { status: "unchanged", afterMs: lastAtMs, ordinal: ended?.ordinal ?? state.jobs.history(job) };
   }
+  if (manager !== undefined) return refused("exists", `job ${jobId} is managed by \`${managerText(manager)}\`; change it in that list`);
   if (job === 0 && lastAtMs > state.clockMs + MINUTE_MS) {
     return refused("conflict", `job ${jobId} last ran while the cluster's clock was ahead; delete it, and then submit it again`);
   }

@@ -5,6 +5,7 @@ import { DAY_MS, roughDuration } from "../../base/duration.ts";
 import { shortageOf } from "../../base/freespace.ts";
 import { formatInstant } from "../../base/time.ts";
 import { formatCount, joinWithAnd, shellQuote } from "../../base/values.ts";
+import { resetCommand } from "../../definition/managers.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { commands } from "./advice.ts";
@@ -115,6 +116,7 @@ export const conditions = {
     find: eachMember(({ id, isDrained }) => (isDrained === true ? [{ text: `${id} is drained`, command: `pawl node resume ${id}` }] : [])),
   },
   token_lapses: { class: "note", command: "pawl token ls", find: (facts) => expiringTokens(facts, false) },
+  schedules_outdated: { class: "note", command: "pawl schedule reset --help", find: outdatedSchedules },
   audit_full: {
     class: "note",
     command: "pawl audit ls --help",
@@ -302,9 +304,10 @@ function runsWithoutNode({ withoutNode = [] }: HealthFacts): Match[] {
   const redacted = "runs are due that no node can take";
   return withoutNode.map(({ namespace, need, count, example, isPlanned = false }) => {
     const why = example ? `${example.jobId}: ${example.reason}` : need && `waiting for ${need}`;
+    const advice = example?.advice === undefined ? "" : `; ${example.advice}`;
     return {
       isPlanned,
-      text: `no node can take ${counted(count, "due run")} in ${namespace}${why ? ` (${why})` : ""}`,
+      text: `no node can take ${counted(count, "due run")} in ${namespace}${why ? ` (${why})` : ""}${advice}`,
       ...(example && { command: `pawl job why ${shellQuote(example.jobId)}` }),
       privacy: { namespace, permission: "jobs:read", redacted, ...(need && { named: `${redacted}, waiting for ${need} in ${namespace}` }) },
     };
@@ -338,6 +341,16 @@ function longHolds({ holds = [], nowMs }: HealthFacts): Match[] {
       text: `${jobId} in ${namespace} is still waiting for its remaining outbox rows; check the sender, or resume the job`,
       command: `pawl job why ${shellQuote(jobId)}`,
       privacy: { namespace, permission: "jobs:read", redacted: "a job is still waiting for its remaining outbox rows" },
+    }));
+}
+
+function outdatedSchedules({ outdatedSets = [], nowMs }: HealthFacts): Match[] {
+  return outdatedSets
+    .filter(({ sinceMs }) => nowMs - sinceMs >= healthLimits.outdatedSetMs)
+    .map(({ namespace, name, present, release }) => ({
+      text: `the schedules "${name}" in ${namespace} are those of version ${present}, but were last declared by version ${release}`,
+      command: resetCommand({ namespace, name }),
+      privacy: { namespace, permission: "jobs:read", redacted: "a set of schedules was last declared by an outdated version" },
     }));
 }
 

@@ -53,7 +53,7 @@ export type TokenFacts = {
 /** Due runs in one namespace that wait for an operator. */
 export type Stuck = { readonly namespace: string; readonly count: number };
 
-type Example = { readonly jobId: string; readonly reason: string };
+type Example = { readonly jobId: string; readonly reason: string; readonly advice?: string | undefined };
 
 /** `need` is what is missing, such as "the tag gpu". */
 export type RunsWithoutNode = Stuck & { readonly need?: string; readonly isPlanned?: boolean; readonly example?: Example | undefined };
@@ -61,6 +61,9 @@ export type RunsWithoutNode = Stuck & { readonly need?: string; readonly isPlann
 /** "stalled" runs wait for a slot, although their nodes aren't full. */
 export type StuckKind = "handed_back" | "pod" | "stalled";
 export type StuckRuns = Stuck & { readonly kind: StuckKind; readonly jobType: string; readonly example?: Example | undefined };
+
+/** A set of schedules that has the version `present`, and whose newest caller had `release`. */
+export type OutdatedSet = Readonly<Record<"namespace" | "name", string> & Record<"present" | "release" | "sinceMs", number>>;
 
 export type HealthFacts = {
   readonly nowMs: number;
@@ -83,6 +86,7 @@ export type HealthFacts = {
   readonly mixedRates?: readonly { readonly namespace: string; readonly jobType: string; readonly rate: string }[];
   /** The longest hold in each namespace. */
   readonly holds?: readonly { readonly namespace: string; readonly jobId: string; readonly sinceMs: number }[];
+  readonly outdatedSets?: readonly OutdatedSet[];
   readonly inPausedQueues?: readonly (Stuck & { readonly queue: string })[];
   /** Kubernetes worker pools that have pods, but no worker. */
   readonly emptyPools?: readonly string[];

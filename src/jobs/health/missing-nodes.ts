@@ -5,6 +5,7 @@ import { acceptsJob, matchesTags, mayRun } from "../apply/admission.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import type { NodeRow } from "../tables/nodes.ts";
+import { leftoverAdvice } from "../views/leftovers.ts";
 import { blockersOf, jobWaitsFor } from "../views/waiting.ts";
 import type { RunsWithoutNode } from "./facts.ts";
 
@@ -72,5 +73,8 @@ export class MissingNodes {
 
 function exampleOf(state: State, job: number): RunsWithoutNode["example"] {
   const reason = (blockersOf(state, job).find(({ kind }) => kind === "placement") ?? jobWaitsFor(state, job))?.text;
-  return reason === undefined ? undefined : { jobId: definitionOf(state, job).jobId, reason };
+  if (reason === undefined) return undefined;
+  const { jobId } = definitionOf(state, job);
+  const advice = leftoverAdvice(jobId, reason);
+  return { jobId, reason, ...(advice && { advice }) };
 }

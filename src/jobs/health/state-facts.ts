@@ -1,6 +1,7 @@
 // Reads health facts from the replicated state. It uses counters and small tables only, so its cost doesn't depend on the number of jobs.
 
 import { supports } from "../../base/state-versions.ts";
+import { splitScheduleSet } from "../../definition/managers.ts";
 import { ownerOf } from "../../definition/queues.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
@@ -13,7 +14,7 @@ import type { State } from "../state.ts";
 import { liveRowsUsed, stepsObstacle } from "../steps.ts";
 import { keyTimesMax } from "../tables/concurrency-keys.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { setCount } from "../tables/managedrows.ts";
+import { findSet, outdatedSets, setCount } from "../tables/managedrows.ts";
 import type { Waits } from "../views.ts";
 import { deliveryOf } from "../views/delivery.ts";
 import type { HealthFacts, LimitUse, TokenFacts } from "./facts.ts";
@@ -40,6 +41,10 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
       return { namespace, count: jobs.size, jobId: definitionOf(state, job).jobId };
     }),
     holds: longestHolds(state),
+    outdatedSets: outdatedSets(state).flatMap((set) => {
+      const [own, row] = [splitScheduleSet(set), findSet(state, set)];
+      return own && row?.outdated ? { ...own, ...row.outdated, present: row.release ?? 0 } : [];
+    }),
     deniedCalls: deniedCalls(state),
     mixedRates: mixedRates(state),
     tokens: programTokens(state),

@@ -11,6 +11,8 @@ import type { State } from "../state.ts";
 import { jobFlags } from "./jobtable.ts";
 
 const SETS = "applied";
+const OUTDATED = "outdated-sets";
+const OUTDATED_MAX = 20;
 /** These flags can change without creating a new revision, so a JobMark has to record them. */
 const MARKED = jobFlags.paused | jobFlags.held | jobFlags.deleted;
 
@@ -34,6 +36,16 @@ export function findSet({ cold }: State, set: string): SetRow | undefined {
 export function putSet(state: State, set: string, row: SetRow, isNew = false): void {
   if (isNew) state.settings.put(SETS, String(setCount(state) + 1));
   state.cold.put(setKey(set), utf8Bytes(JSON.stringify(row)));
+}
+
+/** The sets that have most recently become outdated. The health check can't search the rows for them. */
+export function outdatedSets({ settings }: State): string[] {
+  return JSON.parse(settings.get(OUTDATED) || "[]") as string[];
+}
+
+export function listAsOutdated(state: State, set: string, isOutdated: boolean): void {
+  const sets = [...outdatedSets(state).filter((each) => each !== set), ...(isOutdated ? [set] : [])].slice(-OUTDATED_MAX);
+  state.settings.put(OUTDATED, sets.length === 0 ? "" : JSON.stringify(sets));
 }
 
 export function findItem(state: State, item: ManagedItem): ItemRow | undefined {

@@ -89,6 +89,11 @@ export class Segments {
     return [...this.timed].flatMap(([number, untilMs]) => (untilMs <= clockMs ? [number] : []));
   }
 
+  /** The earliest time after `afterMs` at which a timed segment is due. */
+  nextDueMs(afterMs: number): number {
+    return [...this.timed.values()].reduce((first, untilMs) => (untilMs > afterMs ? Math.min(first, untilMs) : first), Infinity);
+  }
+
   private hold(segment: Segment): void {
     this.all.set(segment.number, segment);
     if (segment.untilMs !== undefined) this.timed.set(segment.number, segment.untilMs);

@@ -5,7 +5,7 @@ import type { StepRecord } from "../../definition/steps.ts";
 import type { RunOutcome, StepHost, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
 import { runHandler, type HostedAttempt } from "../../handler/run.ts";
 import type { StepBatches } from "../../handler/step-batches.ts";
-import { workStops } from "../../handler/stops.ts";
+import { asksForWait, workStops } from "../../handler/stops.ts";
 import { DELAY_CUT } from "../../handler/thrown.ts";
 import type { WorkflowSync } from "../../definition/workflows.ts";
 import { takenStart } from "../../protocol/take-steps.ts";
@@ -209,8 +209,8 @@ export class TakenRun {
       const error = `timed out after ${taken.timeout_ms} ms`;
       this.stop(error, { outcome: "timeout", error });
     }
-    const isOverrun = stopped?.ending.outcome === "timeout" && this.owner.mayOverrun && !this.isInterrupted;
-    const usualMs = isOverrun ? limits.overrunMaxMs : workStops.waitMs;
+    const isOverrun = stopped?.ending.outcome === "timeout" ? this.owner.mayOverrun : stopped && asksForWait(this.controller.signal);
+    const usualMs = isOverrun && !this.isInterrupted ? limits.overrunMaxMs : workStops.waitMs;
     // A workflow waits for its aborted steps itself.
     const waitMs = taken.workflow === undefined || this.isInterrupted ? usualMs : limits.overrunMaxMs + limits.workflowIdleMs;
     if (stopped !== undefined && nowMs - stopped.atMs >= waitMs) {

@@ -17,13 +17,24 @@ export class LightTypes {
   }
 
   ended(type: string, durationMs: number, nowMs: number): void {
+    this.expire(nowMs);
     const since = (this.since ??= { atMs: nowMs, processorMs: this.processorMs() });
     this.add(type, durationMs);
+    // A handler that blocks the event loop is never seen running.
+    this.running(type, durationMs);
     if (nowMs - since.atMs < libraryLimits.lightWindowMs) return;
     this.since = { atMs: nowMs, processorMs: this.processorMs() };
     const countMin = Math.max(libraryLimits.lightCountMin, (this.since.processorMs - since.processorMs) / libraryLimits.lightProcessorMs);
     const light = [...this.tallies].filter(([, { count, totalMs }]) => count >= countMin && totalMs <= count * libraryLimits.lightMeanMs);
     this.types = light.slice(0, limits.lightTypesMax).map(([name]) => name);
+    this.tallies.clear();
+  }
+
+  /** The jobs that come after a pause may be unlike those before it. */
+  expire(nowMs: number): void {
+    if (this.since === undefined || nowMs - this.since.atMs < libraryLimits.lightExpiryMs) return;
+    this.since = undefined;
+    this.types = [];
     this.tallies.clear();
   }
 

@@ -230,6 +230,7 @@ export class TakeSession {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort());
     const path = `${API}/workers/${this.settings.name}/take`;
     const newer = (this.offersSteps ? '"features":["steps"],' : "") + (this.mayOverrun ? this.overrunField : "");
+    this.lightTypes?.expire(this.system.monotonicMs());
     const types = this.lightTypes?.types.filter((type) => Object.hasOwn(this.settings.handlers, type)) ?? [];
     const light = types.length === 0 ? "" : `"light_types":${JSON.stringify(types)},`;
     const json = `${this.bodyStart},${newer}${light}${JSON.stringify(fields).slice(1)}`;

@@ -36,18 +36,23 @@ export async function runWorker(
   const shared = workers.sharedTypes(worker).join(", ");
   if (shared !== "") link.options.warn(`this process already has a worker for ${shared}; after a hot reload, close() the old connection`);
   const session = new TakeSession(link, { ...settings, name, lightTypes: processLightTypes });
+  const drain = (graceMs?: number): void => {
+    // It keeps its name, but no longer competes for jobs.
+    worker.types = [];
+    session.drain(graceMs);
+  };
   let firstSignalMs: number | undefined;
   const onSignal = (): void => {
     const nowMs = link.system.monotonicMs();
     firstSignalMs ??= nowMs;
     target.isSignalled = true;
     // A second signal ends the grace period.
-    session.drain(nowMs - firstSignalMs > ECHO_MS ? 0 : undefined);
+    drain(nowMs - firstSignalMs > ECHO_MS ? 0 : undefined);
   };
   const target = { isSignalled: false, stop: onSignal, isAwaited };
   workers.running.add(worker);
   if (options.signal === undefined) workers.listen(target);
-  stop.addEventListener("abort", () => session.drain());
+  stop.addEventListener("abort", () => drain());
   try {
     await session.run();
     return target.isSignalled;
@@ -61,6 +66,7 @@ export function workSettings(link: ClusterLink, jobs: readonly JobDefinition[], 
   checkNames(options, OPTIONS);
   const handlers = toHandlers(jobs, { around: options.around ?? around });
   if (jobs.length === 0) throw invalid("jobs", "expected at least one definition");
+  for (const job of jobs) link.noteQueue(job.options.queue);
   const { namespace } = link.options;
   const { concurrency: slots = libraryLimits.workerConcurrency, tags, namespaces = namespace && [namespace] } = options;
   if (!Number.isInteger(slots) || slots < 1 || slots > limits.slotsMax) throw invalid("concurrency", `expected 1 to ${limits.slotsMax}`);

@@ -13,8 +13,9 @@ from typing import Any, Generic, Literal, Optional, Protocol, TypeVar, get_type_
 from ._attempt import Attempt, GiveUp, Retry, storable_copy
 from ._caller import UNSET
 from ._errors import Rejected, invalid
-from ._options import is_unique, merge, setting_fields, traceparent_of
+from ._options import is_unique, merge, queue_in, setting_fields, traceparent_of
 from ._runner import Handler, finished, is_async
+from ._setting_warnings import process_warnings
 from ._values import Mismatch, decode, encode, signature_of
 
 P = TypeVar("P")
@@ -113,6 +114,9 @@ class JobDefinition(Generic[P, R]):
         fields = merge(self._fields, setting_fields(settings))
         if "retry" in fields:
             fields["retry"] = {name: value for name, value in fields["retry"].items() if name != "invalid"}
+        if "queue" in fields:
+            fields["queue"] = queue_in(lambda: parent.namespace or "default", fields["queue"])
+        process_warnings.unused(self.type, "child", {"unique": self._is_unique})
         inherited = {"namespace": parent.namespace, "traceparent": traceparent_of(None) or parent.traceparent}
         written = self._write_payload(None if payload is UNSET else payload)
         own = {"job_type": self.type, **({} if payload is UNSET else {"payload": written})}

@@ -19,6 +19,7 @@ Key = Union[str, int, UUID]
 ID_MAX_CHARS = 128
 PREFIX_CHARS = 83
 HASH_CHARS = 43
+KEY_PREFIX_CHARS = 100
 
 
 def key_text(key: object) -> str:
@@ -29,6 +30,18 @@ def key_text(key: object) -> str:
     if not isinstance(key, str) or not key or re.search("[\ud800-\udfff]", key):
         raise invalid("key", f"must be an integer, a UUID, or text that is valid Unicode and not empty; got {key!r}")
     return key
+
+
+def concurrency_key_text(key: object) -> object:
+    """Fits a key to the API's rule. Two keys with one hash would only share a limit, so FNV-1a is enough."""
+    if isinstance(key, (int, UUID)) and not isinstance(key, bool):
+        key = key_text(key)
+    if not isinstance(key, str) or re.fullmatch(r"[^\x00-\x1f\x7f]{0,128}", key):
+        return key
+    digest = 0xCBF29CE484222325
+    for byte in key.encode(errors="replace"):
+        digest = (digest ^ byte) * 0x100000001B3 % 2**64
+    return f"{re.sub('[^ -~]', '_', key[:KEY_PREFIX_CHARS])}#{digest:x}"
 
 
 def derive_id(namespace: str, *parts: Key) -> str:

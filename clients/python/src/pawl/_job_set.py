@@ -13,6 +13,7 @@ from ._client import Client
 from ._definition import JobDefinition
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
+from ._options import queue_in
 from ._values import Mismatch, decode
 
 P = TypeVar("P")
@@ -157,7 +158,8 @@ class JobSet(Generic[P]):
         return JobSetChange(1, 0, [])
 
     def _scope(self) -> dict[str, Any]:
-        return {"namespace": self._pawl._own_namespace(), "job_type": self._job and self._job.type, "queue": self._queue}
+        namespace = self._pawl._own_namespace
+        return {"namespace": namespace(), "job_type": self._job and self._job.type, "queue": queue_in(namespace, self._queue)}
 
     def _read(self, route: str, **query: Any) -> Iterator[Any]:
         with on_new_members("jobs"):

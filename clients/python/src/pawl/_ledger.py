@@ -56,6 +56,8 @@ class Ledger:
 
     @property
     def light_types(self) -> list[str]:
+        with self._changed:
+            self._light.expire(time.monotonic())
         return self._light.types if self._takes_groups else []
 
     @property

@@ -25,11 +25,14 @@ from ._job import Duration, to_timedelta
 from ._job_set import JobSet
 from ._lanes import Lanes
 from ._lazy import LazyClient
-from ._options import ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, is_unique, iso_duration, merge, setting_fields, time_fields
+from ._options import (
+    ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, is_unique, iso_duration, merge, queue_in, setting_fields, time_fields,
+)
 from ._queues import QueueHandle
 from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, result_of, wait_for_outcome
 from ._runner import is_inside_handler, log
 from ._schedules import Schedule, ScheduleChanges, build_schedules, send_schedules
+from ._setting_warnings import SettingWarnings
 from ._settings import FilePath, find_devs, find_servers
 from ._values import encode
 from ._worker import Worker
@@ -119,6 +122,7 @@ class Pawl:
         self._around = around
         self._changes = Changes(client)
         self._lanes = Lanes()
+        self._warnings = SettingWarnings()
         self._capped_types: set[str] = set()
 
     def enqueue(
@@ -181,6 +185,7 @@ class Pawl:
         Its payload is `then_payload`, or else {"key": key}. `options` are those of a one-off job, and apply to the items.
         """
         fields = self._fields(job, options, ONE_OFF_OPTIONS)
+        self._warnings.unused(job.type, "list", {"unique": job._is_unique})
         if isinstance(payloads, (str, bytes, Mapping)):
             raise invalid("payloads", "must be a list")
         if then is None and then_payload is not UNSET:
@@ -280,7 +285,8 @@ class Pawl:
         return JobSet(self, None if job is UNSET else checked(job))
 
     def queue(self, name: str) -> QueueHandle:
-        """A queue of your namespace: the one with its name, or one named like "shop:mail"."""
+        """A queue of your namespace: the one with its name, or one named like ":mail" or "shop:mail"."""
+        self._warnings.note_queue(name)
         return QueueHandle(self, name)
 
     def set_schedules(self, name: str, schedules: Iterable[Schedule[Any]], *, version: int = 0) -> ScheduleChanges:
@@ -306,6 +312,9 @@ class Pawl:
         options.update({name: to_timedelta(options[name], name).total_seconds() for name in ("grace", "lost_after") if name in options})
         options.setdefault("namespaces", [] if self._namespace is None else [self._namespace])
         worker = Worker(self.client, concurrency=concurrency, **options)
+        jobs = [checked(job) for job in jobs]
+        for job in jobs:
+            self._warnings.note_queue(job._fields.get("queue"))
         for job_type, handler in handlers_of(jobs, around or self._around).items():
             worker.handler(job_type)(handler)
         return worker
@@ -349,7 +358,13 @@ class Pawl:
         settings = merge(checked(job)._fields, setting_fields(options, allowed))
         if "retry" in settings:
             settings["retry"] = self._retry_policy(job, settings["retry"])
-        return {"job_type": job.type, "keep_result": True, **settings, **time_fields(options, self._now())}
+        when = time_fields(options, self._now())
+        if "schedule" in when:
+            self._warnings.unused(job.type, "schedule", settings)
+        if "queue" in settings:
+            self._warnings.note_queue(settings["queue"])
+            settings["queue"] = queue_in(self._own_namespace, settings["queue"])
+        return {"job_type": job.type, "keep_result": True, **settings, **when}
 
     def _retry_policy(self, job: AnyJob, retry: Mapping[str, Any]) -> dict[str, Any]:
         policy = dict(retry)
@@ -400,6 +415,7 @@ class Pawl:
             raise Rejected("too_large", f"payloads: {problem}", None, "payloads")
         summary = {**self._fields(then, {"traceparent": traceparent}), **self._identity(then, key, "of", job.type)}
         summary["payload"] = then._write_payload({"key": key_text(key)} if payload is UNSET else payload, "then_payload")
+        self._warnings.unused(then.type, "summary", {**summary, "unique": then._is_unique})
         if items:
             summary.pop("misfire", None)
             summary["depends_on"] = [{"job_id": item["job_id"], "on": "completion"} for item in items]

@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 
 WINDOW_SECONDS = 1.0
+EXPIRY_SECONDS = 2.0
 COUNT_MIN = 5
 MEAN_SECONDS = 0.05
 PROCESSOR_SECONDS = 0.004
@@ -23,6 +24,7 @@ class LightTypes:
         self._since: tuple[float, float] | None = None
 
     def ended(self, job_type: str, seconds: float, now: float) -> None:
+        self.expire(now)
         began, used = self._since = self._since or (now, self._processor_time())
         self._add(job_type, seconds)
         if now - began < WINDOW_SECONDS:
@@ -31,6 +33,11 @@ class LightTypes:
         least = max(COUNT_MIN, (self._since[1] - used) / PROCESSOR_SECONDS)
         self.types = [name for name, (count, total) in self._tallies.items() if count >= least and total <= count * MEAN_SECONDS][:TYPES_MAX]
         self._tallies.clear()
+
+    def expire(self, now: float) -> None:
+        """The jobs that come after a pause may be unlike those before it."""
+        if self._since is not None and now - self._since[0] >= EXPIRY_SECONDS:
+            self._since, self.types, self._tallies = None, [], {}
 
     def running(self, job_type: str, seconds: float) -> None:
         """A long attempt counts before it ends."""

@@ -6,13 +6,14 @@ import importlib
 import math
 import re
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from datetime import datetime
+from datetime import datetime, timedelta
 from difflib import get_close_matches
 from typing import Any
 
 from ._errors import Rejected, invalid
+from ._ids import concurrency_key_text
 from ._job import Duration, duration, instant, to_timedelta
 
 SETTINGS = (
@@ -23,9 +24,10 @@ ONE_OFF_OPTIONS = ("key", "in_", "at", "traceparent", *SETTINGS)
 ENQUEUE_OPTIONS = (*ONE_OFF_OPTIONS, "cron", "every", "timezone")
 _RETRY_OPTIONS = ("attempts", "delay", "max_delay", "backoff", "multiplier", "jitter", "invalid")
 _KEEP_OPTIONS = ("completed", "failed")
+_KEEP_MIN = timedelta(seconds=1)
 _DEFAULT_MAX_DELAY_SECONDS = 300
 _API_NAMES = {"attempts": "max_attempts", "delay": "initial_delay"}
-_DURATIONS = ("timeout", "heartbeat_timeout", "delay", "max_delay", "every", *_KEEP_OPTIONS)
+_DURATIONS = ("timeout", "heartbeat_timeout", "delay", "max_delay", "every")
 # Our names for the options that people know from other libraries.
 _SYNONYMS = {"delay": "in_", "countdown": "in_", "eta": "at", "job_id": "key", "attempts": "retry", "max_retries": "retry"}
 _TRACEPARENT = re.compile("00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}")
@@ -67,12 +69,24 @@ def setting_fields(options: Mapping[str, Any], allowed: Sequence[str] = SETTINGS
             raise invalid("retry.invalid", "must be True or False")
     if "keep" in fields:
         check_names(fields["keep"], _KEEP_OPTIONS)
-        fields["keep"] = _pick(fields["keep"], _KEEP_OPTIONS)
+        fields["keep"] = {name: _keep_duration(given, name) for name, given in fields["keep"].items() if given is not None}
+    if "concurrency_key" in fields:
+        fields["concurrency_key"] = concurrency_key_text(fields["concurrency_key"])
     if "misfire" in fields:
         fields["misfire"] = {"policy": fields["misfire"]}
     if "tags" in fields:
         fields["placement"] = {"tags": fields.pop("tags")}
     return fields
+
+
+def _keep_duration(given: Duration, field: str) -> str:
+    span = to_timedelta(given, field)
+    return duration(_KEEP_MIN if timedelta(0) <= span < _KEEP_MIN else span)
+
+
+def queue_in(namespace: Callable[[], str], name: Any) -> Any:
+    """A name like ":mail" stands for that queue of the namespace."""
+    return namespace() + name if isinstance(name, str) and name.startswith(":") else name
 
 
 def merge(defaults: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, Any]:

@@ -10,6 +10,7 @@ from ._caller import UNSET
 from ._errors import Rejected, invalid
 from ._job import to_timedelta
 from ._job_set import Connection, JobSet, on_new_members
+from ._options import queue_in
 
 
 @dataclass(frozen=True)
@@ -40,8 +41,13 @@ class QueueHandle:
             raise invalid("name", 'must be the name of a queue, like "shop:mail"')
         self._pawl = pawl
         self._routes = pawl.client.queues
-        self._name = name
+        self._given_name = name
         self._namespace = pawl._own_namespace
+
+    @property
+    def _name(self) -> str:
+        name: str = queue_in(self._namespace, self._given_name)
+        return name
 
     def set(
         self, *, concurrency: int | None = UNSET, rate: str | None = UNSET, burst: int | None = UNSET, fair: bool = UNSET,
@@ -76,7 +82,7 @@ class QueueHandle:
 
     def jobs(self) -> JobSet[Any]:
         """Your namespace's jobs in the queue, to count, list or change them."""
-        return JobSet(self._pawl, queue=self._name)
+        return JobSet(self._pawl, queue=self._given_name)
 
 
 def _check_count(value: Any, field: str, least: int) -> None:

@@ -314,6 +314,15 @@ class ScheduleSetsRoutes:
                 "version": version}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
+    def reset(self, *, name: str, namespace: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.ScheduleSetsSetResponse:
+        """POST /api/v1/schedule-sets/reset
+
+        Sets the version of a set of schedules to 0, so that the next call applies
+        """
+        call = Call("POST", "/api/v1/schedule-sets/reset", body=fields_body({"name": name}, {"namespace": namespace}),
+                key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
 
 class ExecutionsRoutes:
     def __init__(self, caller: Caller) -> None:

@@ -63,5 +63,8 @@ def send_schedules(client: Client, body: dict[str, Any]) -> ScheduleChanges:
     reply = on_new_route("set_schedules", partial(client._caller.json, call))
     changes = ScheduleChanges(**{field.name: reply[field.name] for field in fields(ScheduleChanges)})
     if changes.status == "outdated":
-        log.warning("the schedules %r weren't changed, because their version is %d, above %d", body["name"], changes.version, body["version"])
+        log.warning(
+            "the schedules %r weren't changed, because their version is %d, above %d. After a rollback, run `%s`, and restart",
+            body["name"], changes.version, body["version"], f"pawl schedule reset {body['name']} --namespace {body['namespace']}",
+        )
     return changes

@@ -3,6 +3,6 @@
 import type { PawlConnection } from "pawl-jobs";
 import { cleanUp } from "./jobs.ts";
 
-export async function declareSchedules(pawl: PawlConnection, buildNumber: number) {
-  await pawl.setSchedules("system", [{ job: cleanUp, cron: "0 3 * * *" }], { version: buildNumber });
+export async function declareSchedules(pawl: PawlConnection, deployedAt: number) {
+  await pawl.setSchedules("system", [{ job: cleanUp, cron: "0 3 * * *" }], { version: deployedAt });
 }

@@ -7,5 +7,5 @@ import { around, startTracing } from "./tracing.ts";
 
 startTracing();
 const pawl = connect({ namespace: "shop", around });
-await declareSchedules(pawl, Number(process.env.BUILD_NUMBER ?? 0));
+await declareSchedules(pawl, Number(process.env.DEPLOYED_AT ?? 0));
 await pawl.work(jobs, { concurrency: 20 });

@@ -1,0 +1,58 @@
+"""Values that the library fits to the API, and its warnings about settings, in simulated time."""
+
+import unittest
+
+import pawl
+from pawl.testing import test_pawl
+
+
+def define(job_type, **settings):
+    return pawl.define_job(job_type, **settings)(lambda _: 1)
+
+
+def caller_of(child):
+    return pawl.define_workflow("caller")(lambda _, attempt: attempt.call("child", child, 1))
+
+
+class SettingsTest(unittest.TestCase):
+    def test_a_delay_that_has_passed_means_now_and_a_keep_of_zero_the_shortest(self):
+        plain = define("plain")
+        with test_pawl([plain]) as jobs:
+            job = jobs.enqueue(plain, 1, in_=-5, keep={"completed": 0})
+            self.assertEqual(job.result(), 1)
+            self.assertEqual(jobs.client.jobs.get(job.id)["keep"], {"completed": "PT1S"})
+
+    def test_a_concurrency_key_is_stored_as_typescript_stores_it(self):
+        plain = define("plain")
+        cases = {7: "7", "😀" * 128: "😀" * 128, "a\n😀": "a__#3f0a198324e9d2bb", "x" * 140: "x" * 100 + "#e218bc7ffe0ce8d5"}
+        with test_pawl([plain]) as jobs:
+            for key, stored in cases.items():
+                self.assertEqual(jobs.client.jobs.get(jobs.enqueue(plain, 1, concurrency_key=key).id)["concurrency_key"], stored)
+            with self.assertRaises((TypeError, pawl.Rejected)):
+                jobs.enqueue(plain, 1, concurrency_key=lambda payload: payload)
+
+    def test_a_queue_that_starts_with_a_colon_is_in_the_namespace(self):
+        mail = define("mail", queue=":mail")
+        caller = caller_of(mail)
+        with test_pawl([mail, caller], namespace="shop") as jobs:
+            jobs.queue(":mail").pause()
+            jobs.enqueue(mail, 1)
+            jobs.enqueue(caller, 1)
+            jobs.advance("1s")
+            self.assertEqual(jobs.queue(":mail").jobs().counts().waiting, 2)
+            self.assertTrue(jobs.queue("shop:mail").status().paused)
+
+    def test_a_setting_without_effect_gives_one_warning(self):
+        scan = define("scan", unique="unfinished", misfire="fire_all", keep={"completed": "1h"}, queue="scans")
+        caller = caller_of(scan)
+        with test_pawl([scan, caller]) as jobs, self.assertLogs("pawl") as logs:
+            for _ in range(2):
+                jobs.set(scan, 1, key="system", every="1h")
+                jobs.set_schedules("system", [pawl.Schedule(scan, 1, every="1h")])
+                jobs.enqueue_many(scan, [1], key=1, then=scan)
+                jobs.enqueue(caller, 1).result()
+                jobs.queue(":scans")
+        expected = "`keep`.*schedule", "`unique`.*enqueue_many", "`unique`.*summary", "`misfire`", "`unique`.*call", "different queues"
+        self.assertEqual(len(logs.output), len(expected), logs.output)
+        for line, pattern in zip(logs.output, expected):
+            self.assertRegex(line, pattern)

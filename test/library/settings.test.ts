@@ -1,0 +1,85 @@
+// Values that the library fits to the API, its warnings about settings, and stopped handlers, on the test clock.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { defineJob, defineWorkflow, type JobDefinition } from "../../src/library/index.ts";
+import { testPawl } from "../../src/testing/index.ts";
+import { Application, inTurn } from "../lifecycle/application.ts";
+
+const run = (payload: unknown): unknown => payload;
+const plain = defineJob("plain", { run });
+
+test("a delay that has passed means now, and a keep of zero means the shortest", async () => {
+  await using pawl = await testPawl({ jobs: [plain], strict: true });
+  const job = await pawl.enqueue(plain, 1, { in: -5, keep: { completed: 0, failed: "0s" } });
+  assert.equal(await job.result(), 1);
+  assert.deepEqual((await pawl.client.jobs.get(job.id)).keep, { completed: "PT1S", failed: "PT1S" });
+  await pawl.advance("6m");
+  await assert.rejects(job.result(), /removed/);
+  for (const options of [{ in: Number.NaN }, { in: -Infinity }, { keep: { completed: -1 } }]) {
+    await assert.rejects(pawl.enqueue(plain, 1, options), { code: "invalid" });
+  }
+});
+
+test("a concurrency key can be any text or whole number, and is stored as Python stores it", async () => {
+  await using pawl = await testPawl({ jobs: [plain] });
+  const stored = await inTurn([7, "😀".repeat(128), "a\n😀", "x".repeat(140)], async (key) => {
+    const { id } = await pawl.enqueue(plain, 1, { concurrencyKey: key as string });
+    return (await pawl.client.jobs.get(id)).concurrency_key;
+  });
+  assert.deepEqual(stored, ["7", "😀".repeat(128), "a__#3f0a198324e9d2bb", `${"x".repeat(100)}#e218bc7ffe0ce8d5`]);
+});
+
+test("a setting that JSON would lose gives one warning", async () => {
+  const job: JobDefinition = defineJob("job", { run, concurrencyKey: run, retry: { attempts: run }, labels: new Map() } as never);
+  await using app = await Application.start([job]);
+  await app.pawl.enqueue(job, 1, { retry: { delay: 5 } });
+  await app.pawl.enqueue(job, 2);
+  const named = app.warnings.map((warning) => warning.split("`")[1]);
+  assert.deepEqual(named, ["retry.attempts", "concurrencyKey", "labels"]);
+});
+
+test('":mail" is that queue of the namespace, however the job is created', async () => {
+  const mail = defineJob("mail", { queue: ":mail", run });
+  const caller = defineWorkflow("caller", { run: (_: void, { call }) => call("child", mail, 1) });
+  await using pawl = await testPawl({ jobs: [mail, caller], namespace: "shop", strict: true });
+  const queue = pawl.queue(":mail");
+  assert.equal((await queue.status()).paused, undefined);
+  await queue.pause();
+  await pawl.enqueue(mail, 1);
+  await pawl.enqueue(caller);
+  await pawl.set(mail, 1, { key: 1 });
+  await pawl.enqueueMany(mail, [1], { key: 2, then: mail });
+  await pawl.setSchedules("system", [{ job: mail, every: "1d" }]);
+  await pawl.advance("1s");
+  const { waiting, scheduled } = await queue.jobs().counts();
+  assert.equal(waiting + scheduled, 6);
+  assert.ok((await pawl.queue("shop:mail").status()).paused);
+});
+
+test("a shared queue and an own one with the same name give one warning", async () => {
+  await using app = await Application.start([defineJob("mail", { queue: "mail", run })]);
+  await app.pawl.enqueue(plain, 1, { queue: ":scans" });
+  for (const name of ["default:scans", "default:mail", "default:mail", "scans"]) app.pawl.queue(name);
+  const named = app.warnings.map((warning) => warning.split(" are ")[0]);
+  assert.deepEqual(named, ['"mail" and "default:mail"', '"scans" and ":scans"']);
+});
+
+for (const strict of [true, false]) {
+  test(`with waitWhenStopped, a stopped handler on a ${strict ? "worker" : "node"} keeps its key for up to 30 seconds`, async () => {
+    const writesOf = async (waitWhenStopped: boolean, takes: string): Promise<string> => {
+      const writes: string[] = [];
+      const write = (time: string): Promise<number> => pawl.delay(time).then(() => writes.push(time));
+      const job = defineJob("write", { concurrencyKey: "doc", timeout: "1m", waitWhenStopped, run: write });
+      await using pawl = await testPawl({ jobs: [job], strict, patience: strict ? "2m" : "30s" });
+      await pawl.enqueue(job, takes, { key: 1 });
+      await pawl.advance("1s");
+      await pawl.cancel(job, 1, { running: true });
+      await pawl.enqueue(job, "1s", { key: 1 });
+      await pawl.advance("1m");
+      return writes.join();
+    };
+    const seen = [await writesOf(false, "20s"), await writesOf(true, "20s"), await writesOf(true, "40s")];
+    assert.deepEqual(seen, ["1s,20s", "20s,1s", "1s,40s"]);
+  });
+}
