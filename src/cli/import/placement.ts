@@ -1,6 +1,6 @@
 // Applies --node, --every-node and --tag to imported jobs, and describes their placement for a dry run.
 
-import { isObject } from "../../base/values.ts";
+import { isObject, joinWithAnd } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import { unlessRefused } from "../../base/fallbacks.ts";
@@ -72,6 +72,28 @@ export function pileUpNotes(jobs: readonly Fields[]): string[] {
   const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
   const cure = "To prevent that, add --overlap queue. Then only the newest run waits, and older waiting runs are skipped";
   return [`${which} overlapping runs. ${effect}. ${cure}`];
+}
+
+/** The lock file follows the options, of which those in the inner group take a value. A number is a file descriptor. */
+const FLOCK = /\bflock\s+(?:(?:-[a-z]*[wE]|--wait|--timeout|--conflict-exit-code)\s+\S+\s+|-\S+\s+)*["']?([^\s"';&|)]+)/;
+const OTHER_LOCK = /(?:^|[\s/])(run-one|setlock|lockf|lockrun|lckdo|dotlockfile|lockfile-create)\s/;
+
+/** Warns of locks that no longer keep runs apart, because the runs can be on different machines. */
+export function localLockNotes(jobs: readonly Fields[]): string[] {
+  const roaming = jobs.filter((job) => !runsOnEveryNode(job) && nodeIn(tagsOf(job)) === undefined && job["concurrency_key"] === undefined);
+  return [...Map.groupBy(roaming, lockOf)].flatMap(([lock, own]) => {
+    if (lock === undefined || (own.length === 1 && !own.some(recursWithOverlap))) return [];
+    const effect = `so runs of ${joinWithAnd(own.map((job) => String(job["job_id"])))} can overlap on different nodes`;
+    return `${lock} protects only one machine, ${effect}. To prevent that, import with --node NAME, or set a concurrency key`;
+  });
+}
+
+function lockOf(job: Fields): string | undefined {
+  const payload = recordIn(job, "payload");
+  const command = textIn(payload, "command") ?? listIn(payload, "argv").join(" ");
+  const file = FLOCK.exec(command)?.[1];
+  if (file === undefined) return OTHER_LOCK.exec(command)?.[1];
+  return /^\d+$/.test(file) ? "flock" : `the lock ${file}`;
 }
 
 /** Describes a placement, like "on web1" or "on every node with the tag web". */

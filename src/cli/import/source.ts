@@ -18,7 +18,7 @@ import type { EngineOf, WhyUnguarded } from "./schedulers/translation.ts";
 import { listIn, recordIn, type Fields } from "./unknown-values.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
 import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
-import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./placement.ts";
+import { jobInLine, localLockNotes, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./placement.ts";
 import { isForeign } from "./schedulers/detect-json.ts";
 import { RUN_AS_ADVICE, jobAsUser, namedUser, runAsText } from "./run-as.ts";
 import { readTimers } from "./systemd/timer.ts";
@@ -85,7 +85,14 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(wrapped(each.job)) }));
   const outdated = [...(place === undefined ? [] : Object.values(placeAdvice)), ...(runAs === undefined ? [] : [RUN_AS_ADVICE])];
   const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
-  return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
+  return {
+    ...source,
+    brought: {
+      ...source.brought,
+      jobs,
+      notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job)), ...localLockNotes(jobs.map(({ job }) => job))],
+    },
+  };
 }
 
 /**

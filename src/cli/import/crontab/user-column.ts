@@ -19,6 +19,9 @@ const TAKES_A_PATH = new RegExp(
     "run-parts|run-one|cd|find|rm|cp|mv|cat|touch|ls|du|df|mkdir|rsync|logrotate|gzip|echo|test|mount|umount|fstrim|setsid",
   ].join("|")})$`,
 );
+/** Other words that a command often begins with: a path, shell syntax, an environment variable or a well-known program. */
+const STARTS_A_COMMAND =
+  /^(?:[/[({~$.]|[A-Z_]+=|(?:if|for|command|umask|sleep|timeout|curl|wget|tar|docker|podman|kubectl|systemctl|git|npm|bundle|\w+dump)$)/;
 
 /** Uses a crontab's path to tell whether it has a user column. Returns undefined if the path gives no clue. */
 export function userColumnAt(file: string): boolean | undefined {
@@ -37,10 +40,12 @@ export function hasUserColumn(text: string): boolean {
   return users.length * 2 > rests.length && users.some((user) => accounts.has(user));
 }
 
-/** Returns a likely user name if every entry looks like "anna /usr/bin/backup". */
+/** Returns a likely user name if every entry could begin with one, and some entry looks like "anna /usr/bin/backup". */
 export function possibleUser(text: string): string | undefined {
-  const words = restsOf(text).map((rest) => /^(\S+)\s+(?:[/[]|(?:cd|test|if|nice|php|python3?)\s)/.exec(rest)?.[1] ?? "");
-  return words.every((word) => isUserName(word) && !TAKES_A_PATH.test(word)) ? words[0] : undefined;
+  const entries = restsOf(text).map((rest) => rest.split(/\s+/));
+  const isProgram = (word: string): boolean => TAKES_A_PATH.test(word) || STARTS_A_COMMAND.test(word);
+  if (!entries.every(([first = "", second = "-"]) => isUserName(first) && !isProgram(first) && !second.startsWith("-"))) return undefined;
+  return entries.find(([, second = ""]) => isProgram(second))?.[0];
 }
 
 function restsOf(text: string): string[] {

@@ -23,6 +23,21 @@ const EXIT_NAMES = "USAGE DATAERR NOINPUT NOUSER NOHOST UNAVAILABLE SOFTWARE OSE
 /** These only matter to systemd itself. */
 const IGNORED_KEYS = /^(?:\[|X-.*|Description|Documentation|DefaultDependencies|Syslog\w+|RefuseManual\w+)$/;
 const BOOT_ORDER = /^(?:After|Before|Wants|Requires|Conflicts)$/;
+const STARTS = "the job doesn't start UNITS, as systemd did";
+/** What is lost with a setting that names other units. */
+const lostTies: Readonly<Record<string, string>> = {
+  Wants: STARTS,
+  Upholds: STARTS,
+  Requires: `${STARTS}, and runs even if that is down`,
+  BindsTo: `${STARTS}, and runs even if that is down`,
+  Requisite: "the job runs even if UNITS is down",
+  After: "the job doesn't wait for UNITS",
+  Before: "the job doesn't hold back UNITS",
+  Conflicts: "the job doesn't stop UNITS, so they can run together",
+  OnSuccess: "a successful run doesn't start UNITS",
+  OnFailure: "a failed run doesn't start UNITS",
+  RequiresMountsFor: "the job runs even if UNITS isn't mounted",
+};
 
 /** Reads a unit's settings and tracks which ones have been used. */
 export class UnitReader {
@@ -58,6 +73,15 @@ export class UnitReader {
       return !isRead && !isBootOrder && !isDefault && !IGNORED_KEYS.test(key) && unitValues(this.unit, section, key).length > 0;
     });
     return [...new Set(relevant.map(({ key }) => key))];
+  }
+
+  /** Says what follows from each unused setting that names other units. */
+  tieNotes(): string[] {
+    return this.unused().flatMap((key) => {
+      const units = unitValues(this.unit, "Unit", key).flatMap((line) => line.split(/\s+/));
+      const effect = Object.hasOwn(lostTies, key) && units.length > 0 && lostTies[key]?.replace("UNITS", () => units.join(" or "));
+      return effect ? `without ${key}, ${effect}` : [];
+    });
   }
 
   /** Shell commands that exit early if a file condition isn't met: with status 0 for a Condition, or 1 for an Assert. */

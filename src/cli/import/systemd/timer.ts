@@ -70,6 +70,7 @@ function convertTimer(units: TimerUnits, { timezone, prefix, place, runAs }: Cro
   }
   const unused = [...new Set([...timer.unused(), ...service.unused()])];
   if (unused.length > 0) note(`not imported, so it runs without them: ${unused.join(", ")}`);
+  for (const text of [...timer.tieNotes(), ...service.tieNotes()]) note(text);
   return jobs;
 }
 
