@@ -52,7 +52,7 @@ export function checkName({ kind, name }: ApplyItem): void {
   throw new PawlError("invalid", `${field}: expected ${form ?? "1 to 63 letters, digits, . _ or -"}`, { field });
 }
 
-export function parseItem({ kind, name, definition }: ApplyItem, known: Known, caller: Requester, set: string): WantedItem {
+export function parseItem({ kind, name, definition }: ApplyItem, known: Known, caller: Requester, set = ""): WantedItem {
   if (kind === "job") return wantedJob(name, definition, known, caller, set);
   if (kind === "queue") return { text: JSON.stringify(mergeQueueSettings(undefined, checkedQueue(definition))) };
   if (kind === "calendar") return { text: JSON.stringify(parseCalendarBody(checkedCalendar(definition))) };
