@@ -18,6 +18,8 @@ export type HookPayload = {
   readonly inputs: Readonly<Record<string, string>>;
   /** The stored values, each as JSON. */
   readonly steps: readonly { readonly name: string; readonly value: string }[];
+  /** Its signals, if it got any. `name` is the wait that took one, or else its topic. */
+  readonly signals?: readonly { readonly name: string; readonly topic: string; readonly value: string }[];
 };
 
 /** Matches a type that a worker may offer. */

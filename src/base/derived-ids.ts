@@ -31,6 +31,11 @@ export function itemId(namespace: string, itemType: string, key: string, at: num
   return derivedId(namespace, itemType, key, String(at));
 }
 
+/** Whether `itemId` may have made this id for one of the first `count` items. A truncated id doesn't tell. */
+export function mayBeItemId(id: string, count: number): boolean {
+  return id.startsWith("::", READABLE_CHARS) || Number(/^[^:]+:[^:]+:[^:]+:(\d+)$/.exec(id)?.[1]) < count;
+}
+
 export function summaryId(namespace: string, itemType: string, key: string, summaryType: string): Promise<string> {
   return derivedId(namespace, summaryType, key, "of", itemType);
 }

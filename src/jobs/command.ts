@@ -298,6 +298,10 @@ function encodeDecision(out: ByteWriter, command: Extract<Command, { kind: "redr
   out.string(command.reason);
 }
 
+/** Bits of a cancel command. */
+export const HOLD_CANCEL = 8;
+export const FINAL_CANCEL = 16;
+
 function encodeRedue(out: ByteWriter, command: Extract<Command, { kind: "redue" | "refresh" }>): void {
   const { from, next, rows } = command;
   if (command.kind === "refresh") out.string(command.name);
@@ -354,8 +358,8 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
   if (command.kind === "calendar") return [command.name, command.by, command.text].forEach((text) => out.string(text));
   putRef(out, command.ref);
   if (command.kind === "cancel") {
-    const hold = command.hold ? 8 : 0;
-    out.u8((command.cancelRunning ? 1 : 0) | (command.cancelDependants ? 2 : 0) | (command.leavesFinished ? 4 : 0) | hold);
+    const more = (command.hold ? HOLD_CANCEL : 0) | (command.final ? FINAL_CANCEL : 0);
+    out.u8((command.cancelRunning ? 1 : 0) | (command.cancelDependants ? 2 : 0) | (command.leavesFinished ? 4 : 0) | more);
     out.string(command.jobId);
   }
   if (command.kind === "triggerWith" || command.kind === "skip") out.string(command.text);

@@ -99,6 +99,7 @@ export type Command =
       readonly jobId: string;
       readonly cancelRunning: boolean;
       readonly cancelDependants?: boolean | undefined;
+      readonly final?: boolean | undefined;
       readonly leavesFinished?: boolean | undefined;
       readonly hold?: boolean | undefined;
     }

@@ -5,6 +5,8 @@ import { ByteReader, ByteWriter, utf8Bytes, utf8Text } from "../base/bytes.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { Removal } from "./bodies.ts";
 import { endings } from "./history.ts";
+import { GROUP_LABEL } from "../base/derived-ids.ts";
+import { supports } from "../base/state-versions.ts";
 
 export type EndedFacts = {
   readonly status: string;
@@ -18,6 +20,8 @@ export type EndedFacts = {
   readonly lastEnding?: number | undefined;
   /** It was cancelled with `hold=true` (apply/holding.ts). */
   readonly isOnHold?: boolean;
+  /** It was cancelled with `final`, so its id stays taken. Since state version 6. */
+  readonly keepsId?: boolean | undefined;
   /** Its place in a segment of its day. Rows of earlier state versions have none until they are moved. */
   readonly place?: number;
   /** Present if the row doesn't hold the job's definition. */
@@ -41,6 +45,8 @@ export type Outline = {
   readonly body: number;
   /** The execution whose details are in the body, or 0. */
   readonly detailsOf: number;
+  /** The one label that outlasts the body, so that a group stays recognizable (H44). Since state version 6. */
+  readonly listHash: string | undefined;
 };
 
 export const PLACED_FORMAT = 3;
@@ -54,6 +60,9 @@ const HAS_RESULTS_AFTER = 32;
 const REMOVAL_SHIFT = 6;
 /** In the byte of the status. */
 const HAS_KEEP = 128;
+const KEEPS_ID = 64;
+const HAS_LIST_HASH = 32;
+const STATUS_MASK = 31;
 const removals = [undefined, "expired", "erased", "lost"] as const;
 
 const scratch = new ByteWriter(4_096);
@@ -64,13 +73,15 @@ export function encodePlaced(facts: EndedFacts, definition: Uint8Array): Uint8Ar
   const out = scratch;
   out.u8(PLACED_FORMAT);
   out.u8(flagsOf(facts));
-  out.u8((endings as readonly string[]).indexOf(facts.status) | (keptUntilMs === undefined ? 0 : HAS_KEEP));
+  const marks = (facts.keepsId === true ? KEEPS_ID : 0) | (outline?.listHash === undefined ? 0 : HAS_LIST_HASH);
+  out.u8((endings as readonly string[]).indexOf(facts.status) | (keptUntilMs === undefined ? 0 : HAS_KEEP) | marks);
   if (keptUntilMs !== undefined) out.f64(keptUntilMs);
   if (lastEnding !== undefined) out.u8(lastEnding);
   for (const value of [facts.revision, place, ordinal, endedAtMs]) writeNumber(out, value, 0);
   writeNumber(out, facts.lastScheduledAtMs, endedAtMs);
   if (outline === undefined) out.raw(definition);
   else {
+    if (outline.listHash !== undefined) out.string(outline.listHash);
     writeNumber(out, outline.uid, 0);
     writeNumber(out, outline.atMs, facts.lastScheduledAtMs);
     writeNumber(out, outline.createdAtMs, outline.atMs);
@@ -95,12 +106,13 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
   const input = new ByteReader(value, 1);
   const flags = input.u8();
   const code = input.u8();
-  const status = endings[code & ~HAS_KEEP] as string;
+  const status = endings[code & STATUS_MASK] as string;
   const keptUntilMs = (code & HAS_KEEP) === 0 ? undefined : input.f64();
   const lastEnding = (flags & HAS_ENDING) === 0 ? undefined : input.u8();
   const [revision, place, ordinal, endedAtMs] = [readNumber(input, 0), readNumber(input, 0), readNumber(input, 0), readNumber(input, 0)];
   const lastScheduledAtMs = readNumber(input, endedAtMs);
-  const outline = (flags & HAS_OUTLINE) === 0 ? undefined : readOutline(input, flags, lastScheduledAtMs, place, ordinal);
+  const listHash = (code & HAS_LIST_HASH) === 0 ? undefined : input.string();
+  const outline = (flags & HAS_OUTLINE) === 0 ? undefined : readOutline(input, flags, lastScheduledAtMs, place, ordinal, listHash);
   const [isOnHold, removal] = [(flags & ON_HOLD) !== 0, removals[flags >> REMOVAL_SHIFT]];
   const definition = input.raw(input.left);
   return {
@@ -111,6 +123,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
     ordinal,
     lastEnding,
     isOnHold,
+    keepsId: (code & KEEPS_ID) !== 0,
     place,
     outline,
     keptUntilMs,
@@ -119,7 +132,14 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
   };
 }
 
-function readOutline(input: ByteReader, flags: number, lastScheduledAtMs: number, place: number, ordinal: number): Outline {
+function readOutline(
+  input: ByteReader,
+  flags: number,
+  lastScheduledAtMs: number,
+  place: number,
+  ordinal: number,
+  listHash?: string,
+): Outline {
   const uid = readNumber(input, 0);
   const atMs = readNumber(input, lastScheduledAtMs);
   const createdAtMs = readNumber(input, atMs);
@@ -139,23 +159,34 @@ function readOutline(input: ByteReader, flags: number, lastScheduledAtMs: number
     resultsAfter,
     body,
     detailsOf,
+    listHash,
   };
 }
 
 /** The stored spec that stands in for a job's own. Every field that the outline lacks has its default. */
-export function outlineSpec({ atMs, jobType, namespace, queue, keepsResult }: Outline): Uint8Array {
+export function outlineSpec({ atMs, jobType, namespace, queue, keepsResult, listHash }: Outline): Uint8Array {
   const named = namespace === "default" ? undefined : namespace;
   const shared = (queue ?? named) === undefined ? undefined : { queue, namespace: named };
-  return utf8Bytes(JSON.stringify({ at: atMs, type: jobType, class: shared, namespace: named, keepsResult: keepsResult || undefined }));
+  const labels = listHash === undefined ? undefined : { [GROUP_LABEL]: listHash };
+  return utf8Bytes(
+    JSON.stringify({ at: atMs, type: jobType, class: shared, namespace: named, keepsResult: keepsResult || undefined, labels }),
+  );
 }
 
 type Origin = Pick<Outline, "uid" | "createdAtMs"> & Partial<Pick<Outline, "resultsAfter">>;
 
-export function outlineOf({ uid, createdAtMs, resultsAfter }: Origin, spec: JobSpec, body: number, detailsOf: number): Outline {
+export function outlineOf(
+  { uid, createdAtMs, resultsAfter }: Origin,
+  spec: JobSpec,
+  body: number,
+  detailsOf: number,
+  version: number,
+): Outline {
   const { schedule, namespace, keepsResult = false } = spec;
   const { jobType, queue } = spec.class;
   const atMs = schedule.kind === "at" ? schedule.atMs : 0;
-  return { uid, createdAtMs, atMs, jobType, namespace, queue, keepsResult, resultsAfter, body, detailsOf };
+  const listHash = supports(version, "families") ? spec.labels[GROUP_LABEL] : undefined;
+  return { uid, createdAtMs, atMs, jobType, namespace, queue, keepsResult, resultsAfter, body, detailsOf, listHash };
 }
 
 const DIGIT = 128;

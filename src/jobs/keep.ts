@@ -22,9 +22,9 @@ export function keptUntil({ groups, clockMs }: State, spec: JobSpec, facts: Ende
 }
 
 /** The definition with only its outline and its schedule, which says what kind of job it was. */
-export function withoutBody(definition: Definition): Definition {
+export function withoutBody(definition: Definition, version: number): Definition {
   const { uid, createdAtMs, jobId } = definition;
   const spec = specOf(definition);
-  const outline = specFrom(outlineSpec(outlineOf(definition, spec, 0, 0)));
+  const outline = specFrom(outlineSpec(outlineOf(definition, spec, 0, 0, version)));
   return { uid, createdAtMs, jobId, specJson: specBytes({ ...outline, schedule: spec.schedule }) };
 }

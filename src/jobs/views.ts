@@ -77,7 +77,8 @@ type Asked =
   | { readonly kind: "update"; readonly jobId: string; readonly patch: JobPatch; readonly from?: JobVersion | undefined }
   /** `dependants`: those that run after it go too, else it is refused while there are any. */
   | ({ readonly kind: "cancel"; readonly jobId: string; readonly running: "leave" | "cancel" } &
-      { readonly dependants?: "cancel" | undefined; readonly finished?: "leave" | undefined; readonly hold?: boolean | undefined })
+      { readonly dependants?: "cancel" | undefined; readonly finished?: "leave" | undefined; readonly hold?: boolean | undefined } &
+      { readonly final?: boolean | undefined })
   | { readonly kind: "pause"; readonly jobId: string } | { readonly kind: "resume"; readonly jobId: string }
   | { readonly kind: "release"; readonly jobId: string } | TriggerChange | SkipChange | RunChange
   /** An alert forgets what happens until then; 0 ends that. */

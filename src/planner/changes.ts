@@ -159,6 +159,7 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
       return {
         kind: "cancel", key, ref, jobId: change.jobId, cancelRunning: change.running === "cancel",
         cancelDependants: change.dependants === "cancel", leavesFinished: change.finished === "leave", hold: change.hold,
+        final: change.final,
       };
     case "release":
     case "summarize":

@@ -168,6 +168,7 @@ test("a row keeps any times and numbers", () => {
         resultsAfter: d,
         body: e,
         detailsOf: f,
+        listHash: a % 2 === 0 ? "hash" : undefined,
       };
       const facts = {
         status: "missed",
@@ -177,6 +178,7 @@ test("a row keeps any times and numbers", () => {
         ordinal: i,
         lastEnding: 1,
         isOnHold: true,
+        keepsId: b % 2 === 0,
         place: a,
         keptUntilMs: a > b ? c : undefined,
       };

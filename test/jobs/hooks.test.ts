@@ -93,6 +93,18 @@ test("H37a: a run gets the hook that fits its end, if its worker has declared th
   }
 });
 
+test("H44: a confirmed cancellation gets onCancel although the last attempt fails, or else onFailure", () => {
+  for (const running of ["leave", "cancel"] as const) {
+    for (const types of [WITH_HOOKS, ["scan", "scan~onFailure"]]) {
+      const play = new HookPlay(types);
+      const slot = play.scan();
+      play.cancel(running);
+      play.machine.result(slot, "failed");
+      assert.deepEqual(play.runs, [`${types === WITH_HOOKS ? CANCEL : FAILURE} running`]);
+    }
+  }
+});
+
 test("H37a: a run that never started gets no hook, and a hook gets none of its own", () => {
   const play = new HookPlay([...WITH_HOOKS, "scan~onFailure~onFailure"]);
   play.set("halt", { by: "ann", reason: "", atMs: NOON });

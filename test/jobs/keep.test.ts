@@ -96,3 +96,22 @@ test("H35b: a dependent gets the result that it waited for, whatever the upstrea
   const about = startAbout(state, slot, definition, (ordinal) => history[ordinal - 1]);
   assert.equal(JSON.parse(about).upstream[0].result, '"outcome"');
 });
+
+test("H44: a summary gets the result of an item that finished before it existed, and other results go with their keep", async () => {
+  const play = new BodyPlay(6);
+  const fields = { ...own, labels: { ...own.labels, "pawl-group": "hash" } };
+  finished(play, "n:t:claimed:0", "completed", fields);
+  const unclaimed = finished(play, "n:t:alone:0", "completed");
+  finished(play, "n:t:failed:0", "failed", fields);
+  play.create("summary", play.specOf({ schedule: { kind: "after", upstreams: [{ jobId: "n:t:claimed:0", on: "completion" }] } }));
+  play.run("summary", "failed");
+  play.restart();
+  await play.pass(10 * HOUR);
+  assert.match((await play.outcome("n:t:claimed:0")).resultOmitted ?? "", /removed/);
+  for (const key of ["claimed", "failed"]) assert.deepEqual((await play.job(`n:t:${key}:0`))?.spec.labels, { "pawl-group": "hash" });
+  play.machine.one({ kind: "redrive", key: undefined, jobId: "summary", sequence: 0 });
+  const { state, history } = play.machine;
+  const [slot, definition] = [state.live.find(state.lastSequence), definitionOf(state, play.machine.job("summary"))];
+  assert.equal(JSON.parse(startAbout(state, slot, definition, (ordinal) => history[ordinal - 1])).upstream[0].result, '"outcome"');
+  assert.deepEqual([state.cold.get(coldKeys.about(unclaimed)), await play.keysUnder(coldKeys.keeps)], [undefined, []]);
+});

@@ -142,17 +142,33 @@ test("whatever was done to a failed child, its parent can resume, and repeats th
   }
 });
 
-test("a resume names the descendant that has to start its own child over", async () => {
+test("naming a call also starts over the descendant that was set aside or cancelled", async () => {
+  for (const isCancelled of [false, true]) {
+    const shop = warehouse();
+    const middle = defineWorkflow("slow", { run: (_: void, { call }) => call("ship", shop.ship, undefined, { retry: { attempts: 2 } }) });
+    await using play = await start(({ call }) => call("it", middle), { others: [shop.ship, middle] });
+    const { pawl, id } = play;
+    if (isCancelled) await pawl.jobs(shop.ship).cancel();
+    await pawl.advance("1h");
+    await pawl.jobs(shop.ship).setAside();
+    shop.isDown = false;
+    const { refusals, warnings = [] } = await pawl.jobs().redrive({ id, steps: "resume" });
+    assert.match((isCancelled ? warnings : refusals)[0]?.message ?? "", /repeats its work; to do so, resume with retry: it$/);
+    await pawl.advance("1s");
+    assert.deepEqual(shop.done, []);
+    await pawl.jobs().redrive({ id, retry: ["it"] });
+    assert.equal(await pawl.result(id), "sent");
+  }
+});
+
+test("a bulk redrive doesn't start a workflow over whose descendant has been redriven", async () => {
   const shop = warehouse();
   await using play = await start(({ call }) => call("it", shop.middle), { others: shop.others });
-  const { deadLetters } = play.pawl.client;
-  const middle = (await letterOf(play.pawl, "middle")).job_id;
-  await play.pawl.jobs(shop.ship).setAside();
   shop.isDown = false;
-  await assert.rejects(deadLetters.redrive(play.id, { steps: "resume" }), new RegExp(`resume ${middle} with retry: ship`));
-  await deadLetters.redrive(middle, { retry: ["ship"] });
-  await deadLetters.redrive(play.id, { steps: "resume" });
-  assert.equal(await play.pawl.result(play.id), "sent");
+  await play.pawl.jobs(shop.ship).redrive();
+  assert.equal((await play.pawl.jobs().redrive({ steps: "fresh" })).refused, 2);
+  await play.pawl.advance("1m");
+  assert.deepEqual(shop.done, ["ship"]);
 });
 
 test("a child that is deleted between its parent's resume and the call doesn't start over either", async () => {
@@ -190,4 +206,15 @@ test("a new time for a workflow that has begun warns of the second run", async (
   const { jobs } = play.pawl.client;
   assert.equal((await jobs.update(play.id, { description: "late" })).warning, undefined);
   assert.match((await jobs.update(play.id, { schedule_time: "2027-03-01T01:00:00Z" })).warning ?? "", /repeats every step/);
+});
+
+test("a parent hears that its child was cancelled only once the grandchild has ended", async () => {
+  const slow = defineJob("slow", { run: (_: void): Promise<void> => play.pawl.delay("20s").then(() => play.note("ship")) });
+  const middle = defineWorkflow("middle", { run: (_: void, { call }) => call("slow", slow) });
+  await using play: WorkflowPlay = await WorkflowPlay.enqueue(
+    ({ call }, { note }) => call("it", middle, undefined, { deadline: "5s" }).catch(() => note("catch")),
+    { others: [slow, middle] },
+  );
+  await play.pawl.advance("1m");
+  assert.deepEqual(play.notes, ["20 ship", "20 catch"]);
 });

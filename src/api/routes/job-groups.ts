@@ -84,7 +84,8 @@ async function findGroup(backend: Backend, call: Requested, name: schemas.JobGro
   const summaries = await find(types.map((type) => summaryId(namespace, jobType, key, type)));
   const [first] = await find([itemId(namespace, jobType, key, 0)]);
   // Cancelling frees a key, so an earlier list may have left its summary behind.
-  const isCurrent = (job: JobView): boolean => listHash(job) !== undefined && (!isKept(first) || listHash(job) === listHash(first));
+  const hash = isKept(first) && !hasLostHash(first) ? (listHash(first) ?? "") : undefined;
+  const isCurrent = (job: JobView): boolean => listHash(job) !== undefined && listHash(job) === (hash ?? listHash(job));
   const [summary] = summaries.filter(isCurrent).sort((a, b) => b.uid - a.uid);
   const length = summary === undefined ? limits.upstreamsMax + 1 : (itemsOf(summary.spec)?.length ?? 0);
   const items = await find(Array.from({ length }, (_, at) => itemId(namespace, jobType, key, at)));
@@ -98,6 +99,11 @@ async function findGroup(backend: Backend, call: Requested, name: schemas.JobGro
 
 function listHash({ spec }: JobView): string | undefined {
   return spec.labels[GROUP_LABEL];
+}
+
+/** A job that finished before state version 6 loses the hash with its body. */
+function hasLostHash(job: JobView): boolean {
+  return job.removal !== undefined && listHash(job) === undefined;
 }
 
 function isKept(job: JobView | undefined): job is JobView {

@@ -185,12 +185,12 @@ export class FollowUps {
   private advice(jobId: string, row: DeadLetterRow): Partial<DeadLetterView> {
     const { state } = this;
     if (findDeadLetter(state, jobId)?.sequence !== row.sequence) return {};
-    const { reason, needsForce, finalFailure, lost } = judgeRedrive(state, jobId, row);
+    const { reason, needsForce, finalFailure, lost = [], cancelled = [] } = judgeRedrive(state, row);
     return {
       forceReason: needsForce ? reason : undefined,
       undoneReason: reason,
       finalFailure,
-      lostChildren: lost?.parentId === jobId ? lost.names : undefined,
+      lostChildren: lost.length + cancelled.length > 0 ? [...lost, ...cancelled] : undefined,
       redriveWarning: redriveWarning(state, jobId, row),
       asideWarning: setAsideWarning(state, jobId, row),
     };

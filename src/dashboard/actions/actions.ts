@@ -375,21 +375,25 @@ const deadLetterPath = (id: string): string => `/dead-letters/${encodeURICompone
 export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", retry?: string): Action {
   const isUnknown = [...seen.values()].some(({ status }) => status === "unknown");
   // Each such failure needs its own check, so a redrive of several never forces.
-  const undone = seen.size === 1 ? [...seen.values()][0]?.needs_force : undefined;
-  const flags = [...(retry ? ["--retry", retry] : steps ? [`--${steps}`] : []), ...(undone ? ["--force"] : [])];
+  const only = seen.size === 1 ? [...seen.values()][0] : undefined;
+  const undone = only?.needs_force;
+  const caution = only?.redrive_warning ?? (undone && `Its work may have been undone, because ${undone}`);
+  const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
+  const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];
   return {
     name: "redrive",
     label: steps === undefined ? "Run again" : steps === "resume" ? "Resume" : "Restart",
     permission: "jobs:trigger",
     ...(isUnknown && { warning: "A run with an unknown outcome may have done its work. Check that first, or the work may happen twice." }),
     ...(steps === "fresh" && { warning: "Every step runs again with a new key, including those that already succeeded." }),
-    ...(undone && { asks: [], about: `Its work may have been undone, because ${undone}. Check that first.` }),
+    ...(caution && { asks: [], about: `${caution}. Check that first.` }),
     command: (id) => ["pawl", "dead-letter", "redrive", id, ...flags],
     call: async (id) => {
       const path = `${deadLetterPath(id)}/redrive`;
-      const body = { ...redriveParams(id, seen), steps, retry: retry && [retry], force: undone ? true : undefined };
+      const body = { ...redriveParams(id, seen), steps, retry: names, force: undone ? true : undefined };
       const { execution_id: started } = await change<{ execution_id: string }>(`Running ${nameOf(id)} again`, "POST", path, body);
-      return startedRun(id, started, `${nameOf(id)} is running again. Jobs waiting for it will follow.`);
+      const next = only?.aside_warning === undefined ? "Jobs waiting for it will follow." : "Its parent stays failed until you resume it.";
+      return startedRun(id, started, `${nameOf(id)} is running again. ${next}`);
     },
     callMany: (ids, onProgress) => redriveMany(ids, seen, onProgress, steps),
   };
@@ -404,6 +408,8 @@ export function redriveChoices(seen: SeenFailures, retry?: string): readonly Act
 
 /** Actions on dead letters. They only apply to the failures that the user saw on the page. */
 export function deadLetterActions(seen: SeenFailures): { readonly redrive: Action; readonly putAside: Action } {
+  const meaning = "This marks the failure as handled. The failed run can't be run again or resumed afterward.";
+  const caution = [...seen.values()].find((letter) => letter.aside_warning !== undefined)?.aside_warning;
   return {
     redrive: redriveAction(seen),
     putAside: {
@@ -413,7 +419,7 @@ export function deadLetterActions(seen: SeenFailures): { readonly redrive: Actio
       asks: [
         { name: "reason", label: "Reason", hint: "the supplier sent the prices again", note: "Shown on the failed run", isNeeded: true },
       ],
-      about: "This marks the failure as handled. The failed run can't be run again or resumed afterward. A schedule isn't affected.",
+      about: `${meaning} ${caution ?? "A schedule isn't affected"}.`,
       command: (id, values) => ["pawl", "dead-letter", "aside", id, "--reason", values?.["reason"]?.trim() || "..."],
       call: async (id, values) => {
         const query = new URLSearchParams({ ...reasonIn(values).body, ...setAsideParams(id, seen) }).toString();

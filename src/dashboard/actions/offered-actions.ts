@@ -58,5 +58,7 @@ export function actionsOf(job: OfferingJob, letter?: DeadLetter, run?: Execution
     pause,
     cancel,
   };
-  return (job.actions ?? []).flatMap((name) => buttons[name] ?? []);
+  // A resume that would only fail again isn't the main button.
+  const rank = (name: string): number => Number(name !== "put_aside" || letter?.final_failure === undefined);
+  return (job.actions ?? []).toSorted((one, other) => rank(one) - rank(other)).flatMap((name) => buttons[name] ?? []);
 }

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { orElse } from "../../base/values.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import { Problem, fetchApi, change, errorMessage } from "../app/api.ts";
-import { disabledReason, notice } from "../actions/run-action.ts";
+import { disabledReason, notice, start as startAction } from "../actions/run-action.ts";
 import { definitionCommand } from "../editor/cli-command.ts";
 import { changesOf, definitionOf, differences, shellScriptOf, rebaseDraft, textIn, type Fields } from "../editor/draft.ts";
 import { DataTable } from "../ui/data-table.tsx";
@@ -19,6 +19,7 @@ import type { Job } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
+import { jobPath, type Action } from "../actions/actions.ts";
 
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
@@ -147,6 +148,24 @@ function Conflict({ was, mine, theirs, settle }: ConflictProps) {
   );
 }
 
+/** It asks first if a new time would add a second run. The run may have begun since the form was loaded. */
+async function updateAction(id: string, changes: Fields, etag: string | undefined): Promise<Action> {
+  const isRescheduled = "schedule" in changes || "schedule_time" in changes;
+  const warning = isRescheduled && (await fetchApi<Job>(`${jobPath(id)}?actions=true`)).body.reschedule_warning;
+  return {
+    ...needsWrite,
+    name: "update",
+    label: "Add a run",
+    title: "Add a run of",
+    ...(warning && { asks: [], about: `${warning}.` }),
+    command: () => ["pawl", "job", "update", id, "--file", "-"],
+    call: async () => {
+      await change(`Updating ${nameOf(id)}`, "PUT", jobPath(id), changes, etag === undefined ? {} : { "if-match": etag });
+      return { text: `${nameOf(id)} was updated.` };
+    },
+  };
+}
+
 export function Edit() {
   const id = currentRoute.value.parts[1] ?? "";
   const [base, start] = useState<Base>();
@@ -170,14 +189,9 @@ export function Edit() {
     setError(invalid);
     if (invalid !== undefined || base === undefined || !isChanged) return;
     try {
-      await change(
-        `Updating ${nameOf(id)}`,
-        "PUT",
-        `/jobs/${encodeURIComponent(id)}`,
-        changes,
-        base.etag === undefined ? {} : { "if-match": base.etag },
-      );
-      notice.value = { text: `${nameOf(id)} was updated.` };
+      const action = await updateAction(id, changes, base.etag);
+      if (action.asks !== undefined) return startAction(action, [id], () => navigateAfterSave(back));
+      notice.value = await action.call(id);
       navigateAfterSave(back);
     } catch (failure) {
       if (failure instanceof Problem && failure.status === 412)

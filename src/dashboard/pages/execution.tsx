@@ -161,9 +161,14 @@ function Buttons({ run, job, again }: RunProps & { readonly again: () => void })
   return (
     <>
       {redrivesOf(letter, run).map((each, at) => (
-        <ActionButton key={each.label} {...shared} action={each} look={at === 0 ? "first" : ""} />
+        <ActionButton key={each.label} {...shared} action={each} look={at === 0 && !letter.final_failure ? "first" : ""} />
       ))}
-      <ActionButton {...shared} action={putAside} after={() => [again, letters.again].forEach((reload) => reload())} />
+      <ActionButton
+        {...shared}
+        action={putAside}
+        look={letter.final_failure ? "first" : ""}
+        after={() => [again, letters.again].forEach((reload) => reload())}
+      />
       {trigger && <Menu label="More actions">{trigger}</Menu>}
     </>
   );

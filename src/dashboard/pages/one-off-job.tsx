@@ -121,7 +121,7 @@ type ButtonsProps = JobAndRun & { readonly actions: readonly Action[]; readonly 
 function Buttons({ job, run, actions, again }: ButtonsProps) {
   const isLive = run !== undefined && isOpen(run);
   const shared = { spaces: job.namespace, after: again, over: useJustEnded(isLive) };
-  const main = actions.find(({ name }) => ["wake", "redrive", "resume"].includes(name));
+  const main = actions.find(({ name }, at) => ["wake", "redrive", "resume"].includes(name) || (name === "put-aside" && at === 0));
   const button = (action: Action) => (
     <ActionButton key={action.label} {...shared} action={action} ids={[job.job_id]} look={action === main ? "first" : ""} />
   );

@@ -23,7 +23,9 @@ export async function fetchDeadLetters(filters: LetterFilters): Promise<readonly
 export type SeenFailures = ReadonlyMap<
   string,
   Pick<DeadLetter, "execution_id" | "status"> &
-    Partial<Pick<DeadLetter, "namespace" | "steps" | "workflow" | "needs_force">> & { readonly isPinned?: true }
+    Partial<Pick<DeadLetter, "namespace" | "steps" | "workflow" | "needs_force" | "needs_retry" | "redrive_warning" | "aside_warning">> & {
+      readonly isPinned?: true;
+    }
 >;
 
 export function setAsideParams(id: string, seen: SeenFailures): { readonly execution_id?: string } {

@@ -11,7 +11,7 @@ import type { KeyUse } from "../command.ts";
 import { applyCalendar, applyRefresh } from "./applycalendars.ts";
 import { applyCreateMany } from "./applybulk.ts";
 import {
-  applyCancel, applyCancelExecution, applyCreate, applyPause, applyResume, applyTrigger, applyUpdate, copier,
+  applyCancelExecution, applyCreate, applyPause, applyResume, applyTrigger, applyUpdate, copier,
 } from "./applychanges.ts";
 import { applyAttach, applyBootstrap, applyNodeLost, applyNodeUp } from "./applynodes.ts";
 import { applyPlan, applyResults } from "./applyitems.ts";
@@ -54,6 +54,7 @@ import { applySummarize } from "../families/summarize.ts";
 import { applyWake, applyWakeJob } from "./wake.ts";
 import { applyTend } from "../families/descendants.ts";
 import { applySignal } from "./signals.ts";
+import { applyAnyCancel } from "./final-cancel.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -65,7 +66,7 @@ const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.createMany, applyCreateMany],
   [commandKind.replace, applyRecreate],
   [commandKind.update, applyUpdate],
-  [commandKind.cancel, applyCancel],
+  [commandKind.cancel, applyAnyCancel],
   [commandKind.pause, applyPause],
   [commandKind.resume, applyResume],
   [commandKind.release, applyRelease],

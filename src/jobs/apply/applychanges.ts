@@ -108,8 +108,8 @@ export function definitionIn(body: ByteReader): { readonly fields: DefinitionFie
 /** A job that has ended is deleted too: from then on its id may be used again (H2e). */
 export function cancelEnded(state: State, jobId: string, index: number, cancelRunning = false): Reply {
   const ended = findEnded(state, jobId);
-  if (!ended || ended.status === "cancelled") return refused("not_found", "no such job");
-  changeEnded(state, jobId, ended, { ...ended, status: "cancelled" });
+  if (!ended || (ended.status === "cancelled" && ended.keepsId !== true)) return refused("not_found", "no such job");
+  changeEnded(state, jobId, ended, { ...ended, status: "cancelled", keepsId: false });
   dropDeadLetter(state, jobId);
   const isParent = state.version > 3 && !jobId.includes("@") && specOf(decodeDefinition(ended.definition)).class.everyNode === true;
   if (isParent) copier.dropFinished(state, jobId, cancelRunning);
@@ -305,9 +305,10 @@ function pastAfter(
 }
 
 export function applyCancel(state: State, body: ByteReader, index: number): Reply {
-  const ref = takeRef(body);
-  const bits = body.u8();
-  const asked = body.string();
+  return cancelOrHold(state, takeRef(body), body.u8(), body.string(), index);
+}
+
+export function cancelOrHold(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply {
   const reply = cancelAny(state, ref, bits, asked, index);
   const isOnHold = (bits & 8) !== 0;
   if (reply.kind === "done" || (reply.kind === "refused" && reply.code === "not_found")) {

@@ -67,7 +67,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
 }
 
 /** Turns a dead letter into a new run, and returns its slot. The caller has checked that there is room. */
-function rerun(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): number {
+export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): number {
   const { steps } = choice;
   const found = findJob(state, jobId);
   const isPutBack = wasPutBack(state, found, letter.sequence);
@@ -115,7 +115,7 @@ export function redriveProblem(state: State, jobId: string, letter: DeadLetterRo
 }
 
 /** Whether there is room for a run of this job, which may have left the table. */
-function hasRoomToRerun(state: State, jobId: string): boolean {
+export function hasRoomToRerun(state: State, jobId: string): boolean {
   if (liveRowsUsed(state) < state.capacity.liveMax) return true;
   const job = findJob(state, jobId);
   if (job !== 0) return hasRunRoom(state, job);

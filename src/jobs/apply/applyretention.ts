@@ -18,6 +18,7 @@ import type { Removal } from "../bodies.ts";
 import { withoutBody } from "../keep.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
 import { dropKeep } from "../tables/placing.ts";
+import { dropUnclaimedResult } from "../tables/item-results.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -33,6 +34,7 @@ export function applyForget(state: State, body: ByteReader): void {
     const key = body.string();
     const value = state.cold.get(key);
     if (value && key.startsWith(coldKeys.keeps)) endKeep(state, key.slice(coldKeys.keep(0, "").length));
+    if (value && key.startsWith(coldKeys.keeps)) dropUnclaimedResult(state, key);
     if (!value || !isAged(state, key, value)) continue;
     if (key.startsWith(coldKeys.ended(""))) {
       const jobId = key.slice(coldKeys.ended("").length);
@@ -58,7 +60,7 @@ function endKeep(state: State, jobId: string): void {
 export function removeBody(state: State, jobId: string, ended: Ended, removal: Removal): void {
   dropKeep(state, jobId, ended);
   dropDeadLetter(state, jobId);
-  const definition = encodeDefinition(withoutBody(decodeDefinition(ended.definition)));
+  const definition = encodeDefinition(withoutBody(decodeDefinition(ended.definition), state.version));
   changeEnded(state, jobId, ended, { ...ended, definition, keptUntilMs: undefined, removal });
   if (state.cold.get(coldKeys.carried(jobId)) !== undefined) state.cold.del(coldKeys.carried(jobId));
 }

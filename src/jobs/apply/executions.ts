@@ -54,7 +54,7 @@ import { dropDeadLetter } from "../tables/deadletters.ts";
 import { isWorkflow } from "../waits.ts";
 import { hasRunRoom } from "../run-room.ts";
 import { declaredAbilities } from "../abilities.ts";
-import { addHook, hookOf, unblock } from "../families/hooks.ts";
+import { addHook, hookOf, owesOnCancel, unblock } from "../families/hooks.ts";
 import { countIn, event } from "./run-events.ts";
 import { holdHook, reportChildRun, untie } from "../families/children.ts";
 
@@ -258,9 +258,9 @@ export function endExecution(
   // A newer run takes over, so this one's failure is no news for dead letters, alerts or dependent jobs (H28d).
   const isSuperseded = live.isReplaced(slot) && how !== ending.completed;
   if (isSuperseded) [how, note] = [ending.cancelled, `replaced; ${note}`];
+  if (isFailure(how) && owesOnCancel(state, slot)) [how, note] = [ending.cancelled, `cancelled; ${note}`];
   if (live.kindOf(slot) !== runKind.plain && !isFailure(how)) note = finalNote(state, slot, note, how === ending.completed);
-  const hook = hookOf(state, slot, how, note);
-  const root = hook && logOf(state, slot)?.root;
+  const [hook, root] = [hookOf(state, slot, how, note), logOf(state, slot)?.root];
   startInterval(state, job, 1);
   const isFinishing = jobId !== "" && mayFinish(state, job, jobId);
   const leaving = isFinishing ? undefined : leavingWith(state, job, 1);
@@ -289,7 +289,7 @@ export function endExecution(
   if (!isSuperseded || isOver(state, job)) noteExecution(state, job, leaving);
   const hasDetails = state.links.keptOf === sequence || live.kindOf(slot) !== runKind.plain;
   if (live.kindOf(slot) !== runKind.plain) closeLog(state, slot);
-  if (!isSuperseded && state.ties.has(job, "parent") && record.origin !== origin.trigger) reportChildRun(state, job);
+  if (!isSuperseded && state.ties.has(job, "parent") && record.origin !== origin.trigger) reportChildRun(state, job, root);
   if (isWarned(how, note !== "")) event(state, eventCode["execution.warned"], slot, record.node);
   event(state, endingEvent[how] as number, slot, record.node);
   // Only an attempt before the one that runs now, or one that is to be tried again, has left a note.

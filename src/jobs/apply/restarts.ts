@@ -7,6 +7,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { isWorkflow } from "../waits.ts";
 import { cancelLive } from "./executions.ts";
 import { supports } from "../../base/state-versions.ts";
+import { triggerRepeats } from "../repeats.ts";
 
 /** Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. */
 export function restartProblem(state: State, job: number, jobId: string): Reply | undefined {
@@ -26,8 +27,10 @@ export function restartProblem(state: State, job: number, jobId: string): Reply 
 
 /** An update isn't refused, because released programs may rely on it. */
 export function rescheduleWarning(state: State, job: number, jobId: string): string | undefined {
-  if (!supports(state, "families") || restartProblem(state, job, jobId) === undefined) return undefined;
-  return `${jobId} is a workflow that has begun, so a new time adds a second run, which repeats every step with new keys`;
+  if (!supports(state, "families") || !state.jobs.has(job, jobFlags.oneShot)) return undefined;
+  const hasSteps = restartProblem(state, job, jobId) !== undefined || triggerRepeats(state, job) === "steps";
+  if (!hasSteps && !state.ties.has(job, "parent")) return undefined;
+  return `${jobId} has a run already, so a new time adds another, which repeats ${hasSteps ? "every step with new keys" : "its work"}`;
 }
 
 function begunRuns(state: State, job: number): number[] {

@@ -26,6 +26,7 @@ import { endWait, setWaits } from "../apply/waits.ts";
 import { inherit } from "./inheritance.ts";
 import { ancestorsFrom, findChild } from "./relatives.ts";
 import { isAbandoned, mustStartOver, startOverAdvice } from "./resumes.ts";
+import { callsToStartOver } from "./redrives.ts";
 
 type Call = { readonly jobId: string; readonly family: Family; readonly link: ParentLink; readonly deadlineMs: number | undefined };
 /** A call that is blocked waits, and is repeated. A problem fails the run. One that `isResumable` counts as the call's own failure. */
@@ -93,15 +94,17 @@ function obstacleTo(state: State, { family }: Call, { by, denied }: ChildOrder, 
 /** A call that is retried finds its child again, which may be a dead letter or already redriven. */
 function beginChild(state: State, call: Call, spec: JobSpec): Obstacle {
   const { jobId, family, link, deadlineMs } = call;
-  if (findChild(state, link.root, link.name).letter !== undefined) {
-    const reply = redrive(state, jobId, 0, state.appliedIndex, { steps: "resume", isByParent: true });
+  const isNamed = family.named?.includes(link.name) === true;
+  const { letter } = findChild(state, link.root, link.name);
+  if (letter !== undefined) {
+    const retry = isNamed ? callsToStartOver(state, letter) : undefined;
+    const reply = redrive(state, jobId, 0, state.appliedIndex, { steps: "resume", retry, isByParent: true });
     if (reply.kind === "refused") return reply.code === "capacity" ? { blocked: reply.message } : { problem: reply.message };
   }
   const { job } = findChild(state, link.root, link.name);
   if (job !== 0) return void adoptChild(state, state.families.find(family.root) as Family, job, link, deadlineMs);
-  const isNamed = family.named?.includes(link.name) === true;
   if (!isNamed && mustStartOver(state, family, link.name, spec.namespace)) {
-    return { problem: startOverAdvice("this job", [link.name]), isResumable: true };
+    return { problem: startOverAdvice("the run", [link.name]), isResumable: true };
   }
   if (!(isNamed && isAbandoned(state, jobId, spec.namespace)) && isTaken(state, findJob(state, jobId), jobId) !== undefined)
     return { problem: `its child's id is taken; delete the job ${jobId}, and redrive this run` };

@@ -14,6 +14,8 @@ import type { ParentLink } from "../tables/ties.ts";
 import { childId, waitsOf } from "../waits.ts";
 import { omissionIn } from "../warnings.ts";
 import { endTimers, endWait, makeDue } from "../apply/waits.ts";
+import { supports } from "../../base/state-versions.ts";
+import type { OpenWait, StepLog } from "../tables/steplogs.ts";
 
 /** Makes a job the child of this family. */
 export function adoptChild(state: State, family: Family, job: number, parent: ParentLink, deadlineMs?: number): void {
@@ -22,7 +24,7 @@ export function adoptChild(state: State, family: Family, job: number, parent: Pa
 }
 
 /** Called when the child's run has its history record. A dead letter remembers the parent, for its redrive. */
-export function reportChildRun(state: State, job: number): void {
+export function reportChildRun(state: State, job: number, ownRoot = 0): void {
   const { record, idSpace, cold } = state;
   const { sequence, note } = record;
   const status = endings[record.ending] as string;
@@ -31,28 +33,44 @@ export function reportChildRun(state: State, job: number): void {
   const jobId = definitionOf(state, job).jobId;
   const letter = state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, jobId) : undefined;
   if (letter?.sequence === sequence) putDeadLetter(state, jobId, { ...letter, parent: state.ties.of(job).parent }, false);
-  reportChild(state, job, { status, execution_id: executionId(idSpace, sequence), ...own });
+  const below = status === "cancelled" && supports(state, "families") ? state.families.find(ownRoot) : undefined;
+  reportChild(state, job, { status, execution_id: executionId(idSpace, sequence), ...own }, below);
 }
 
-/** Ends the parent's wait. If it isn't waiting, the outcome is kept for a retry of the call, or for its onCancel. */
-export function reportChild(state: State, job: number, { status, ...details }: Omit<CallOutcome, "job_id">): void {
-  const { ties, families, steps } = state;
+/**
+ * Ends the parent's wait. If it isn't waiting, the outcome is kept for a retry of the call, or for its onCancel. The outcome waits for the
+ * family `below`, or the parent could refund while a grandchild still ships (H44).
+ */
+export function reportChild(state: State, job: number, { status, ...details }: Omit<CallOutcome, "job_id">, below?: Family): void {
+  const { ties, families } = state;
   const { root, name } = ties.of(job).parent as ParentLink;
   ties.change(job, { parent: undefined, deadlineMs: undefined });
   const family = families.find(root) as Family;
   const outcome = JSON.stringify({ status, job_id: childId(state, root, name), ...details } satisfies CallOutcome);
-  const log = family.sequence === 0 ? undefined : steps.find(family.sequence);
-  const wait = log && waitsOf(log).find((each) => each.kind === "call" && each.name === name);
-  if (log !== undefined && wait !== undefined) {
-    endTimers(state, log);
-    endWait(state, log, wait, outcome);
-    steps.write(family.sequence, log);
-    makeDue(state, state.live.find(family.sequence));
-  } else if (status === "completed" && (log ?? family.hook) !== undefined) families.addLate(family, name, outcome);
+  const isWanted = status === "completed" && (family.sequence !== 0 || family.hook !== undefined);
+  if (below !== undefined && callWait(state, family, name) !== undefined) families.write({ ...below, report: { name, outcome } });
+  else if (!endCall(state, family, name, outcome) && isWanted) families.addLate(family, name, outcome);
   families.changeMembers(family, (own) => {
     own.children = own.children.filter((each) => each !== job);
     own.doomed &&= own.doomed.filter((each) => each !== job);
   });
+}
+
+function callWait({ steps }: State, { sequence }: Family, name: string): { log: StepLog; wait: OpenWait } | undefined {
+  const log = sequence === 0 ? undefined : steps.find(sequence);
+  const wait = log && waitsOf(log).find((each) => each.kind === "call" && each.name === name);
+  return log && wait && { log, wait };
+}
+
+/** Returns false if the parent isn't waiting for this call. */
+export function endCall(state: State, family: Family, name: string, outcome: string): boolean {
+  const { log, wait } = callWait(state, family, name) ?? {};
+  if (log === undefined || wait === undefined) return false;
+  endTimers(state, log);
+  endWait(state, log, wait, outcome);
+  state.steps.write(family.sequence, log);
+  makeDue(state, state.live.find(family.sequence));
+  return true;
 }
 
 /** Called when a job with a tie leaves the table. */

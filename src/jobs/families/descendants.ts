@@ -11,7 +11,7 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { cancelNamed, namedOf, owe, revise } from "../apply/applychanges.ts";
-import { reportChild } from "./children.ts";
+import { endCall, reportChild } from "./children.ts";
 import { cancelLive, dropVersion } from "../apply/executions.ts";
 import { rearm } from "../apply/holding.ts";
 import { ancestorsFrom } from "./relatives.ts";
@@ -48,6 +48,8 @@ function settleFamily(state: State, family: Family): void {
   for (const root of family.doomed === undefined ? [] : family.branches) families.doom(families.find(root) as Family);
   if (family.sequence !== 0 || hasDescendants(family)) return;
   if (family.hook !== undefined && state.ties.of(family.hook).awaitedRoot === family.root) releaseHook(state, family, family.hook);
+  const above = family.report && families.find(family.parent);
+  if (family.report && above) endCall(state, above, family.report.name, family.report.outcome);
   families.drop(family);
 }
 

@@ -22,6 +22,8 @@ export type Family = {
   /** The calls whose child has lost a dead letter with steps, and those that the last resume named. Since state version 6. */
   dropped?: readonly string[] | undefined;
   named?: readonly string[] | undefined;
+  /** How the workflow was cancelled. Its own parent hears that once the descendants have ended. Since state version 6. */
+  report?: { readonly name: string; readonly outcome: string } | undefined;
   /** The job of the onCancel that waits for the descendants. */
   hook?: number | undefined;
 };

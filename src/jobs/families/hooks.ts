@@ -30,6 +30,9 @@ import { layRow } from "../apply/newjob.ts";
 import { storedValues } from "../waits.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { inherit } from "./inheritance.ts";
+import { supports } from "../../base/state-versions.ts";
+import type { SignalOutcome } from "../../definition/workflows.ts";
+import type { StepLog } from "../tables/steplogs.ts";
 
 export type Hook = { readonly jobId: string; readonly spec: JobSpec };
 
@@ -52,6 +55,7 @@ export function hookOf(state: State, slot: number, ending: number, error: string
     payload: spec.payload,
     inputs: inputsOfRun(spec.inputs, about && decodeAbout(about).inputs) ?? {},
     steps: log ? storedValues(state, log) : [],
+    ...(log?.extras?.mailbox !== undefined && supports(state, "families") && { signals: signalsOf(state, log, log.extras.mailbox) }),
   };
   const own = { schedule: { kind: "at", atMs: state.clockMs }, paused: false, inputs: undefined, keepsResult: undefined } as const;
   const shared = hookClass({ ...needsOf(state, slot), concurrencyKey: spec.class.concurrencyKey }, name);
@@ -59,6 +63,23 @@ export function hookOf(state: State, slot: number, ending: number, error: string
   const failedMs = name === "onFailure" ? spec.keep?.failedMs || state.groups.spaces.get(spec.namespace)?.keep?.failedMs : undefined;
   const keep = failedMs ? { keep: { completedMs: failedMs, failedMs } } : {};
   return { jobId: hookId(definition.jobId, name, sequence), spec: inherit("hook", spec, { ...own, ...keep, class: shared, payload }) };
+}
+
+/** A signal that no wait has taken is named after its topic. It may still be the payment that has to be refunded. */
+function signalsOf({ steps, mailboxes }: State, log: StepLog, key: string): NonNullable<HookPayload["signals"]> {
+  const mailbox = mailboxes.find(key);
+  const taken = steps.stepsOf(log).filter(({ kind, value }) => kind === "signal" && value !== "");
+  return [
+    ...taken.map(({ name, value }) => ({ name, ...(JSON.parse(value) as SignalOutcome) })),
+    ...mailbox.unread.map((signal) => ({ name: signal.topic, topic: signal.topic, value: mailboxes.valueOf(mailbox, signal) })),
+  ];
+}
+
+/** Whether a caller was told that the run is cancelled, and so counts on its onCancel, even if its last attempt fails. */
+export function owesOnCancel(state: State, slot: number): boolean {
+  const { live, jobs } = state;
+  if ((live.abilitiesOf(slot) & abilityBit.onCancel) === 0 || !supports(state, "families")) return false;
+  return live.state[slot] === liveState.cancelling || jobs.has(live.job[slot] as number, jobFlags.deleted);
 }
 
 /** A hook waits where its run did, but doesn't share the limits that may have ended it. A copy's node may be gone for good. */

@@ -28,27 +28,39 @@ export type RedriveJudgment = {
   readonly needsForce: boolean;
   /** The step or call that failed the run, if resuming would only throw its stored error again. */
   readonly finalFailure?: string | undefined;
-  /** Children that would have to start over, and their parent, which is the job or one of its descendants. */
-  readonly lost?: { readonly parentId: string; readonly names: readonly string[] } | undefined;
+  /** The calls that a resume must name, because their child or one of its descendants has lost its dead letter. */
+  readonly lost?: readonly string[];
+  /** Those that fail again unless it names them, because such a job was cancelled. */
+  readonly cancelled?: readonly string[];
+  /** A descendant that has been redriven, and whose work a fresh start would repeat. */
+  readonly redriven?: string | undefined;
 };
 
 type FailedRun = { readonly log: StepLog; readonly stored: readonly LoggedStep[]; readonly retried: readonly LoggedStep[] };
 
 /** Without a choice, it judges a plain resume. */
-export function judgeRedrive(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice = {}): RedriveJudgment {
+export function judgeRedrive(state: State, letter: DeadLetterRow, choice: RedriveChoice = {}): RedriveJudgment {
   const { retry = [], isByParent = false } = choice;
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
   const refusal = isLeftBehind ? "its parent has gone on without it" : ownReason(letter);
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
   const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent));
-  if (letter.steps?.isWorkflow !== true || choice.steps === "fresh") return { reason, needsForce };
+  if (letter.steps?.isWorkflow !== true) return { reason, needsForce };
+  const { lost, cancelled, forced, redriven } = judgeDescendants(state, letter, retry);
+  if (choice.steps === "fresh") return { reason, needsForce, redriven };
   const run = failedRun(state, letter.sequence);
   const final = run.stored.filter((step) => isFailedStep(step) && !run.retried.includes(step));
   const fault = run.retried.length + retry.length === 0 ? final.find(({ name }) => name === letter.steps?.failed) : undefined;
   const sequels = final.flatMap((step) => (step === fault || retry.includes(step.name) ? (sequelOf(run, step) ?? []) : []));
-  const below = judgeDescendants(state, jobId, letter, retry);
-  return { reason: reason ?? sequels[0] ?? below.reason, needsForce, finalFailure: fault?.name, lost: below.lost };
+  const finalFailure = sequels.length > 0 ? fault?.name : undefined;
+  return { reason: reason ?? sequels[0] ?? forced, needsForce, finalFailure, lost, cancelled };
+}
+
+/** What a child has to retry when its parent's resume has named it. */
+export function callsToStartOver(state: State, letter: DeadLetterRow): string[] {
+  const { lost, cancelled } = judgeDescendants(state, letter, []);
+  return [...lost, ...cancelled];
 }
 
 function failedRun({ steps }: State, sequence: number): FailedRun {
@@ -104,30 +116,36 @@ function sequelOf({ log, stored }: FailedRun, failure: LoggedStep): string | und
   return isCancelledCall(failure) ? undefined : `the run went on without ${failure.name}`;
 }
 
-/** Looks at the children that a resume would reach. The search is bounded, and each call checks its own child again. */
-function judgeDescendants(state: State, jobId: string, first: DeadLetterRow, retry: readonly string[]): Partial<RedriveJudgment> {
-  const parents = [{ parentId: jobId, letter: first, named: retry }];
-  let reason: string | undefined;
-  let left: number = limits.stepsMax;
-  for (const { parentId, letter, named } of parents) {
-    const family = left > 0 ? letter.steps && familyOf(state, letter.sequence) : undefined;
-    if (family === undefined) continue;
-    const { log, stored, retried } = failedRun(state, letter.sequence);
-    const calls = new Set([...retried.flatMap(({ kind, name }) => (kind === "call" ? name : [])), ...named]);
-    const { failed } = letter.steps ?? {};
-    if (failed !== undefined && !stored.some(({ name }) => name === failed)) calls.add(failed);
-    left -= stored.length;
-    const names = [...calls].filter((name) => !named.includes(name) && mustStartOver(state, family, name, log.namespace));
-    if (names.length > 0) return { reason, lost: { parentId, names } };
-    for (const name of calls) {
-      const child = findChild(state, family.root, name);
-      if (child.letter === undefined) continue;
-      const own = ownReason(child.letter);
-      reason ??= own && `its descendant ${child.jobId} has to be resumed first, with force: ${own}`;
-      parents.push({ parentId: child.jobId, letter: child.letter, named: [] });
-    }
+type Descendants = { lost: string[]; cancelled: string[]; forced?: string | undefined; redriven?: string | undefined };
+
+/** Looks at the descendants that a resume would reach. The search is bounded, and each call checks its own child again. */
+function judgeDescendants(
+  state: State,
+  letter: DeadLetterRow,
+  named: readonly string[],
+  budget = { steps: 2 * limits.stepsMax },
+): Descendants {
+  const found: Descendants = { lost: [], cancelled: [] };
+  const family = budget.steps > 0 ? letter.steps && familyOf(state, letter.sequence) : undefined;
+  if (family === undefined) return found;
+  const run = failedRun(state, letter.sequence);
+  budget.steps -= 1 + run.stored.length;
+  const calls = new Set([...run.retried.flatMap(({ kind, name }) => (kind === "call" ? name : [])), ...named]);
+  const { failed } = letter.steps ?? {};
+  const fault = run.stored.findLast(({ name }) => name === failed);
+  if (failed !== undefined && fault === undefined) calls.add(failed);
+  if (fault && !calls.has(fault.name) && isCancelledCall(fault) && sequelOf(run, fault) === undefined) found.cancelled.push(fault.name);
+  for (const name of calls) {
+    const child = findChild(state, family.root, name);
+    const below = child.letter && judgeDescendants(state, child.letter, [], budget);
+    const own = child.letter && ownReason(child.letter);
+    found.forced ??= own ? `its descendant ${child.jobId} has to be resumed first, with force: ${own}` : below?.forced;
+    found.redriven ??= child.job !== 0 || family.late.includes(name) ? child.jobId : below?.redriven;
+    if (named.includes(name)) continue;
+    if (below ? below.lost.length > 0 : mustStartOver(state, family, name, run.log.namespace)) found.lost.push(name);
+    else if (below?.cancelled.length) found.cancelled.push(name);
   }
-  return { reason };
+  return found;
 }
 
 /** Refuses a redrive of a workflow that doesn't say how, or that needs a person's judgment. */
@@ -136,9 +154,11 @@ export function workflowRedriveProblem(state: State, jobId: string, letter: Dead
     const message = `${jobId} is a workflow; say whether to resume or to start fresh`;
     return { kind: "refused", code: "conflict", message, field: "steps" };
   }
-  const { reason, needsForce, lost, finalFailure } = judgeRedrive(state, jobId, letter, choice);
+  const { reason, needsForce, lost = [], finalFailure, redriven } = judgeRedrive(state, letter, choice);
   if (reason === undefined || choice.force === true || !(needsForce || choice.isBulk === true)) {
-    return lost && { kind: "refused", code: "conflict", message: startOverAdvice(lost.parentId, lost.names), field: "retry" };
+    if (lost.length > 0) return { kind: "refused", code: "conflict", message: startOverAdvice(jobId, lost), field: "retry" };
+    if (redriven === undefined || choice.force === true || choice.isBulk !== true) return undefined;
+    return { kind: "refused", code: "conflict", message: `${repeatText(redriven)}; resume ${jobId}, or use force`, field: "force" };
   }
   const stored = letter.steps === undefined ? [] : state.steps.stepsOf(required(state.steps.find(letter.sequence)));
   const names = stored.flatMap((step) => (isWork(step.kind) ? `${step.name}${isFailedStep(step) ? " (failed)" : ""}` : []));
@@ -152,6 +172,10 @@ function undoneText(jobId: string, reason: string): string {
   return `${jobId} may have been undone, because ${reason}`;
 }
 
+function repeatText(descendantId: string): string {
+  return `${descendantId} has been redriven, and starting its ancestor over repeats that work`;
+}
+
 function finalText(name: string): string {
   return `Resuming won't run ${name} again, so the handler gets the error that was stored`;
 }
@@ -159,11 +183,12 @@ function finalText(name: string): string {
 /** What somebody who redrives the job should know. Whoever forces it has already checked whether it was undone. */
 export function redriveWarning(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice = {}): string | undefined {
   if (choice.isByParent === true || !supports(state, "families")) return undefined;
-  const { reason, finalFailure, lost } = judgeRedrive(state, jobId, letter, choice);
+  const { reason, finalFailure, lost = [], cancelled = [], redriven } = judgeRedrive(state, letter, choice);
   const sentences = [
     reason && choice.force !== true && undoneText(jobId, reason),
     finalFailure && finalText(finalFailure),
-    lost && `It can't simply resume: ${startOverAdvice(lost.parentId, lost.names)}`,
+    lost.length + cancelled.length > 0 && startOverAdvice(jobId, [...lost, ...cancelled]),
+    redriven && repeatText(redriven),
     outdatedHook(state, jobId, letter),
   ];
   return sentences.filter(Boolean).join(". ") || undefined;

@@ -54,8 +54,7 @@ export function isAbandoned(state: State, jobId: string, namespace: string): boo
 }
 
 export function startOverAdvice(parentId: string, names: readonly string[]): string {
-  const what = "was set aside or deleted, or has expired, and starting it over repeats its work";
-  const children = names.length === 1 ? `the child ${names[0]}` : `each of ${names.length} children`;
   const listed = `${names.slice(0, NAMED_MAX).join(", ")}${names.length > NAMED_MAX ? ", ..." : ""}`;
-  return `${children} ${what}; to do that, resume ${parentId} with retry: ${listed}`;
+  const problem = `${parentId} needs a descendant that was set aside, cancelled or deleted, or has expired`;
+  return `${problem}. Starting that job over repeats its work; to do so, resume with retry: ${listed}`;
 }

@@ -14,6 +14,7 @@ import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
 import { findItem } from "./managedrows.ts";
 import { keptUntil } from "../keep.ts";
+import { reserveResult } from "./item-results.ts";
 
 export type Leaving = {
   /** The job has a dead letter or a live run, so apply may still need its definition. */
@@ -51,14 +52,14 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
     return encodePlaced({ ...facts, keptUntilMs: untilMs, place: segments.add(day, indexEntry(jobId, terms), state) }, encoded);
   }
   const details = sequence === 0 ? undefined : cold.get(coldKeys.about(sequence));
-  if (details !== undefined) cold.del(coldKeys.about(sequence));
+  if (details !== undefined && !reserveResult(state, jobId, sequence, untilMs)) cold.del(coldKeys.about(sequence));
   const own = { jobId, terms: untilMs === undefined ? terms : traitTerms(spec), definition: encoded, details: details ?? NO_BYTES };
   const body = segments.add(day, own, state, untilMs);
   const listed = untilMs === undefined ? body : segments.add(day, indexEntry(jobId, rowTerms(spec)), state);
-  const outline = outlineOf(definition, spec, body, details === undefined ? 0 : sequence);
+  const outline = outlineOf(definition, spec, body, details === undefined ? 0 : sequence, state.version);
   // Spreading `facts` into a larger object would take longer than encoding it.
-  const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, removal } = facts;
-  const row = { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, removal, place: listed, outline };
+  const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, keepsId, removal } = facts;
+  const row = { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, keepsId, removal, place: listed, outline };
   return encodePlaced(row, NO_BYTES);
 }
 
