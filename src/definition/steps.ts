@@ -59,7 +59,7 @@ export type StepsAtStart = {
 /**
  * A request to continue a run later, sent as JSON in the text of a `snoozed` result. If `name` is set, the request is a sleep. Otherwise it
  * is a retry that doesn't count toward the attempt limit, and `reason` explains why it is needed. A workflow sends `seen` instead, and
- * then sleeps until one of its waits ends, unless `forMs` is 0.
+ * then sleeps until one of its waits ends, unless `forMs` is 0. Its `note` says what may be wrong with that.
  */
 export type Snooze = {
   readonly name?: string | undefined;
@@ -67,6 +67,7 @@ export type Snooze = {
   readonly untilMs?: number | undefined;
   readonly reason?: string | undefined;
   readonly seen?: number | undefined;
+  readonly note?: string | undefined;
   readonly ticket?: string | undefined;
   /** As JSON. */
   readonly progress?: string | undefined;

@@ -8,6 +8,10 @@ export type WorkflowWaitKind = (typeof waitKinds)[number];
 
 type OutcomeKind = "step" | "failure" | Exclude<WorkflowWaitKind, "retry">;
 
+export const callKinds = ["step", "sleep", "signal", "call"] as const;
+/** A call that a stop has ended (H45). With `unknown`, it may have taken effect although the log has no outcome for it. */
+export type StoppedCall = { readonly kind: (typeof callKinds)[number]; readonly name: string; readonly unknown?: boolean };
+
 /** What an attempt asks to wait for. A retry's `value` is the last error. `forMs` or `untilMs` is when the wait ends at the latest. */
 export type WaitRequest = {
   readonly kind: WorkflowWaitKind;
@@ -22,6 +26,8 @@ export type WaitRequest = {
   readonly tries?: number | undefined;
   readonly isUnknown?: boolean | undefined;
   readonly topics?: readonly string[] | undefined;
+  /** Makes a sleep a stop, which has no deadline. */
+  readonly stops?: readonly StoppedCall[] | undefined;
   /** Of a call. The member that receives it turns `value`, a job as JSON, into this. */
   readonly child?: ChildOrder | undefined;
 };
@@ -41,10 +47,17 @@ export type CallOutcome = { readonly status: string; readonly job_id: string } &
 };
 
 /** An open wait, as an attempt gets it. `inMs` is the time until its deadline. */
-export type WaitAtStart = Pick<WaitRequest, "kind" | "name" | "tries" | "isUnknown"> & { readonly inMs?: number | undefined };
+export type WaitAtStart = Pick<WaitRequest, "kind" | "name" | "tries" | "isUnknown" | "topics" | "stops"> & {
+  readonly inMs?: number | undefined;
+};
 
-/** `retry` and `timeoutMs` are the job's, which are the defaults of each step. */
-export type WorkflowAtStart = { readonly retry: RetrySpec; readonly timeoutMs: number; readonly waits: readonly WaitAtStart[] };
+/** `retry` and `timeoutMs` are the job's, which are the defaults of each step. With `canStop`, the cluster takes stops and notes. */
+export type WorkflowAtStart = {
+  readonly retry: RetrySpec;
+  readonly timeoutMs: number;
+  readonly waits: readonly WaitAtStart[];
+  readonly canStop?: boolean | undefined;
+};
 
 /**
  * The response to a workflow's write. `outcomes` is the log from position `from` on, without the values that this attempt stored itself.
@@ -58,7 +71,11 @@ export type WorkflowNews = {
 };
 
 /** What every write of a workflow adds: how many outcomes the attempt has, and for how long its steps in flight may still run. */
-export type WorkflowSync = { readonly seen: number; readonly timeoutMs?: number | undefined };
+export type WorkflowSync = {
+  readonly seen: number;
+  readonly timeoutMs?: number | undefined;
+  readonly stopsOnFailure?: boolean | undefined;
+};
 
 export const IO_OUTSIDE_STEPS = "the handler went on after its run was suspended; I/O belongs in steps";
 

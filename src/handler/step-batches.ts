@@ -65,7 +65,8 @@ export class StepBatches<Write extends { readonly step?: StepRecord | undefined 
     let chars = 0;
     for (const each of this.waiting) {
       const { step } = each.write;
-      if (step !== undefined) chars += step.name.length + step.value.length;
+      if (step !== undefined)
+        chars += step.name.length + step.value.length + ("stops" in step ? JSON.stringify(step.stops ?? []).length : 0);
       if (batch.length === limits.takeBatchMax || (batch.length > 0 && chars > BATCH_MAX_CHARS)) break;
       this.waiting.delete(each);
       batch.push(each);

@@ -73,7 +73,7 @@ export abstract class StepRuntime {
   protected readonly stored = new Map<string, NumberedStep>();
   readonly used = new Set<string>();
   protected readonly awaited = new Set<string>();
-  private readonly rejections = new Map<string, { readonly error: unknown }>();
+  protected readonly rejections = new Map<string, { readonly error: unknown }>();
   protected readonly faults = new Map<unknown, Fault>();
   /** Callbacks that resume the steps waiting to be replayed, keyed by each step's position in the stored order. */
   private readonly replays = new Map<number, () => void>();

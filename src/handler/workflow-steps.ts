@@ -8,22 +8,26 @@ import {
   waitLabel,
   type CallOutcome,
   type SignalOutcome,
+  type StoppedCall,
+  type WaitAtStart,
   type WaitRequest,
   type WorkflowAtStart,
   type WorkflowNews,
 } from "../definition/workflows.ts";
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
+import { CallPromise } from "./call-promise.ts";
 import type { WorkflowHost } from "./host.ts";
 import { errorJson } from "./step-errors.ts";
 import { afterFailure, knownOptions, policyOf, type StepPolicy } from "./step-policy.ts";
-import { StepRuntime, ignore, wakeOf, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
+import { StepRuntime, ignore, untilUpgraded, wakeOf, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
 import { StepTry } from "./step-try.ts";
 import { thrownOutcome, thrownText } from "./thrown.ts";
+import { CallHistory } from "./call-history.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
 
 /** `dueAtMs` is on the worker's monotonic clock. */
-type OpenWait = Pick<WaitRequest, "kind" | "name" | "tries" | "isUnknown"> & { readonly dueAtMs: number };
+type OpenWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number };
 type Opening = Omit<WaitRequest, "value" | "durationMs">;
 /** `describe` returns the child as JSON, with the API's fields. It is called only if the run has no such child yet. */
 export type ChildRequest = {
@@ -43,9 +47,15 @@ export class WorkflowSteps extends StepRuntime {
   private readonly job: StepPolicy;
   /** All keyed by label: the open waits, the calls that have no outcome yet, and the values that this attempt has sent. */
   private readonly waits = new Map<string, OpenWait>();
-  private readonly pending = new Map<string, { readonly after: number; readonly resolve: (outcome: NumberedStep) => void }>();
+  private readonly pending = new Map<string, (outcome: NumberedStep) => void>();
   private readonly sent = new Map<string, string>();
-  private readonly tries = new Set<StepTry>();
+  private readonly tries = new Map<string, StepTry>();
+  private readonly calls: CallHistory;
+  private readonly canStop: boolean;
+  private stopsOnFailure = false;
+  private needsUpgrade = false;
+  /** The label of the stop that is under way. Until it returns, every other call is stopped as well. */
+  private stopping: string | undefined;
   private readonly backoffs = new Set<Timer>();
   /** The position after the newest outcome that the handler got before it ended. */
   private given = 0;
@@ -66,15 +76,17 @@ export class WorkflowSteps extends StepRuntime {
   /** Set once the run is suspended on its waits. It lets this attempt fail the run afterward. */
   private ticket: string | undefined;
 
-  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, { retry, timeoutMs, waits }: WorkflowAtStart) {
+  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, { retry, timeoutMs, waits, canStop = false }: WorkflowAtStart) {
     super(options, settle, false);
     this.host = options.host as WorkflowHost;
     this.job = { retry, timeoutMs };
     this.coveredUntilMs = this.nowMs + timeoutMs;
     for (const { inMs = NEVER, ...wait } of waits) this.waits.set(waitLabel(wait), { ...wait, dueAtMs: this.nowMs + inMs });
     this.count += waits.length;
+    this.calls = new CallHistory(this.stored, this.waits);
+    this.canStop = canStop;
     options.signal.addEventListener("abort", () => {
-      for (const each of this.tries) each.abort(options.signal.reason);
+      for (const each of this.tries.values()) each.abort(options.signal.reason);
       this.checkSoon();
     });
   }
@@ -88,11 +100,15 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   /** Calls the user's function. */
-  async run(handler: () => unknown): Promise<unknown> {
+  async run(handler: () => unknown, stopsOnFailure = false): Promise<unknown> {
+    if (stopsOnFailure && !this.canStop) return this.awaitUpgrade();
+    this.stopsOnFailure = stopsOnFailure;
     try {
       return await handler();
     } catch (error) {
       this.hasThrown = true;
+      // The run's earlier writes may come from code without the option.
+      if (stopsOnFailure) this.poll();
       throw error;
     } finally {
       this.reportStray();
@@ -147,7 +163,44 @@ export class WorkflowSteps extends StepRuntime {
     });
   }
 
-  private ask(kind: StoredStep["kind"], name: string, begin: (label: string) => void, read = this.read): Promise<unknown> {
+  stop(name: string): Promise<unknown> {
+    if (!this.canStop) return this.awaitUpgrade();
+    const { calls, pending } = this;
+    const label = stepLabel("sleep", thrownText(name));
+    const open = [...new Set([...pending.keys(), ...this.waits.keys()])].filter((each) => each !== label && !calls.stopped.has(each));
+    // If the stop is already stored, the open waits are later ones, and only changed code has calls that it doesn't list.
+    const isReplayed = this.stored.has(label) || this.waits.has(label);
+    const labels = isReplayed ? open.filter((each) => pending.has(each)) : open;
+    const stops = labels.map((each) => ({ ...calls.toStop(each, this.tries.has(each)), ...(isReplayed && { unknown: true }) }));
+    if (this.stopping === undefined) {
+      this.stopping = label;
+      this.wasQuiet = false;
+      calls.stop(stops);
+      pending.clear();
+    }
+    return this.ask(
+      "sleep",
+      name,
+      () => this.open({ kind: "sleep", name, stops }),
+      () => calls.outcomes(),
+    );
+  }
+
+  private awaitUpgrade(): Promise<never> {
+    this.needsUpgrade = this.isHandedBack = true;
+    this.checkSoon();
+    return new Promise(ignore);
+  }
+
+  protected override watched(label: string, work: () => Promise<unknown>): Promise<unknown> {
+    const promise = new CallPromise((resolve, reject) => void work().then(resolve, reject));
+    void promise.observe(undefined, (error) => this.rejections.set(label, { error }));
+    promise.onAwait = () => this.noteAwaited(label);
+    this.calls.promises.set(label, promise);
+    return promise;
+  }
+
+  private ask(kind: StoppedCall["kind"], name: string, begin: (label: string) => void, read = this.read): Promise<unknown> {
     const label = stepLabel(kind, thrownText(name));
     return this.watched(label, async () => {
       this.noteActivity();
@@ -157,7 +210,10 @@ export class WorkflowSteps extends StepRuntime {
           if (isDropped) this.warning ??= `the handler returned before ${label} began`;
           if (this.isStopped || this.hasEnded) return this.reportStray();
           const stored = this.claim(kind, name, this.waits.has(label));
-          this.pending.set(label, { after: this.given, resolve });
+          this.calls.made.set(label, { kind, name, after: this.given });
+          if (this.calls.stopped.has(label)) return;
+          if ((this.stopping ?? label) !== label) return this.calls.stop([{ kind, name }]);
+          this.pending.set(label, resolve);
           if (stored === undefined) begin(label);
           else this.deliver(label, stored);
         });
@@ -193,12 +249,11 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   private deliver(label: string, outcome: NumberedStep): void {
-    const resolve = this.pending.get(label)?.resolve;
-    if (resolve === undefined) return;
+    const resolve = this.pending.get(label);
+    if (resolve === undefined || label === this.stopping) return;
     this.background(async () => {
       await this.inOrder(outcome);
-      if (this.isStopped) return;
-      this.pending.delete(label);
+      if (this.isStopped || !this.pending.delete(label)) return;
       if (!this.hasEnded) this.given = Math.max(this.given, outcome.position + 1);
       this.wasQuiet ||= this.isQuiet;
       this.isQuiet = this.awaitedWaits().next().done === false;
@@ -211,11 +266,11 @@ export class WorkflowSteps extends StepRuntime {
   private open(request: Opening, describe?: () => Promise<string>): void {
     const { kind, name, forMs = NEVER, untilMs } = request;
     const label = waitLabel(request);
-    if (this.waits.has(label)) return;
+    if (this.waits.has(label)) return this.calls.compareTopics(label, request.topics);
     this.waits.set(label, { kind, name, dueAtMs: this.nowMs + (untilMs === undefined ? forMs : untilMs - this.host.system.wallMs()) });
     this.background(async () => {
       const [value = ""] = await Promise.all([describe?.(), this.hasRoom()]);
-      if (!this.isStopped) await this.sync({ ...request, value, durationMs: 0 });
+      if (!this.isStopped && !this.calls.stopped.has(label)) await this.sync({ ...request, value, durationMs: 0 });
     });
   }
 
@@ -246,15 +301,15 @@ export class WorkflowSteps extends StepRuntime {
   private async tryOnce(name: string, run: StepFunction, policy: StepPolicy): Promise<void> {
     if (this.host.atStart.mustAsk) await this.hasRoom();
     this.isHandedBack ||= this.host.isLeaving();
-    if (this.isStopped || this.isHandedBack) return;
     const label = stepLabel("step", name);
+    if (this.isStopped || this.isHandedBack || this.calls.stopped.has(label)) return;
     const own = new StepTry(this.host, policy.timeoutMs);
-    this.tries.add(own);
+    this.tries.set(label, own);
     this.renewDeadline();
     if (own.timeoutAtMs > this.coveredUntilMs + limits.workflowDeadlineSlackMs / 2) this.poll();
     this.schedulePoll();
     const ending = await own.run(this.keyOf(name), (context) => this.runInside(name, run, context));
-    this.tries.delete(own);
+    this.tries.delete(label);
     this.renewDeadline();
     if ("value" in ending) return this.sync(this.finishedStep(name, ending.value, own.durationMs));
     // The abort may be what made it fail, so the error says nothing about the step.
@@ -265,7 +320,7 @@ export class WorkflowSteps extends StepRuntime {
     const { mask = String, output, deliverOnce } = this.options;
     output.write("log", `warn ${label} failed\n`);
     const { error: text } = thrownOutcome(ending.error, output) as { error: string };
-    if (forMs === undefined || deliverOnce) {
+    if (forMs === undefined || deliverOnce || this.calls.stopped.has(label)) {
       const value = errorJson(ending.error, mask, { count: Math.max(1, tries), isUnknown });
       this.needRoom(name, Buffer.byteLength(value), 0);
       return this.sync({ name, kind: "failure", value, durationMs: own.durationMs });
@@ -279,7 +334,7 @@ export class WorkflowSteps extends StepRuntime {
   /** How long the steps in flight may still take before they time out. */
   private get longestMs(): number {
     let untilMs = 0;
-    for (const { timeoutAtMs } of this.tries) untilMs = Math.max(untilMs, timeoutAtMs);
+    for (const { timeoutAtMs } of this.tries.values()) untilMs = Math.max(untilMs, timeoutAtMs);
     return Math.max(0, Math.ceil(untilMs - this.nowMs));
   }
 
@@ -295,9 +350,10 @@ export class WorkflowSteps extends StepRuntime {
     if (record?.kind === "step" || record?.kind === "failure") this.sent.set(stepLabel("step", record.name), record.value);
     const write = record && {
       ...record,
-      after: this.pending.get(stepLabel(record.kind === "retry" ? "step" : record.kind, record.name))?.after,
+      after: this.calls.made.get(stepLabel(record.kind === "retry" ? "step" : record.kind, record.name))?.after,
     };
-    const verdict = await this.host.store(write, purpose === "room" ? undefined : { seen: this.stored.size, timeoutMs });
+    const sync = { seen: this.stored.size, timeoutMs, ...(this.stopsOnFailure && { stopsOnFailure: true }) };
+    const verdict = await this.host.store(write, purpose === "room" ? undefined : sync);
     if (verdict !== undefined && "code" in verdict) this.refused(verdict);
     if (verdict !== undefined) this.hear(verdict);
     this.schedulePoll();
@@ -372,23 +428,43 @@ export class WorkflowSteps extends StepRuntime {
     if (options.signal.aborted) this.halted ??= { error: options.signal.reason };
     if (this.halted !== undefined) return this.close(this.halted);
     if (this.isCancelled) return this.suspend("the run was cancelled");
+    if (this.needsUpgrade) {
+      this.suspension = untilUpgraded(options.attempt, 0, "stopWork and stopOnFailure");
+      return this.close({ value: undefined });
+    }
     if (ending !== undefined) return this.finish(ending);
     if (this.isHandedBack) return this.suspend("its worker is stopping", 0);
-    const [first] = this.awaitedWaits();
-    if (first === undefined) return;
-    if ((this.isQuiet || this.wasQuiet) && !this.hasIdled) return this.idle();
+    if (this.stopping !== undefined && this.stored.has(this.stopping)) return this.endStop(this.stopping);
+    const waits = [...this.awaitedWaits()];
+    const [first] = waits;
+    if (first === undefined) return this.failIfStuck();
+    const mayBeBusy = this.isQuiet || this.wasQuiet || !waits.some((wait) => this.calls.promises.get(waitLabel(wait))?.hasWaiter);
+    if (mayBeBusy && !this.hasIdled) return this.idle(limits.workflowIdleMs);
     this.ticket = this.host.system.random().toString(36).slice(2);
     this.suspend(`waits for ${waitLabel(first)}`);
   }
 
+  private endStop(label: string): void {
+    this.stopping = undefined;
+    this.given = Math.max(this.given, this.calls.reach);
+    this.deliver(label, this.stored.get(label) as NumberedStep);
+  }
+
+  private failIfStuck(): void {
+    const label = [...this.calls.stopped.keys()].findLast((each) => this.awaited.has(each));
+    if (label === undefined) return;
+    if (!this.hasIdled) return this.idle(limits.workflowStuckMs);
+    this.guarded(() => this.giveUp(`the handler seems to await a stopped call, such as ${label}; await stopWork, and use its outcomes`));
+  }
+
   /** The wait may just have lost a race, while the handler is busy outside a step. */
-  private idle(): void {
+  private idle(forMs: number): void {
     const over = (): void => {
       this.hasIdled = true;
       this.checkSoon();
     };
-    this.idling ??= this.host.simulation?.idle(over) ?? this.host.system.after(limits.workflowIdleMs, over);
-    this.host.renew(this.job.timeoutMs + limits.workflowIdleMs);
+    this.idling ??= this.host.simulation?.idle(over) ?? this.host.system.after(forMs, over);
+    this.host.renew(this.job.timeoutMs + forMs);
     this.schedulePoll();
   }
 
@@ -405,16 +481,16 @@ export class WorkflowSteps extends StepRuntime {
 
   /** An async callback, as in `forEach`, awaits its call although nobody awaits the callback. */
   private leftBehind(): string | undefined {
-    for (const [label, { after }] of this.pending) {
+    for (const label of this.pending.keys()) {
+      const after = this.calls.made.get(label)?.after;
       if (label.startsWith("step")) return `the handler returned before ${label} succeeded`;
       // Without an outcome since the call, the child can't have lost a race.
       if (!this.awaited.has(label) || (label.startsWith("call") && after === this.given)) return `${label} was never awaited`;
     }
-    for (const [label, { kind, value, position }] of this.stored) {
-      const isRead = this.awaited.has(label) && position < this.given;
-      if (kind === "signal" && value !== "" && !isRead) return `${label} arrived, but was never read`;
-    }
-    return undefined;
+    const unread = this.calls.unread(this.awaited, this.given);
+    const advice = "to choose between signals, or a signal and a deadline, use one waitFor with `on` and `timeout`";
+    if (unread?.startsWith("signal")) this.options.output.write("log", `warn ${unread}; ${advice}\n`);
+    return unread;
   }
 
   private suspend(reason: string, forMs?: number): void {
@@ -423,7 +499,10 @@ export class WorkflowSteps extends StepRuntime {
       const problem = `${unasked.length} steps that failed, such as ${unasked[0]?.[0]}, weren't called again`;
       return this.guarded(() => this.giveUp(`${problem}; names must be the same in every attempt`));
     }
-    const snooze = { seen: this.stored.size, forMs, ticket: this.ticket, progress: this.options.lastProgress?.() };
+    const mismatch = this.ticket === undefined ? undefined : this.calls.mismatch();
+    if (mismatch !== undefined) this.options.output.write("log", `warn ${mismatch}\n`);
+    const note = this.canStop ? mismatch?.slice(0, limits.errorTextMaxBytes).toWellFormed() : undefined;
+    const snooze = { seen: this.stored.size, forMs, note, ticket: this.ticket, progress: this.options.lastProgress?.() };
     this.suspension = { ok: false, error: reason, snooze };
     this.close({ value: undefined });
   }

@@ -84,3 +84,13 @@ export type WorkflowWait = {
   /** The topics of a "signal". */
   readonly topics?: readonly string[];
 };
+
+/** How a step, child or wait has ended, as `stopWork` reports it. */
+export type WorkOutcome = {
+  /** "unknown" means that it timed out or lost its worker. Whatever didn't complete may still have done part of its work. */
+  readonly status: "completed" | "failed" | "cancelled" | "unknown";
+  /** What the call returns, if it has completed. */
+  readonly value?: unknown;
+  /** Why it didn't complete, if that is known. */
+  readonly error?: string | undefined;
+};

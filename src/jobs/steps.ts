@@ -80,7 +80,8 @@ export function stepsAtStart(state: State, slot: number): StepsAtStart | undefin
   const all = log === undefined ? [] : state.steps.stepsOf(log);
   const stored = all.slice(0, told).map(({ name, kind, value }) => ({ name, kind, value }));
   const { retry, timeoutMs } = state.classOfLive(slot);
-  const workflow = log && isWorkflow(state, slot) && { retry, timeoutMs, waits: waitsAtStart(state, log) };
+  const features = supports(state, "stoppingWork") && { canStop: true };
+  const workflow = log && isWorkflow(state, slot) && { retry, timeoutMs, waits: waitsAtStart(state, log), ...features };
   return {
     key: executionId(state.idSpace, log?.root ?? (state.live.sequence[slot] as number)),
     stored,
@@ -93,5 +94,6 @@ export function stepsAtStart(state: State, slot: number): StepsAtStart | undefin
 export function stepBytesAtStart(state: State, slot: number): number {
   const log = logOf(state, slot);
   if (log === undefined) return 0;
-  return log.valueBytes + log.pages * limits.stepPageBytes + log.tail.length + waitsOf(log).length * limits.stepNameMaxBytes;
+  const names = waitsOf(log).reduce((sum, { topics, stops }) => sum + 1 + ((topics ?? stops)?.length ?? 0), 0);
+  return log.valueBytes + log.pages * limits.stepPageBytes + log.tail.length + names * limits.stepNameMaxBytes;
 }

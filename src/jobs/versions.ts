@@ -147,6 +147,10 @@ function workflowField(change: Parameters<typeof neededBy>[0]): string | undefin
   return change.kind === "store_steps" && !change.writes.every(isOlder) ? "workflows" : undefined;
 }
 
+function usesStops({ step, stopsOnFailure }: StepWrite): boolean {
+  return stopsOnFailure !== undefined || (step?.kind === "sleep" && step.stops !== undefined);
+}
+
 function settingNeeds({ name, value }: Pick<Extract<Change, { kind: "set" }>, "name" | "value">): Need[] {
   const needs: Need[] = [];
   const quota: StepQuota = value ?? {};
@@ -191,6 +195,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "cancel" && change.finished !== undefined) needs.push({ version: 4, field: "finished" });
   const usesSteps = change.kind === "store_steps" || change.kind === "wake" || (change.kind === "redrive" && change.steps !== undefined);
   if (usesSteps) needs.push({ version: 4, field: "steps" });
+  if (change.kind === "store_steps" && change.writes.some(usesStops)) return { version: introducedIn.stoppingWork, field: "stops" };
   const field = workflowField(change);
   if (field !== undefined) return { version: introducedIn.workflows, field };
   if (change.kind === "operate" && change.force !== undefined) needs.push({ version: introducedIn.families, field: "force" });

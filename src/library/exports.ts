@@ -16,9 +16,11 @@ export type {
   WorkflowStepContext,
   WorkflowStepOptions,
   WorkflowWait,
+  WorkOutcome,
 } from "../handler/workflow-types.ts";
 export type * from "./workflow-types.ts";
 export { defineJob, defineWorkflow } from "./define.ts";
+export { stopWork } from "./stop-work.ts";
 export { toHandlers } from "./handlers.ts";
 export type { AfterJson, JsonSafe, NotJson, StandardSchema } from "../base/json-types.ts";
 export type * from "./connection-types.ts";

@@ -14,6 +14,7 @@ import type { WaitOptions } from "../handler/workflow-types.ts";
 import { childRequest } from "./children.ts";
 import type { CallOptions } from "./workflow-types.ts";
 import { askForWait } from "../handler/stops.ts";
+import { OLD_HOST } from "./stop-work.ts";
 
 type Optional = "namespace" | "labels" | "inputs" | "traceparent" | "upstream" | "checkpoint" | "progress" | "step" | "sleep";
 
@@ -117,12 +118,13 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
   if (isWorkflow !== true) return await options.run?.(verdict.value, context);
   if (host[WORKFLOW] === undefined) return unsupported();
   const runtime = host[WORKFLOW]() as WorkflowSteps | undefined;
+  if (options.stopOnFailure === true && runtime !== undefined && runtime.stop === undefined) throw new Error(OLD_HOST);
   const waits = runtime && {
-    waitFor: (name: string, own: WaitOptions) => runtime.waitFor(name, own),
+    waitFor: Object.defineProperty((name: string, own: WaitOptions) => runtime.waitFor(name, own), WORKFLOW, { value: runtime }),
     call: (name: string, job: JobDefinition, payload: unknown, own?: CallOptions) =>
       runtime.call(name, childRequest(host, job, payload, own)),
   };
-  return await runtime?.run(() => options.run?.(verdict.value, Object.assign(context, waits)));
+  return await runtime?.run(() => options.run?.(verdict.value, Object.assign(context, waits)), options.stopOnFailure);
 }
 
 async function runHook(job: JobDefinition, hook: HookName, host: HostContext, around: AroundHook | undefined): Promise<void> {

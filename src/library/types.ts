@@ -89,6 +89,7 @@ export type JobDefinition<Payload = unknown, Result = unknown> = {
     readonly input?: StandardSchema | undefined;
     readonly unique?: "unfinished" | undefined;
     readonly waitWhenStopped?: boolean | undefined;
+    readonly stopOnFailure?: boolean | undefined;
     run?(payload: unknown, ctx: unknown): unknown;
     onFailure?(payload: unknown, ctx: unknown): unknown;
     onCancel?(payload: unknown, ctx: unknown): unknown;

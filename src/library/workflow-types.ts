@@ -81,6 +81,8 @@ export type WorkflowCalls = SignalSender & {
 /** What `defineWorkflow` takes. `retry` and `timeout` apply to each step. */
 export type WorkflowOptions<Payload, Result> = JobSettings &
   JobHooks<Payload> & {
+    /** If the run fails, cancels its unfinished descendants. `onFailure` then waits until they have ended. */
+    readonly stopOnFailure?: boolean | undefined;
     /** Runs from the top in every attempt. An error that leaves it fails the run, without retries. */
     readonly run?: (payload: Payload, ctx: WorkflowContext) => Result;
   };

@@ -2,7 +2,7 @@
 
 import type { StepRecord, StepsAtStart, StoredStep } from "../definition/steps.ts";
 import type { RetrySpec } from "../definition/spec.ts";
-import type { WorkflowNews, WorkflowSync, WorkflowWaitKind } from "../definition/workflows.ts";
+import type { StoppedCall, WorkflowNews, WorkflowSync, WorkflowWaitKind } from "../definition/workflows.ts";
 
 type Outcome = WorkflowNews["outcomes"][number];
 type SentWait = {
@@ -11,12 +11,19 @@ type SentWait = {
   in_ms?: number | undefined;
   tries?: number | undefined;
   unknown?: boolean | undefined;
+  topics?: readonly string[] | undefined;
+  stops?: readonly StoppedCall[] | undefined;
 };
 type SentRetry = Pick<RetrySpec, "backoff" | "multiplier" | "jitter"> & { max_attempts: number; initial_ms: number; max_ms: number };
 
 type SentStart = {
   readonly steps?: readonly StoredStep[];
-  readonly workflow?: { readonly outcomes: readonly Outcome[]; readonly waits: readonly SentWait[]; readonly retry: SentRetry };
+  readonly workflow?: {
+    readonly outcomes: readonly Outcome[];
+    readonly waits: readonly SentWait[];
+    readonly retry: SentRetry;
+    readonly can_stop?: boolean | undefined;
+  };
   readonly step_key?: string;
   readonly ask_first?: boolean;
 };
@@ -32,17 +39,22 @@ export function sentStart({ key, stored, mustAsk, workflow }: StepsAtStart): Sen
   if (workflow === undefined) return { steps: stored, step_key: key, ask_first: mustAsk };
   const { maxAttempts, initialMs, maxMs, backoff, multiplier, jitter } = workflow.retry;
   const retry = { max_attempts: maxAttempts, initial_ms: initialMs, max_ms: maxMs, backoff, multiplier, jitter };
-  const waits = workflow.waits.map(({ name, kind, inMs, tries, isUnknown }) => ({ name, kind, in_ms: inMs, tries, unknown: isUnknown }));
-  return { workflow: { outcomes: stored, waits, retry }, step_key: key, ask_first: mustAsk };
+  const waits = workflow.waits.map(({ inMs, isUnknown, ...wait }) => ({ ...wait, in_ms: inMs, unknown: isUnknown }));
+  return { workflow: { outcomes: stored, waits, retry, can_stop: workflow.canStop }, step_key: key, ask_first: mustAsk };
 }
 
 export function takenStart(taken: SentStart & { readonly execution_id: string; readonly timeout_ms: number }): StepsAtStart {
   const { execution_id: executionId, step_key: key = executionId, steps = [], ask_first: mustAsk = false, workflow } = taken;
   if (workflow === undefined) return { key, stored: steps, mustAsk };
   const { max_attempts: maxAttempts, initial_ms: initialMs, max_ms: maxMs, ...others } = workflow.retry;
-  const waits = workflow.waits.map(({ name, kind, in_ms: inMs, tries, unknown: isUnknown }) => ({ name, kind, inMs, tries, isUnknown }));
+  const waits = workflow.waits.map(({ in_ms: inMs, unknown: isUnknown, ...wait }) => ({ ...wait, inMs, isUnknown }));
   const retry = { maxAttempts, initialMs, maxMs, ...others };
-  return { key, stored: workflow.outcomes as StoredStep[], mustAsk, workflow: { retry, timeoutMs: taken.timeout_ms, waits } };
+  return {
+    key,
+    stored: workflow.outcomes as StoredStep[],
+    mustAsk,
+    workflow: { retry, timeoutMs: taken.timeout_ms, waits, canStop: workflow.can_stop },
+  };
 }
 
 export function sentStep(token: string, step: StepRecord | undefined, sync: WorkflowSync | undefined): object {
@@ -50,6 +62,7 @@ export function sentStep(token: string, step: StepRecord | undefined, sync: Work
     token,
     seen: sync?.seen,
     timeout_ms: sync?.timeoutMs,
+    stop_on_failure: sync?.stopsOnFailure,
     name: step?.name,
     value: step?.value,
     duration_ms: step?.durationMs,
@@ -68,6 +81,7 @@ export function sentStep(token: string, step: StepRecord | undefined, sync: Work
     tries: step.tries,
     unknown: step.isUnknown,
     topics: step.topics,
+    stops: step.stops,
   };
 }
 

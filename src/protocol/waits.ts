@@ -1,7 +1,8 @@
 // The schema of a workflow's open waits and unread signals, as executions and results show them.
 
 import Type from "typebox";
-import { waitKinds } from "../definition/workflows.ts";
+import { callKinds, waitKinds } from "../definition/workflows.ts";
+import { limits } from "../limits.ts";
 import { count, instant, text } from "./schema-parts.ts";
 
 const wait = Type.Object({
@@ -11,7 +12,7 @@ const wait = Type.Object({
   until: Type.Optional(instant),
   tries: Type.Optional(count),
   topics: Type.Optional(Type.Array(text)),
-  job_id: Type.Optional(Type.String({ description: "The child" })),
+  job_id: Type.Optional(Type.String({ description: "The child. A call without one is a stop, which waits for all descendants" })),
   error: Type.Optional(Type.String({ description: "Why the step's last try failed, or why the child can't be created yet" })),
 });
 
@@ -26,3 +27,12 @@ const signal = Type.Object({
 });
 
 export const unreadSignals = Type.Optional(Type.Array(signal, { description: "Oldest first" }));
+
+const stoppedCall = Type.Object(
+  { kind: Type.Enum([...callKinds]), name: Type.String({ maxLength: limits.stepNameMaxBytes }), unknown: Type.Optional(Type.Boolean()) },
+  { additionalProperties: false },
+);
+
+export const stoppedCalls = Type.Optional(
+  Type.Array(stoppedCall, { maxItems: limits.stepsMax, description: "Makes a `sleep` a stop, which ends these calls. Needs `can_stop`" }),
+);

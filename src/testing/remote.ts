@@ -74,8 +74,8 @@ export class RemoteTest {
 
   private async store(sent: SentStep): Promise<object> {
     if (this.stepHost === undefined) throw invalidOption("steps", "must follow an attempt");
-    const { step, seen, timeoutMs } = stepFrom(sent);
-    return sentVerdict(await this.stepHost.store(step, seen === undefined ? undefined : { seen, timeoutMs }));
+    const { step, seen, timeoutMs, stopsOnFailure } = stepFrom(sent);
+    return sentVerdict(await this.stepHost.store(step, seen === undefined ? undefined : { seen, timeoutMs, stopsOnFailure }));
   }
 
   private async start({ now, types, tags, seed }: RemoteStart): Promise<object> {

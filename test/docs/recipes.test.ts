@@ -53,6 +53,20 @@ test("the saga refunds only once shipping has used its retries, or the order is 
   }
 });
 
+test("the parallel sagas refund only once a shipment that is under way has failed", async () => {
+  for (const [name, last] of [
+    ["purchase", "ship 0"],
+    ["purchase", "refund 0"],
+    ["sale", "ship 0"],
+    ["sale", "refund 0"],
+  ] as const) {
+    await using own: Play = await play({ invoice: down, ship: () => own.pawl.delay("10m").then(() => last === "ship 0" || down()) });
+    await own.pawl.enqueue(own.recipes[name], order);
+    await own.pawl.advance("2h");
+    assert.deepEqual(own.calls, ["charge 0", "notify 0", "pack 0", last]);
+  }
+});
+
 test("an expense is paid only if it is approved in time", async () => {
   await using own = await play();
   const jobs = await Promise.all(["a", "b", "c"].map((id) => own.pawl.enqueue(own.recipes.expense, { id }, { key: id })));

@@ -7,7 +7,9 @@ import { blocksOf, pageAt } from "./pages.ts";
 
 type ById = library.JobDefinition<{ id: string }>;
 
-export type Recipes = Record<"order" | "expense" | "checkout" | "bonus" | "reminders" | "report", ById> & {
+export type Recipes = Record<"order" | "purchase" | "sale" | "expense" | "checkout" | "bonus" | "reminders" | "report", ById> & {
+  readonly parcel: library.JobDefinition<string>;
+  readonly ship: library.JobDefinition<string>;
   readonly album: library.JobDefinition<string[]>;
   readonly approve: (id: string, by: string) => Promise<unknown>;
   readonly onPayment: (event: { id: string; orderId: string }) => Promise<void>;

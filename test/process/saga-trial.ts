@@ -2,19 +2,14 @@
 // minutes, so CI leaves it out.
 
 import assert from "node:assert/strict";
-import { fork, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { join } from "node:path";
 import { test } from "node:test";
-import { ignoreErrors } from "../../src/base/fallbacks.ts";
 import { connect, defineWorkflow } from "../../src/library/index.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
-import { TOKEN, layOut, until } from "../support/processes.ts";
+import { TOKEN, until } from "../support/processes.ts";
 import { SEED } from "../support/seeds.ts";
+import { ORDERS, startSagaCluster, untilIdle } from "./saga-cluster.ts";
 
-const ORDERS = Number(process.env["PAWL_TEST_ORDERS"] ?? 1_000);
 const KILLS = 4;
 const timeout = "10m";
 const order = defineWorkflow<{ id: string }>("order", { retry: { attempts: 10, delay: 100, maxDelay: 1_000 } });
@@ -41,22 +36,7 @@ class SagaShop {
 
 test(`each charged order is shipped or refunded, never both (seed ${SEED})`, async (t) => {
   const shop = new SagaShop();
-  const workers: ChildProcess[] = [];
-  await once(shop.server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => {
-    for (const worker of workers) worker.kill("SIGKILL");
-    shop.server.close().closeAllConnections();
-  });
-  const { nodes, client } = await layOut(t, ["a", "b", "c"]);
-  for (const node of nodes) node.start();
-  for (const node of nodes) await node.ready();
-  const servers = nodes.map(({ api }) => api);
-  const deploy = (at: number): void => {
-    workers[at]?.kill("SIGKILL");
-    const env = { PAWL_SERVER: servers.join(), PAWL_TOKEN: TOKEN, PAWL_WORKER_NAME: `w${at}` };
-    const address = `http://127.0.0.1:${(shop.server.address() as AddressInfo).port}`;
-    workers[at] = fork(join(import.meta.dirname, "saga-worker.ts"), [address], { env, execArgv: [] });
-  };
+  const { servers, deploy, findLeader } = await startSagaCluster(t, shop.server);
   await using pawl = connect({ servers, token: TOKEN, retryFor: timeout });
   const jobs = await Promise.all(Array.from({ length: ORDERS }, (_, id) => pawl.enqueue(order, { id: String(id) }, { key: id })));
 
@@ -72,11 +52,7 @@ test(`each charged order is shipped or refunded, never both (seed ${SEED})`, asy
   for (const at of [0, 1]) deploy(at);
   for (let round = 1; round <= KILLS; round++) {
     await until("the orders reach the milestone", 120_000, () => calls >= milestone);
-    for (const node of nodes) await node.ready();
-    const leader = await until("there is a leader", 30_000, async () => {
-      const status = await client.cluster.status().catch(ignoreErrors("unavailable"));
-      return nodes.find(({ id }) => id === status?.leader_id);
-    });
+    const leader = await findLeader();
     deploy(round % 2);
     gate.resolve();
     [milestone, gate] = [round === KILLS ? Number.POSITIVE_INFINITY : calls + ORDERS / 3, Promise.withResolvers()];
@@ -93,10 +69,7 @@ test(`each charged order is shipped or refunded, never both (seed ${SEED})`, asy
     ),
   );
   await Promise.all(cancellations);
-  await until("all hooks have run", 120_000, async () => {
-    const { waiting, running, retrying, sleeping } = await pawl.jobs().counts();
-    return waiting + running + retrying + sleeping === 0;
-  });
+  await untilIdle(pawl);
   const { charge, ship, refund } = shop.done;
   const counts = Object.entries(Object.groupBy(ends, String)).map(([status, own]) => `${own?.length} ${status}`);
   t.diagnostic(`${counts.join(", ")}; ${charge.size} charged, ${ship.size} shipped, ${refund.size} refunded`);

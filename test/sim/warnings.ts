@@ -38,8 +38,11 @@ export class Warnings {
     if (type === "execution.retrying") demand(lastErrorOf(state, sequence) !== GAVE_UP, "I27", `${sequence} is retried after giving up`);
     if (type === "execution.warned") this.announced = sequence;
     if (type !== "execution.completed" || record === undefined) return;
-    // Invariant I55 checks what a note says about signals. A workflow can also return before the loser of its race has ended.
-    const note = record.note.replace(/(?:; )?(?:\d+ signals? w\w+ never read|(?:signal|the handler returned before step) "race-\d).*/, "");
+    // Invariant I55 checks what a note says about signals. A workflow is also warned about the losers of its races.
+    const note = record.note.replace(
+      /(?:; )?(?:\d+ signals? w\w+ never read|(?:signal|call|(?:the handler returned before )?step) "race-\d).*/,
+      "",
+    );
     const allowed = [...(state.version > 2 ? [warningOf(token)] : []), ...(token < this.sureFromToken ? [""] : [])];
     demand(allowed.includes(note), "I27", `${sequence} completed with token ${token} and the warning "${note}"`);
     demand(

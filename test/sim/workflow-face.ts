@@ -35,12 +35,21 @@ export class WorkflowFace {
       run: async (actions: readonly Action[] | "endless", context) => {
         const attempt = this.attempts.get(context.token) as FlowAttempt;
         await new Performer(context, {
-          work: (name, key, failRate) => (around.guard(() => ledger.called(attempt, name, key)), this.work(context.token, failRate)),
+          work: (name, key, failRate) => {
+            around.guard(() => ledger.called(attempt, name, key));
+            attempt.inFlight++;
+            return this.work(context.token, failRate).finally(() => attempt.inFlight--);
+          },
+          stopped: (name, outcomes) => around.guard(() => ledger.stopped(attempt, name, outcomes)),
           saw: (name, outcome, tries) => around.guard(() => ledger.saw(attempt, name, outcome, tries)),
           chose: (fork, branch) => around.guard(() => ledger.chose(attempt, fork, branch)),
         }).perform(actions);
         return `from ${context.token}`;
       },
+      ...((flows.stopsOnFailure ??= around.world.chance(0.5)) && {
+        stopOnFailure: true,
+        onFailure: (_, { executionId }) => around.guard(() => ledger.failureHookRan(executionId)),
+      }),
       onCancel: (_, { executionId, steps }) => around.guard(() => ledger.hookRan(executionId, steps)),
     });
     const leaf = defineJob(LEAF_TYPE, { run: async (_: "leaf", { token }) => (await this.work(token, 0.3)).trim() });
@@ -52,7 +61,8 @@ export class WorkflowFace {
     for (const [i, token] of tokens.entries()) {
       const sequence = sequences[i] as number;
       const own = detailsOf(details, i, sequence) as StartDetails;
-      const type = own.jobId.includes("~") ? `${FLOW_TYPE}~onCancel` : own.payload === "leaf" ? LEAF_TYPE : FLOW_TYPE;
+      const hook = /~on[A-Za-z]+/.exec(own.jobId)?.[0];
+      const type = hook ? FLOW_TYPE + hook : own.payload === "leaf" ? LEAF_TYPE : FLOW_TYPE;
       if (this.worker.supportsSteps || type === LEAF_TYPE) void this.attempt(type, own, sequence, token);
       else {
         demand(own.steps?.workflow === undefined && !own.steps?.stored.length, "I53", `${own.jobId} went to a worker without workflows`);
@@ -121,7 +131,9 @@ export class WorkflowFace {
 }
 
 function resultOf(outcome: RunOutcome, token: number): Omit<CallResult, "token"> {
-  if (outcome.ok) return { outcome: "completed", result: outcome.result, warning: outcome.warning ?? (warningOf(token) || undefined) };
-  const { snooze, error, isFinal } = outcome;
+  const warning = [warningOf(token), outcome.ok && outcome.warning].filter(Boolean).join("; ") || undefined;
+  if (outcome.ok) return { outcome: "completed", result: outcome.result, warning };
+  const { snooze, error, isFinal, isGivenBack } = outcome;
+  if (isGivenBack) return { outcome: "declined", retryAfterMs: 1_000 };
   return snooze === undefined ? { outcome: "failed", error, isFinal } : { outcome: "snoozed", snooze };
 }

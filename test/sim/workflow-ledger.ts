@@ -5,6 +5,8 @@
 //   I56  A parent sees how its child really ended, no completed child is created again, and no child is orphaned.
 //   I57  Each cancelled run gets its hook, after its descendants have ended, with every value that exists.
 //   I58  A run that suspends with an outcome still to see is due at once.
+//   I80  Once a stop returns, no step is in flight, no descendant is left, and no stopped step begins. Its outcomes never change.
+//   I81  With stopOnFailure, the hook of a failed run starts after its descendants have ended.
 
 import { executionId } from "../../src/base/token.ts";
 import type { StepWrite, StepsAtStart } from "../../src/definition/steps.ts";
@@ -17,7 +19,7 @@ import { logOf } from "../../src/jobs/steps.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { stepCount } from "../../src/jobs/tables/steplogs.ts";
-import { JobFailed, StepError, type ReceivedSignal } from "../../src/library/exports.ts";
+import { JobFailed, StepError, type ReceivedSignal, type WorkOutcome } from "../../src/library/exports.ts";
 import type { StartDetails } from "../../src/worker/startdetails.ts";
 import { liveSlots } from "../jobs/stepplay.ts";
 import { demand } from "./oracle.ts";
@@ -36,9 +38,18 @@ type Run = {
   /** By name: what the log has for a step, and what handlers have seen of anything. */
   readonly stored: Map<string, { readonly token: number; readonly value?: string }>;
   readonly outcomes: Map<string, Outcome>;
+  /** By name: the token of the first attempt that saw a stop return after this call. */
+  readonly stopped: Map<string, number>;
 };
 
-export type FlowAttempt = { readonly run: Run; readonly token: number; position: number; hasHeard: boolean; seen?: number | undefined };
+export type FlowAttempt = {
+  readonly run: Run;
+  readonly token: number;
+  position: number;
+  inFlight: number;
+  hasHeard: boolean;
+  seen?: number | undefined;
+};
 
 const ENDINGS = ["completed", "failed", "cancelled", "unknown"];
 
@@ -46,7 +57,7 @@ export class WorkflowLedger {
   // oxfmt-ignore
   readonly counts = {
     replays: 0, refunds: 0, unknownOutcomes: 0, wonByStep: 0, wonBySleep: 0, wonBySignal: 0, wonByCall: 0,
-    resumed: 0, heardCancellations: 0,
+    resumed: 0, heardCancellations: 0, stops: 0, stoppedChildren: 0, failureHooks: 0,
     completedChildren: 0, failedChildren: 0, cancelledChildren: 0, hooks: 0, hooksAfterChildren: 0, lateResults: 0, missedOutcomes: 0,
   };
   readonly signals: SignalLedger;
@@ -61,6 +72,8 @@ export class WorkflowLedger {
   private readonly deletions = new Map<string, number>();
   /** By execution id: the cancelled runs whose hook hasn't run, and the children that they had left. */
   private readonly owedHooks = new Map<string, { readonly run: Run; readonly children: readonly string[] }>();
+  /** By execution id: the failed runs, and the descendants that they had left. */
+  private readonly failures = new Map<string, { readonly run: Run; readonly children: readonly string[] }>();
 
   constructor(state: State) {
     this.state = state;
@@ -69,7 +82,7 @@ export class WorkflowLedger {
 
   began({ jobId, steps }: StartDetails, sequence: number, token: number): FlowAttempt {
     const run = this.bySequence.get(sequence) ?? this.newRun(steps as StepsAtStart, jobId, sequence);
-    const attempt = { run, token, position: 0, hasHeard: false };
+    const attempt = { run, token, position: 0, inFlight: 0, hasHeard: false };
     this.attempts.set(token, attempt);
     return attempt;
   }
@@ -79,7 +92,17 @@ export class WorkflowLedger {
     const stays = (name: string): boolean => log.some((step) => step.name === name && step.kind === "failure");
     const stored = new Map([...(before?.stored ?? [])].filter(([name, { value }]) => value !== undefined || stays(name)));
     const outcomes = new Map([...(before?.outcomes ?? [])].filter(([name, outcome]) => "value" in outcome || stays(name)));
-    const run = { key, jobId, sequence, order: [], branches: new Map(), calls: before?.calls ?? new Map(), stored, outcomes };
+    const run = {
+      key,
+      jobId,
+      sequence,
+      order: [],
+      branches: new Map(),
+      calls: before?.calls ?? new Map(),
+      stored,
+      outcomes,
+      stopped: new Map(),
+    };
     this.counts.resumed += Number(before !== undefined);
     this.bySequence.set(sequence, run);
     if (sequence > (before?.sequence ?? 0)) this.byKey.set(key, run);
@@ -94,6 +117,7 @@ export class WorkflowLedger {
     const step = `${name} of ${run.jobId}`;
     demand(key === `${run.key}:${name}`, "I54", `${step} has the key ${key}`);
     demand((run.stored.get(name)?.token ?? Number.POSITIVE_INFINITY) > token, "I54", `${step} runs again, although it is stored`);
+    demand((run.stopped.get(name) ?? Number.POSITIVE_INFINITY) > token, "I80", `${step} begins, although it was stopped`);
     demand(!hasHeard, "I54", `${step} begins after its worker has heard of the cancellation`);
     run.calls.set(name, (run.calls.get(name) ?? 0) + 1);
   }
@@ -139,6 +163,33 @@ export class WorkflowLedger {
     run.branches.set(fork, branch);
     const counted = { refund: "refunds", step: "wonByStep", sleep: "wonBySleep", signal: "wonBySignal", call: "wonByCall" } as const;
     if (before === undefined && branch in counted) this.counts[counted[branch as keyof typeof counted]]++;
+  }
+
+  stopped({ run, token, inFlight }: FlowAttempt, name: string, outcomes: Readonly<Record<string, WorkOutcome>>): void {
+    const { live, idSpace } = this.state;
+    const [stop, text, before] = [`${name} of ${run.jobId}`, JSON.stringify(outcomes), run.branches.get(name)];
+    demand(inFlight === 0, "I80", `${stop} returns with a step in flight`);
+    demand((before ?? text) === text, "I80", `${stop} has returned both ${before} and ${text}`);
+    run.branches.set(name, text);
+    // A resumed run may already have children from after this stop.
+    if (before !== undefined || run.key !== executionId(idSpace, run.sequence) || live.token[live.find(run.sequence)] !== token) return;
+    const [left] = this.descendantsOf(run.key);
+    demand(left === undefined, "I80", `${stop} returns before ${left} has ended`);
+    for (const [call, { status }] of Object.entries(outcomes)) {
+      const child = this.ends.get(`${run.key}:${call}`)?.[0];
+      const hasSucceeded = run.stored.get(call)?.value !== undefined || child?.status === "completed";
+      demand(!hasSucceeded || status === "completed", "I80", `${stop} reports ${call} as ${status}, although it succeeded`);
+      if (!run.stopped.has(call)) run.stopped.set(call, token);
+      this.counts.stoppedChildren += Number(child?.status === "cancelled");
+    }
+    this.counts.stops++;
+  }
+
+  failureHookRan(id: string): void {
+    const failure = this.failures.get(id);
+    const left = failure && this.descendantsOf(failure.run.key).find((each) => failure.children.includes(each));
+    demand(left === undefined, "I81", `the hook of ${id} runs before ${left} has ended`);
+    this.counts.failureHooks++;
   }
 
   hookRan(id: string, values: Readonly<Record<string, unknown>>): void {
@@ -226,8 +277,11 @@ export class WorkflowLedger {
     this.signals.ended(jobId, status, record);
     const run = this.bySequence.get(sequence);
     this.counts.heardCancellations += Number(this.attempts.get(token)?.hasHeard === true);
-    if (status !== "cancelled" || run === undefined) return;
-    this.owedHooks.set(executionId(state.idSpace, sequence), { run, children: this.descendantsOf(run.key) });
+    if (status === "completed" || run === undefined) return;
+    (status === "cancelled" ? this.owedHooks : this.failures).set(executionId(state.idSpace, sequence), {
+      run,
+      children: this.descendantsOf(run.key),
+    });
   }
 
   private suspended(sequence: number, token: number): void {

@@ -1,6 +1,6 @@
 // Random workflows for the simulator: how they are drawn, and the handler that performs them with the real library.
 
-import type { JobDefinition, WorkflowContext } from "../../src/library/index.ts";
+import { stopWork, type JobDefinition, type WorkflowContext, type WorkOutcome } from "../../src/library/exports.ts";
 import type { World } from "./world.ts";
 
 export const FLOW_TYPE = "flow";
@@ -10,7 +10,21 @@ export const TOPIC = "go";
 export const FOREVER_MS = 300 * 86_400_000;
 const DEPTH_MAX = 2;
 
-const kinds = ["step", "parallel", "caught", "timeout", "uncaught", "race", "race", "wait", "wait", "call", "call", "deadline"] as const;
+const kinds = [
+  "step",
+  "parallel",
+  "caught",
+  "timeout",
+  "uncaught",
+  "race",
+  "race",
+  "race",
+  "wait",
+  "wait",
+  "call",
+  "call",
+  "deadline",
+] as const;
 const racers = ["step", "sleep", "signal", "call"] as const;
 
 /** A child is a plain job, or has actions of its own. Only a cancellation ends one that is "endless". */
@@ -33,6 +47,7 @@ export type Witness = {
   /** `tries` is how many the step may use. */
   saw(name: string, outcome: { readonly value: unknown } | { readonly error: unknown }, tries?: number): void;
   chose(fork: string, branch: string): void;
+  stopped(name: string, outcomes: Readonly<Record<string, WorkOutcome>>): void;
 };
 
 const flow = { type: FLOW_TYPE, options: {} } as JobDefinition<readonly Action[] | "endless">;
@@ -84,7 +99,9 @@ export class Performer {
     };
     // The step or the sleep always takes part, so every race ends.
     const own = racers.filter((racer) => racer !== without).map((racer) => begin[racer]().then(() => racer));
-    await this.branch(name, await Promise.race(own));
+    const winner = await Promise.race(own);
+    if (ms % 2 === 0) this.witness.stopped(`${name}-stop`, await stopWork(this.context, `${name}-stop`));
+    await this.branch(name, winner);
   }
 
   private branch(fork: string, branch: string): Promise<unknown> {

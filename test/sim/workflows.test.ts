@@ -1,4 +1,4 @@
-// Simulates workflows with races, signals, children and cancellations, under random faults (I53 to I58 in workflow-ledger.ts).
+// Simulates workflows with races, signals, children and cancellations, under random faults (see workflow-ledger.ts).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +6,19 @@ import { seeds } from "../support/seeds.ts";
 import { Simulation } from "./run.ts";
 
 /** A short run must have only these cases, since many seeds lack one of the others. */
-const COMMON = ["replays", "refunds", "wonByStep", "wonBySleep", "completedChildren", "hooks", "missedOutcomes", "early", "reported"];
+const COMMON = [
+  "replays",
+  "refunds",
+  "wonByStep",
+  "wonBySleep",
+  "completedChildren",
+  "hooks",
+  "missedOutcomes",
+  "early",
+  "reported",
+  "stops",
+  "stoppedChildren",
+];
 
 test("H39 to H41: no run takes both branches, no signal is lost, no child is orphaned, and each cancellation gets its hook", async (t) => {
   const sums = new Map<string, number>();

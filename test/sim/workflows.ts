@@ -34,6 +34,8 @@ export class Workflows {
   readonly ledger: WorkflowLedger;
   readonly counts = { signalledDeadLetters: 0, blockedCalls: 0 };
   isCalm = false;
+  /** Drawn by the first worker. */
+  stopsOnFailure: boolean | undefined;
   private stormEndMs = 0;
   private readonly reference: Reference;
   private readonly jobIds: string[] = [];

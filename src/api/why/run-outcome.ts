@@ -89,9 +89,10 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
   }
 }
 
-function explainWorkflow({ clock, nowMs }: Facts, { executionId, waits, nextAttemptAtMs }: ExecutionView): Explanation | undefined {
+function explainWorkflow({ clock, nowMs }: Facts, run: ExecutionView): Explanation | undefined {
+  const { executionId, waits, nextAttemptAtMs } = run;
   if (waits === undefined || (nextAttemptAtMs !== undefined && nextAttemptAtMs <= nowMs)) return undefined;
-  return { code: "sleeping", ...explainWaits(executionId, waits, (atMs) => clock.seenFrom(nowMs, atMs)) };
+  return { code: "sleeping", ...explainWaits(executionId, run, (atMs) => clock.seenFrom(nowMs, atMs)) };
 }
 
 function explainSleep(facts: Facts, { sleep, executionId: id, waitingFor, nextAttemptAtMs = facts.nowMs }: ExecutionView): Explanation {

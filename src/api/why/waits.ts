@@ -1,14 +1,17 @@
 // Explains what a suspended workflow waits for.
 
 import { typeable } from "../../base/values.ts";
-import type { WaitView } from "../../jobs/views/attemptviews.ts";
+import type { WaitingView, WaitView } from "../../jobs/views/attemptviews.ts";
 
 const SHOWN_MAX = 3;
 
-export function explainWaits(id: string, waits: readonly WaitView[], time: (atMs: number) => string): { text: string; next: string } {
+export function explainWaits(id: string, run: WaitingView, time: (atMs: number) => string): { text: string; next: string } {
+  const { waits = [], waitNote, unheardTopics } = run;
   const sentences = waits.slice(0, SHOWN_MAX).map((wait) => sentenceOf(wait, time));
-  const more = waits.length > SHOWN_MAX ? " It has more waits." : "";
-  return { text: sentences.join(" ") + more, next: [`\`pawl execution get ${id}\` shows its steps`, ...actionsOf(id, waits)].join("; ") };
+  if (waits.length > SHOWN_MAX) sentences.push("It has more waits.");
+  if (unheardTopics) sentences.push(`It has unread signals that no open wait listens for: ${unheardTopics.join(", ")}.`);
+  if (waitNote) sentences.push(`Its worker reported that ${waitNote}.`);
+  return { text: sentences.join(" "), next: [`\`pawl execution get ${id}\` shows its steps`, ...actionsOf(id, waits)].join("; ") };
 }
 
 function sentenceOf(wait: WaitView, time: (atMs: number) => string): string {
@@ -16,6 +19,7 @@ function sentenceOf(wait: WaitView, time: (atMs: number) => string): string {
   if (kind === "sleep") return `It is sleeping in ${name} until ${time(untilMs)}.`;
   if (kind === "signal") return `It is waiting for the signal ${topics.join(" or ")} until ${time(untilMs)}.`;
   if (blocked !== undefined) return `Its call ${name} has no child yet, and is repeated at ${time(untilMs)}: ${blocked}.`;
+  if (kind === "call" && jobId === undefined) return `It has stopped its work in ${name}, and is waiting for its descendants to end.`;
   if (kind === "call")
     return `It is waiting for its child ${jobId}${deadlineMs === undefined ? "" : `, whose deadline is ${time(deadlineMs)}`}.`;
   const failed = tries === 0 ? "asked for a retry" : `has failed ${tries === 1 ? "once" : `${tries} times`}`;
@@ -29,7 +33,7 @@ function actionsOf(id: string, waits: readonly WaitView[]): string[] {
   const named = (signal ?? call) === undefined ? "" : ` --wait ${typeable([sleep?.name ?? ""])}`;
   return [
     ...(signal ? [`\`pawl execution signal ${id} ${typeable(signal.topics?.slice(0, 1) ?? [])}\` sends the signal`] : []),
-    ...(call && call.blocked === undefined ? [`\`pawl job why ${call.jobId}\` explains the child`] : []),
+    ...(call?.jobId && call.blocked === undefined ? [`\`pawl job why ${call.jobId}\` explains the child`] : []),
     ...(sleep ? [`\`${wake}${named}\` ends ${sleep.name} now`] : []),
   ];
 }

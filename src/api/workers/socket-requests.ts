@@ -14,6 +14,7 @@ import type { ResultBatch } from "../../worker/types.ts";
 import { closed, name, number, parser, texts } from "./hello.ts";
 import { validReport } from "./reports.ts";
 import { withChild } from "./children.ts";
+import { stoppedCalls } from "../../protocol/waits.ts";
 
 /** The token of the worker's attempt at an execution, given by its id or sequence number. It may report on no other attempt. */
 type TokenOf = (execution: string | number) => number | undefined;
@@ -35,10 +36,12 @@ const wait = {
   tries: count,
   isUnknown: Type.Optional(Type.Boolean()),
   topics: Type.Optional(Type.Array(text)),
+  stops: stoppedCalls,
 };
+const sync = { seen: count, timeoutMs: count, stopsOnFailure: Type.Optional(Type.Boolean()) };
 const kind = Type.Enum(["step", "failure", "fault", "stray", ...waitKinds]);
 const step = Type.Object({ name: text, kind, value: text, durationMs: number, warning, after: count, ...wait }, closed);
-const stepWrite = Type.Object({ sequence: number, token: number, step: Type.Optional(step), seen: count, timeoutMs: count }, closed);
+const stepWrite = Type.Object({ sequence: number, token: number, step: Type.Optional(step), ...sync }, closed);
 const pod = Type.Optional(Type.Object({ namespace: name, name, uid: name }, closed));
 const waiting = Type.String({ maxLength: limits.errorTextMaxBytes });
 const podWrite = Type.Object({ sequence: number, token: number, adoptions: number, serial: number, pod, waiting }, closed);

@@ -9,6 +9,7 @@ import { limits } from "../../limits.ts";
 import { callOutcomes } from "../../worker/remote/calls.ts";
 import { input, text } from "../../protocol/schema-parts.ts";
 import { OFFERED_TYPE } from "../../base/abilities.ts";
+import { stoppedCalls } from "../../protocol/waits.ts";
 
 const optional = Type.Optional;
 const token = Type.String({ pattern: "^[0-9]{1,18}$", description: "A fencing token, as a decimal string" });
@@ -41,6 +42,7 @@ const result = input({
   until: optional(Type.String({ description: "With `snoozed`, the time to wake, instead of `retry_after`" })),
   seen,
   ticket: optional(Type.String({ maxLength: 64, description: "With `seen`, a random text that lets you report a `stray` later" })),
+  note: optional(Type.String({ description: "With `seen`, what may be wrong with the wait. Needs `can_stop`" })),
   progress: optional(Type.Unknown({ description: "With `seen`, what callers see while the run waits" })),
   duration_ms: optional(Type.Number({ minimum: 0 })),
   ...progress,
@@ -62,6 +64,8 @@ const step = input({
   tries: optional(Type.Integer({ minimum: 0, maximum: 2 ** 31, description: "With `retry`, how often the step has failed" })),
   topics: optional(Type.Array(Type.String(), { description: "With `signal`, what it listens on. Default: its name" })),
   unknown: optional(Type.Boolean({ description: "With `retry`, whether a failed try may have taken effect" })),
+  stops: stoppedCalls,
+  stop_on_failure: optional(Type.Boolean({ description: "With `seen`, a failure cancels the run's descendants. Needs `can_stop`" })),
 });
 
 export const takeRequest = input({
@@ -110,7 +114,9 @@ const workflow = Type.Object({
   outcomes,
   waits: Type.Array(Type.Object({
     name: text, kind: Type.Enum(waitKinds), in_ms: optional(integer), tries: optional(integer), unknown: flag,
+    topics: optional(Type.Array(text)), stops: stoppedCalls,
   })),
+  can_stop: flag,
   retry: Type.Object({
     max_attempts: integer, backoff: Type.Enum(["exponential", "fixed"]), initial_ms: integer, max_ms: integer, multiplier: Type.Number(),
     jitter: Type.Number(),

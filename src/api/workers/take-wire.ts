@@ -79,12 +79,12 @@ export function stepFrom(sent: NonNullable<TakeBody["steps"]>[number]): CallStep
   // The duration may be out of range if the worker's clock jumped. Clamp it instead of rejecting the step, because the duration is used
   // only to draw the timeline.
   const durationMs = Math.round(Math.min(Math.max(0, sentMs), limits.sleepMaxMs));
-  const { seen, timeout_ms: timeoutMs, for_ms: forMs, until_ms: untilMs, tries, unknown: isUnknown, topics } = sent;
-  const sync = seen !== undefined && { seen, timeoutMs };
+  const { seen, timeout_ms: timeoutMs, for_ms: forMs, until_ms: untilMs, tries, unknown: isUnknown, topics, stops } = sent;
+  const sync = seen !== undefined && { seen, timeoutMs, ...(sent.stop_on_failure === true && { stopsOnFailure: true }) };
   if (name === undefined) return { token: counterOf(token), step: undefined, ...sync };
   const own = { name, kind, value, durationMs, ...(sync && { after: sent.after }) };
   const isWait = waitKinds.some((each) => each === kind);
-  const step = { ...own, ...(isWait ? { forMs, untilMs, tries, isUnknown, topics } : warning && { warning }) } as StepRecord;
+  const step = { ...own, ...(isWait ? { forMs, untilMs, tries, isUnknown, topics, stops } : warning && { warning }) } as StepRecord;
   return { token: counterOf(token), step, ...sync };
 }
 
@@ -150,8 +150,8 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
   const [token, durationMs] = [counterOf(sent.token), sent.duration_ms && Math.round(sent.duration_ms)];
   const { result, omission, warning, error, refusal } = validReport(sent);
   if (outcome === "snoozed" && sent.seen !== undefined) {
-    const [{ seen, ticket }, { progress }] = [sent, validReport({ progress: sent.progress })];
-    return { token, outcome, durationMs, snooze: { seen, ticket, progress, forMs: after === undefined ? undefined : 0 } };
+    const [{ seen, ticket }, { progress, warning: note }] = [sent, validReport({ progress: sent.progress, warning: sent.note })];
+    return { token, outcome, durationMs, snooze: { seen, ticket, progress, note, forMs: after === undefined ? undefined : 0 } };
   }
   if (outcome === "snoozed") {
     // Job code chooses the name and the time, so a bad one fails only this run.

@@ -48,6 +48,7 @@ export function Waits({ run: { waits = [] } }: { readonly run: Execution }) {
 function subjectOf({ kind, topics, job_id: child, tries = 0, error }: Wait) {
   if (kind === "retry") return `${tries > 0 ? `after ${count(tries, "failure")}` : "asked for a retry"}: ${error}`;
   if (error !== undefined) return `has no child yet: ${error}`;
+  if (child === undefined && kind === "call") return "for its descendants to stop";
   if (child === undefined) return topics && `for the signal ${topics.join(" or ")}`;
   return (
     <>

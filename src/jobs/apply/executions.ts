@@ -56,7 +56,7 @@ import { hasRunRoom } from "../run-room.ts";
 import { declaredAbilities } from "../abilities.ts";
 import { addHook, hookOf, owesOnCancel, unblock } from "../families/hooks.ts";
 import { countIn, event } from "./run-events.ts";
-import { holdHook, reportChildRun, untie } from "../families/children.ts";
+import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -260,7 +260,7 @@ export function endExecution(
   if (isSuperseded) [how, note] = [ending.cancelled, `replaced; ${note}`];
   if (isFailure(how) && owesOnCancel(state, slot)) [how, note] = [ending.cancelled, `cancelled; ${note}`];
   if (live.kindOf(slot) !== runKind.plain && !isFailure(how)) note = finalNote(state, slot, note, how === ending.completed);
-  const [hook, root] = [hookOf(state, slot, how, note), logOf(state, slot)?.root];
+  const [hook, log] = [hookOf(state, slot, how, note), logOf(state, slot)];
   startInterval(state, job, 1);
   const isFinishing = jobId !== "" && mayFinish(state, job, jobId);
   const leaving = isFinishing ? undefined : leavingWith(state, job, 1);
@@ -289,7 +289,7 @@ export function endExecution(
   if (!isSuperseded || isOver(state, job)) noteExecution(state, job, leaving);
   const hasDetails = state.links.keptOf === sequence || live.kindOf(slot) !== runKind.plain;
   if (live.kindOf(slot) !== runKind.plain) closeLog(state, slot);
-  if (!isSuperseded && state.ties.has(job, "parent") && record.origin !== origin.trigger) reportChildRun(state, job, root);
+  if (!isSuperseded && state.ties.has(job, "parent") && record.origin !== origin.trigger) reportChildRun(state, job, log?.root);
   if (isWarned(how, note !== "")) event(state, eventCode["execution.warned"], slot, record.node);
   event(state, endingEvent[how] as number, slot, record.node);
   // Only an attempt before the one that runs now, or one that is to be tried again, has left a note.
@@ -298,7 +298,7 @@ export function endExecution(
   detach(state, slot, node);
   freeSlot(state, slot, job);
   const hookSlot = hook && addExecution(state, addHook(state, hook), state.clockMs, origin.scheduled);
-  if (hookSlot && root) holdHook(state, root, live.job[hookSlot] as number);
+  if (log?.extras?.hasFamily) awaitDescendants(state, log, hookSlot && live.job[hookSlot]);
   if (isFinishing) return finish(state, job);
   if (leaving && jobs.has(job, jobFlags.followed) && supports(state, "groupActions")) {
     leaveGroup(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), ...unnumbered });

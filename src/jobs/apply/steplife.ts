@@ -27,6 +27,7 @@ import { unreadNote, unreadTopics } from "./mail.ts";
 import { familyOf } from "../families/relatives.ts";
 import { mustStartOver, retriedOnResume } from "../families/resumes.ts";
 import { supports } from "../../base/state-versions.ts";
+import { stopsCausedBy } from "../families/stops.ts";
 
 const NAMED_MAX = 10;
 
@@ -172,14 +173,17 @@ export function resumeLog(state: State, slot: number, failed: number, log: StepL
 
 function forget(state: State, log: StepLog, stored: readonly LoggedStep[], failures: ReadonlySet<LoggedStep>): void {
   if (failures.size === 0) return;
-  const gaps = stored.flatMap((step, at) => (failures.has(step) ? at : []));
+  const forgotten = new Set([...failures, ...stopsCausedBy(log, stored, failures)]);
+  const gaps = stored.flatMap((step, at) => (forgotten.has(step) ? at : []));
   const moved = (position: number): number => position - gaps.filter((at) => at < position).length;
-  const kept = stored.filter((step) => !failures.has(step)).map((step) => ({ ...step, after: step.after && moved(step.after) }));
+  const kept = stored.filter((step) => !forgotten.has(step)).map((step) => ({ ...step, after: step.after && moved(step.after) }));
   state.steps.rewrite(log, kept);
   if (log.extras?.isWorkflow !== true) return;
-  const received = kept.filter(({ kind }) => kind === "signal" || kind === "call");
+  const received = kept.filter(({ kind }) => kind !== "step" && kind !== "failure");
   log.extras.told = moved(log.extras.told ?? stored.length);
   log.extras.receivedBytes = received.reduce((sum, { value }) => sum + utf8Length(value), 0);
-  const waits = waitsOf(log).map((wait) => ({ ...wait, after: moved(wait.after) }));
+  const waits = waitsOf(log)
+    .filter((wait) => !forgotten.has(wait))
+    .map((wait) => ({ ...wait, after: moved(wait.after) }));
   setWaits(log, waits);
 }

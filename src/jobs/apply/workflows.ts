@@ -20,6 +20,8 @@ import { WORKFLOW_EXTRA_MS, changeKind, openLog } from "./steplife.ts";
 import { endTimers, setWaits } from "./waits.ts";
 import { openCall } from "../families/calls.ts";
 import { readEarlySignal, topicProblem } from "./mail.ts";
+import { supports } from "../../base/state-versions.ts";
+import { openStop, stoppedByAttempt } from "../families/stops.ts";
 
 /** Applies a running attempt's writes, in order. The first that is refused fails the run. News can have about `bytesMax` of values. */
 export function storeForWorkflow(
@@ -32,6 +34,7 @@ export function storeForWorkflow(
   const log = openLog(state, slot);
   const isCancelled = isUnwanted(state, slot);
   endTimers(state, log);
+  if (supports(state, "stoppingWork") && writes.some((write) => write.stopsOnFailure)) log.extras = { ...log.extras, stopsOnFailure: true };
   for (const [from, { step }] of writes.entries()) {
     const problem = step && record(state, slot, log, step, isCancelled);
     if (problem === undefined) continue;
@@ -87,6 +90,7 @@ function record(state: State, slot: number, log: StepLog, step: StepRecord, isCa
     return addStep(state, slot, log, { name, kind, value, ...times, endAtMs: clockMs });
   }
   if (isCancelled || state.steps.has(log, { name: step.name, kind: step.kind === "retry" ? "step" : step.kind })) return undefined;
+  if (stoppedByAttempt(state, slot, log).includes(label)) return undefined;
   return open === undefined || step.kind === "retry" || open.blocked !== undefined
     ? openWait(state, slot, log, step, { ...times, open })
     : undefined;
@@ -104,7 +108,8 @@ function openWait(state: State, slot: number, log: StepLog, request: WaitRequest
   const others = without(log, open);
   const tooMany = stepSizeProblem(name, 0, stepCount(log) + others.length, 0);
   if (tooMany !== undefined) return { code: "too_large", message: tooMany };
-  const isEndless = kind === "call" && (request.forMs ?? request.untilMs) === undefined;
+  const stops = kind === "sleep" && supports(state, "stoppingWork") ? request.stops : undefined;
+  const isEndless = stops !== undefined || (kind === "call" && (request.forMs ?? request.untilMs) === undefined);
   const untilMs = Math.ceil(Math.max(clockMs, request.untilMs ?? clockMs + forMs));
   if (!isEndless && !(untilMs - clockMs <= limits.sleepMaxMs))
     return { code: "invalid", message: `${waitLabel(request)} must end within a year` };
@@ -113,7 +118,9 @@ function openWait(state: State, slot: number, log: StepLog, request: WaitRequest
   const problem =
     kind === "call"
       ? openCall(state, slot, log, { ...own, ...deadline }, request.child)
-      : addWait(state, slot, log, request, { ...own, untilMs });
+      : stops
+        ? openStop(state, slot, log, own, stops)
+        : addWait(state, slot, log, request, { ...own, untilMs });
   if (problem !== undefined) return { code: "invalid", message: `${waitLabel(request)}: ${problem}` };
   changeKind(state, slot, runKind.durable, log);
   endTimers(state, log);
@@ -147,7 +154,7 @@ function noteFault({ live, steps }: State, slot: number, log: StepLog, name: str
 }
 
 /** The run sleeps until its earliest deadline. It is due at once if the log has more than the attempt has seen, so no wake-up is lost. */
-export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticket, progress }: Snooze): void {
+export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticket, progress, note }: Snooze): void {
   const { live, clockMs, cold } = state;
   if (isUnwanted(state, slot)) return endRun(state, slot, ending.cancelled, "cancelled between two steps");
   if (!countSnooze(state, slot)) return;
@@ -156,6 +163,7 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   endTimers(state, log);
   const isJson = orElse(() => JSON.parse(textWithin(progress, limits.progressMaxBytes) ?? "") !== undefined, false);
   log.extras = { ...log.extras, ticket: textWithin(ticket, limits.stepNameMaxBytes), ...(isJson && { progress }) };
+  if (supports(state, "stoppingWork")) log.extras = { ...log.extras, note: textWithin(note, limits.errorTextMaxBytes), stopped: undefined };
   state.steps.write(sequence, log);
   const pending = pendingWaits(state, slot, log);
   const timed = byDeadline(pending);

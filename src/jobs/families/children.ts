@@ -16,6 +16,7 @@ import { omissionIn } from "../warnings.ts";
 import { endTimers, endWait, makeDue } from "../apply/waits.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { OpenWait, StepLog } from "../tables/steplogs.ts";
+import { endStopIfQuiet, stopDescendants } from "./stops.ts";
 
 /** Makes a job the child of this family. */
 export function adoptChild(state: State, family: Family, job: number, parent: ParentLink, deadlineMs?: number): void {
@@ -50,6 +51,7 @@ export function reportChild(state: State, job: number, { status, ...details }: O
   const isWanted = status === "completed" && (family.sequence !== 0 || family.hook !== undefined);
   if (below !== undefined && callWait(state, family, name) !== undefined) families.write({ ...below, report: { name, outcome } });
   else if (!endCall(state, family, name, outcome) && isWanted) families.addLate(family, name, outcome);
+  if (status === "completed" && family.stopping?.hooks.length) families.addLate(family, name, outcome);
   families.changeMembers(family, (own) => {
     own.children = own.children.filter((each) => each !== job);
     own.doomed &&= own.doomed.filter((each) => each !== job);
@@ -68,6 +70,7 @@ export function endCall(state: State, family: Family, name: string, outcome: str
   if (log === undefined || wait === undefined) return false;
   endTimers(state, log);
   endWait(state, log, wait, outcome);
+  endStopIfQuiet(state, log);
   state.steps.write(family.sequence, log);
   makeDue(state, state.live.find(family.sequence));
   return true;
@@ -84,10 +87,12 @@ export function untie(state: State, job: number): void {
   if (ties.has(job)) ties.change(job, { mailbox: undefined, awaitedRoot: undefined });
 }
 
-/** Keeps a cancelled workflow's hook from starting until its descendants have ended. */
-export function holdHook({ families, ties }: State, root: number, hook: number): void {
+/** Called when a workflow has ended. If its descendants are cancelled with it, its hook starts only once they have ended. */
+export function awaitDescendants(state: State, { root, extras }: StepLog, hook: number | undefined): void {
+  const { families, ties } = state;
+  if (extras?.stopsOnFailure === true) stopDescendants(state, root, hook);
   const family = families.find(root);
-  if (family?.sequence !== 0 || !hasDescendants(family)) return;
+  if (hook === undefined || family?.sequence !== 0 || !hasDescendants(family)) return;
   families.write({ ...family, hook });
   ties.change(hook, { awaitedRoot: root });
 }

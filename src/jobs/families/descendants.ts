@@ -15,6 +15,7 @@ import { endCall, reportChild } from "./children.ts";
 import { cancelLive, dropVersion } from "../apply/executions.ts";
 import { rearm } from "../apply/holding.ts";
 import { ancestorsFrom } from "./relatives.ts";
+import { finishStopping } from "./stops.ts";
 
 /** What the leader has found: children past their deadline, and the roots of unattended families. */
 export type Tending = { readonly jobs: readonly number[]; readonly roots: readonly number[] };
@@ -46,8 +47,12 @@ function settleFamily(state: State, family: Family): void {
   families.setUnattended(family.root, false);
   families.write({ ...family, doomed: undefined });
   for (const root of family.doomed === undefined ? [] : family.branches) families.doom(families.find(root) as Family);
-  if (family.sequence !== 0 || hasDescendants(family)) return;
-  if (family.hook !== undefined && state.ties.of(family.hook).awaitedRoot === family.root) releaseHook(state, family, family.hook);
+  if (hasDescendants(family)) return;
+  for (const hook of [...(family.stopping?.hooks ?? []), family.hook]) {
+    if (hook !== undefined && state.ties.of(hook).awaitedRoot === family.root) releaseHook(state, family, hook);
+  }
+  if (family.stopping !== undefined) finishStopping(state, family);
+  if (family.sequence !== 0) return;
   const above = family.report && families.find(family.parent);
   if (family.report && above) endCall(state, above, family.report.name, family.report.outcome);
   families.drop(family);
@@ -86,12 +91,12 @@ function cancelChild(state: State, job: number): void {
   }
 }
 
-/** The hook also gets the results of the children that have completed since the cancellation. */
+/** The hook also gets the results of the children that have completed since its run ended. */
 function releaseHook(state: State, family: Family, hook: number): void {
   const { jobs, live } = state;
   const slot = jobs.liveHead[hook] as number;
-  const late = [...family.late].map((name) => {
-    return { name, value: (JSON.parse(state.families.takeLate(family, name) as string) as CallOutcome).result ?? "" };
+  const late = family.late.map((name) => {
+    return { name, value: (JSON.parse(state.families.lateOutcome(family, name)) as CallOutcome).result ?? "" };
   });
   if (late.length > 0 && slot !== 0) {
     const spec = specOf(definitionOf(state, hook));

@@ -26,6 +26,8 @@ export type Family = {
   report?: { readonly name: string; readonly outcome: string } | undefined;
   /** The job of the onCancel that waits for the descendants. */
   hook?: number | undefined;
+  /** Set while a stop waits for the descendants, with the jobs of the onFailure hooks that wait too. Since state version 6. */
+  stopping?: { readonly hooks: readonly number[] } | undefined;
 };
 
 export function hasDescendants({ children, branches }: Family): boolean {
@@ -59,7 +61,7 @@ export class FamilyTable {
     change(family);
     this.write(family);
     if (had === hasDescendants(family)) return;
-    if (family.sequence === 0) this.setUnattended(family.root, true);
+    if (family.sequence === 0 || family.stopping !== undefined) this.setUnattended(family.root, true);
     const above = this.find(family.parent);
     if (above === undefined) return;
     this.changeMembers(above, (own) => {
@@ -76,7 +78,7 @@ export class FamilyTable {
   /** Called when the step log is dropped. */
   close(root: number): void {
     const family = { ...required(this.find(root)), sequence: 0 };
-    if (hasDescendants(family)) this.doom(family);
+    if (hasDescendants(family) || family.stopping !== undefined) this.doom(family);
     else this.drop(family);
   }
 
@@ -104,9 +106,13 @@ export class FamilyTable {
     this.cold.put(coldKeys.lateOutcome(family.root, name), utf8Bytes(outcome));
   }
 
+  lateOutcome({ root }: Family, name: string): string {
+    return utf8Text(required(this.cold.get(coldKeys.lateOutcome(root, name))));
+  }
+
   takeLate(family: Family, name: string): string | undefined {
     if (!family.late.includes(name)) return undefined;
-    const outcome = utf8Text(required(this.cold.get(coldKeys.lateOutcome(family.root, name))));
+    const outcome = this.lateOutcome(family, name);
     family.late = family.late.filter((each) => each !== name);
     this.cold.del(coldKeys.lateOutcome(family.root, name));
     return outcome;

@@ -62,13 +62,18 @@ export type LogExtras = {
   /** From the last suspension. `progress` is JSON. */
   ticket?: string | undefined;
   progress?: string | undefined;
+  // Since state version 6 (H45).
+  note?: string | undefined;
+  stopsOnFailure?: true;
+  /** The calls that the attempt with this token has stopped. */
+  stopped?: { readonly token: number; readonly labels: readonly string[] } | undefined;
 };
 
 /**
  * `after` is that of the wait's first request. `error` is that of a step's last try. A call
  * has `untilMs` only while it is `blocked`, and is then repeated.
  */
-export type OpenWait = Pick<WaitRequest, "kind" | "name" | "untilMs" | "tries" | "isUnknown" | "topics"> &
+export type OpenWait = Pick<WaitRequest, "kind" | "name" | "untilMs" | "tries" | "isUnknown" | "topics" | "stops"> &
   Omit<StepTimes, "endAtMs"> & { readonly after: number; readonly error?: string; readonly deadlineMs?: number; readonly blocked?: string };
 
 /**

@@ -24,12 +24,19 @@ export type AttemptView = {
 
 export type StepView = TimelineStep & { readonly value?: string };
 
-export type WaitView = Omit<OpenWait, "after" | "attempt" | "isUnknown"> & { readonly jobId?: string };
+/** A stop appears as a call without a child. */
+export type WaitView = Omit<OpenWait, "after" | "attempt" | "isUnknown" | "stops"> & { readonly jobId?: string };
 
 export type SignalView = { readonly topic: string; readonly atMs?: number; readonly value?: string };
 
 /** What a workflow waits for, earliest deadline first, and what it last reported as JSON. */
-export type WaitingView = { readonly waits?: readonly WaitView[] | undefined; readonly progress?: string | undefined };
+export type WaitingView = {
+  readonly waits?: readonly WaitView[] | undefined;
+  readonly progress?: string | undefined;
+  /** What its worker found wrong when it suspended the run, and the topics of signals that no open wait listens on. */
+  readonly waitNote?: string | undefined;
+  readonly unheardTopics?: readonly string[] | undefined;
+};
 
 export type StepLogView = WaitingView & {
   readonly steps?: readonly StepView[] | undefined;

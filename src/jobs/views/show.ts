@@ -96,7 +96,7 @@ export function showLive(state: State, slot: number, jobId: string): ExecutionVi
   const status = liveStateNames[live.state[slot] as number] as ExecutionViewStatus;
   const note = state.cold.get(coldKeys.note(live.sequence[slot] as number));
   const started = state.occupies(slot);
-  const { waits } = showWaits(state, slot);
+  const { waits, waitNote, unheardTopics } = showWaits(state, slot);
   const isEndless = waits !== undefined && waits[0]?.untilMs === undefined && (live.timerAtMs[slot] as number) > state.clockMs;
   return {
     executionId: executionId(state.idSpace, live.sequence[slot] as number),
@@ -115,7 +115,7 @@ export function showLive(state: State, slot: number, jobId: string): ExecutionVi
     waitingFor: executionWaitsFor(state, slot),
     ...showPod(state, slot),
     nextAttemptAtMs: (status === "retrying" || status === "sleeping") && !isEndless ? (live.timerAtMs[slot] as number) : undefined,
-    ...(waits && { waits }),
+    ...(waits && { waits, waitNote, unheardTopics }),
     ...(status === "retrying" && { failedAttempts: countedAttempts(state, slot) }),
     ...(status === "sleeping" && { sleep: sleepName(state, slot) }),
     ...(live.kindOf(slot) === runKind.waiting && { isDeferred: true }),

@@ -39,9 +39,15 @@ export function showWaits(state: State, slot: number, most: number = limits.wait
   const pending = pendingWaits(state, slot, log);
   const waits = [...byDeadline(pending), ...pending.filter(({ untilMs }) => untilMs === undefined)]
     .slice(0, most)
-    .map((wait) => (wait.kind === "call" ? { ...wait, jobId: childId(state, log.root, wait.name) } : wait));
-  const { progress } = log.extras ?? {};
-  return { ...(waits.length > 0 && { waits }), ...(progress !== undefined && { progress }) };
+    .map(({ stops, ...wait }) => {
+      if (stops !== undefined) return { ...wait, kind: "call" as const };
+      return wait.kind === "call" ? { ...wait, jobId: childId(state, log.root, wait.name) } : wait;
+    });
+  const { progress, note: waitNote, mailbox } = log.extras ?? {};
+  const unread = mailbox !== undefined && pending.some(({ kind }) => kind === "signal") ? state.mailboxes.find(mailbox).unread : [];
+  const unheardTopics = [...new Set(unread.map(({ topic }) => topic))].slice(0, limits.waitsListedMax);
+  const doubts = { ...(waitNote && { waitNote }), ...(unread.length > 0 && { unheardTopics }) };
+  return { ...(waits.length > 0 && { waits, ...doubts }), ...(progress !== undefined && { progress }) };
 }
 
 /** Lists a run's steps. Step values are kept only for live runs and dead letters, and are shown only to callers who may read payloads. */

@@ -108,7 +108,7 @@ export function blockersOf(state: State, job: number): Blocker[] {
 export const HOOK_WAIT = "waits for the hook of its previous run, ";
 
 function holdWait(state: State, job: number): WaitingFor {
-  if (state.ties.has(job, "awaitedRoot")) return { reason: "self", text: "waits for the descendants of the cancelled run to end" };
+  if (state.ties.has(job, "awaitedRoot")) return { reason: "self", text: "waits for the descendants of its run to end" };
   const ahead = hookAhead(state, job);
   if (ahead === 0) return ON_HOLD;
   const text = state.hooks.has(ahead) ? HOOK_WAIT + definitionOf(state, ahead).jobId : "waits for its cancelled run to end";

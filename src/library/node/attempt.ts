@@ -151,8 +151,8 @@ export class TakenRun {
     const { isFinal, isGivenBack, waitMs, snooze } = outcome;
     const error = outcome.error.slice(0, ERROR_MAX_CHARS).toWellFormed();
     if (snooze?.seen !== undefined) {
-      const { seen, ticket, forMs, progress } = snooze;
-      const own = { ...(ticket && { ticket }), ...(progress && { progress: JSON.parse(progress) as unknown }) };
+      const { seen, ticket, forMs, progress, note } = snooze;
+      const own = { ...(ticket && { ticket }), ...(note && { note }), ...(progress && { progress: JSON.parse(progress) as unknown }) };
       return { outcome: "snoozed", seen, ...own, ...(forMs === 0 && { retry_after: "0s" }) };
     }
     if (snooze !== undefined) {

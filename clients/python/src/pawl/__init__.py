@@ -2,6 +2,7 @@
 
 from . import types
 from ._attempt import Attempt, Cancelled, GiveUp, Retry
+from ._calls import WorkOutcome
 from ._client import Client
 from ._definition import JobDefinition, define_job, define_workflow
 from ._erasures import ErasedJobs
@@ -14,6 +15,7 @@ from ._queues import QueueHandle, QueuePause, QueueSnapshot
 from ._results import JobHandle, JobSnapshot
 from ._schedules import Schedule, ScheduleChanges
 from ._step_errors import StepError
+from ._stop_work import stop_work, stop_work_async
 from ._version import __version__ as __version__
 from ._worker import Worker
 from ._workflow import ReceivedSignal
@@ -23,5 +25,5 @@ __all__ = [
     "JobSnapshot", "OutcomeUnknown", "Pawl", "PawlError", "Rejected", "Retry", "StepError", "Worker", "connect", "define_job", "job",
     "define_workflow", "ReceivedSignal", "types", "GroupHandle", "GroupMember", "GroupSnapshot", "Schedule", "ScheduleChanges",
     "JobSet", "JobSetChange", "JobSetCounts", "JobSetEntry", "JobSetRefusal", "QueueHandle", "QueuePause", "QueueSnapshot",
-    "ErasedJobs",
+    "ErasedJobs", "WorkOutcome", "stop_work", "stop_work_async",
 ]

@@ -8,11 +8,10 @@ from __future__ import annotations
 import asyncio
 import sys
 import threading
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from traceback import walk_stack, walk_tb
 from types import FrameType
-from typing import Any
 
 
 def current_branch() -> object:
@@ -84,31 +83,3 @@ def _awaits(future: object, task: object) -> bool:
     """gather() can return an error without raising it, and asyncio has no public way to ask who will get it."""
     awaited = getattr(future, "_children", None) or [getattr(future, "_fut_waiter", None)]
     return future is task or any(each is not None and _awaits(each, task) for each in awaited)
-
-
-def is_parked(future: Any, outcomes: Container[object]) -> bool:
-    """Whether a task can go on only once one of `outcomes` resolves, as opposed to being runnable or busy with I/O."""
-    if future in outcomes:
-        return not future.done()
-    if not isinstance(future, asyncio.Task):
-        return hasattr(future, "_children") and _are_parked(future._children, outcomes)
-    waiter = getattr(future, "_fut_waiter", None)
-    if waiter is None or waiter.done():
-        return False
-    if waiter in outcomes or isinstance(waiter, asyncio.Task) or hasattr(waiter, "_children"):
-        return is_parked(waiter, outcomes)
-    coroutine: Any = future.get_coro()
-    while getattr(coroutine.cr_await, "cr_frame", None) is not None:
-        coroutine = coroutine.cr_await
-    module, names = coroutine.cr_frame.f_globals.get("__name__", ""), coroutine.cr_frame.f_locals
-    if module == "asyncio.tasks" and "fs" in names:
-        return _are_parked(names["fs"], outcomes)
-    if module == "asyncio.taskgroups":
-        return _are_parked(names["self"]._tasks, outcomes)
-    # These wait for another task, as in as_completed() or behind a semaphore.
-    return module in ("asyncio.queues", "asyncio.locks") or module.startswith("anyio._backends")
-
-
-def _are_parked(futures: Iterable[Any], outcomes: Container[object]) -> bool:
-    pending = [each for each in futures if not each.done()]
-    return bool(pending) and all(is_parked(each, outcomes) for each in pending)

@@ -45,7 +45,7 @@ class JobDefinition(Generic[P, R]):
         self._declared = declared
         self._parameters = [] if run is None else _parameters_of(run, f"the handler of {job_type}")
         self._hooks: dict[HookName, Callable[..., object]] = {}
-        self._is_workflow = False
+        self._is_workflow = self._stops_on_failure = False
 
     def __repr__(self) -> str:
         return f"<job {self.type}>"
@@ -166,6 +166,8 @@ class JobDefinition(Generic[P, R]):
                 raise GiveUp(f'{mismatch}; to retry during a deployment, define the job with retry={{"invalid": True}}') from None
             if self._is_workflow:
                 attempt._open_steps().enter_workflow("workflow" in attempt._sent)
+            if self._stops_on_failure:
+                attempt._workflow("stop_on_failure").stop_on_failure()
             return run(*(payload, attempt)[: len(self._parameters)])
 
         def in_thread(attempt: Attempt) -> Any:
@@ -296,10 +298,15 @@ def define_workflow(
     job_type: str, *, input: None = None, output: None = None, on_failure: Hook = None, on_cancel: Hook = None, **settings: Any
 ) -> _Decorator: ...
 def define_workflow(job_type: str, **options: Any) -> Any:
-    """Like `define_job`, but `retry` and `timeout` apply to each step, and the run can wait. An error that leaves the handler is final."""
+    """Like `define_job`, but `retry` and `timeout` apply to each step, and the run can wait. An error that leaves the handler is final.
+
+    With `stop_on_failure=True`, a run that fails cancels its unfinished descendants, and `on_failure` waits until they have ended.
+    """
+    if not isinstance(stops := options.pop("stop_on_failure", False), bool):
+        raise invalid("stop_on_failure", "expected True or False")
 
     def marked(job: JobDefinition[Any, Any]) -> JobDefinition[Any, Any]:
-        job._is_workflow = True
+        job._is_workflow, job._stops_on_failure = True, stops
         return job
 
     defined = define_job(job_type, **options)

@@ -9,8 +9,12 @@ from __future__ import annotations
 import asyncio
 import inspect
 import json
+import logging
+import sys
+import threading
 import time
 import traceback
+import weakref
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -18,12 +22,14 @@ from datetime import datetime
 from functools import partial
 from typing import Any, NoReturn
 
-from ._branches import current_branch, is_parked, is_timing_out
+from ._branches import current_branch, is_timing_out
+from ._calls import Calls, Label, WorkOutcome, text_of
 from ._errors import JobFailed
 from ._job import Duration, instant
+from ._parking import Activity, Parking
 from ._step_errors import error_text, step_error
 from ._step_policy import WAIT_MAX_MS, Policy, milliseconds
-from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, enclosing, stored_steps, takes_key
+from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, awaiting_upgrade, enclosing, stored_steps, takes_key
 from ._turns import until_loop_idle
 from ._values import decode
 
@@ -32,10 +38,17 @@ OVERRUN_SECONDS = 30.0
 SLACK_SECONDS = 3.0
 POLL_FIRST_SECONDS = 0.05
 POLL_MAX_SECONDS = 1.0
+#: How long a handler may be behind a lock or queue before its run is suspended.
+BLOCKED_SECONDS = 5.0
 UNASKED_RETRIES_MAX = 3
 REASON_MAX_CHARS = 512
 
-Label = tuple[str, str]
+BLOCKED_NOTE = "the handler was suspended behind a lock or queue, and goes on only when a wait ends; take locks inside a step"
+BUSY_NOTE = "the handler was still busy outside a step at its timeout, and goes on only when a wait ends; I/O belongs in steps"
+STUCK_ERROR = "the handler awaited a stopped call; call stop_work outside the tasks that it stops, and use its outcomes"
+
+log = logging.getLogger("pawl")
+
 Begin = Callable[[], Coroutine[Any, Any, None]]
 
 
@@ -45,6 +58,18 @@ class ReceivedSignal:
 
     topic: str
     value: Any
+
+    def __getattribute__(self, name: str) -> Any:
+        if name in ("topic", "value", "__dict__") and (on_read := _on_read.pop(id(self), None)) is not None:
+            on_read()
+        return super().__getattribute__(name)
+
+    def __bool__(self) -> bool:
+        return self.topic is not None
+
+
+#: By the id of a signal that has lost a race. Awaiting its finished task leaves no trace, so only using the signal counts as reading it.
+_on_read: dict[int, Callable[[], None]] = {}
 
 
 class _Try(Flight):
@@ -91,10 +116,17 @@ class WorkflowSteps(Steps):
         self._unwound: list[object] = []
         self._covered_until = attempt.deadline
         self._is_handed_back = False
-        #: The position after the newest outcome that the handler has got, and what that was at each call.
+        #: The position after the newest outcome that the handler has got.
         self._given = 0
-        self._after: dict[Label, int] = {}
-        self._read: set[Label] = set()
+        self._calls = Calls(self._stored, self._waits)
+        self._can_stop: bool = workflow.get("can_stop", False)
+        self._stops_on_failure = False
+        #: The stop that is under way. Until it returns, every other call is stopped as well.
+        self._stopping: Label | None = None
+        #: The stopped calls whose stop the handler has reached in this attempt.
+        self._dropped: set[Label] = set()
+        self._has_dropped = threading.Condition(self._lock)
+        self._blocked_since: float | None = None
         self._timed_out: list[Label] = []
 
     async def step(
@@ -126,7 +158,13 @@ class WorkflowSteps(Steps):
             return partial(self._open, {"kind": "signal", "name": name, "topics": topics, **_deadline(timeout, "timeout")}, blocks)
 
         signal = json.loads((await self._ask("signal", name, blocks, prepare))["value"] or "null")
-        return None if signal is None else ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null"))
+        if signal is None:
+            return None
+        received = ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null"))
+        if ("signal", name) in self._calls.outrun:
+            _on_read[id(received)] = partial(self._calls.outrun.discard, ("signal", name))
+            weakref.finalize(received, _on_read.pop, id(received), None)
+        return received
 
     async def call(
         self, name: str, describe: Callable[[], str], read: Callable[[object], Any] | None, deadline: Duration | datetime | None, blocks: bool
@@ -150,6 +188,54 @@ class WorkflowSteps(Steps):
                 raise ValueError(f"the child's result was omitted ({end['result_omitted']}); to ignore it, pass result=False")
             return None if read is None else read(json.loads(end.get("result") or "null"))
 
+    def stop_on_failure(self) -> None:
+        self._need_stops()
+        self._stops_on_failure = True
+
+    def _need_stops(self) -> None:
+        if not self._can_stop:
+            self._ending = self._ending or awaiting_upgrade(self._attempt.number, what="uses stop_work or stop_on_failure")
+            raise AttemptOver("the attempt has ended")
+
+    async def stop_work(self, name: str, blocks: bool) -> dict[str, WorkOutcome]:
+        with self._lock:
+            # The waits that have unwound other threads are about to be stopped, so they no longer suspend the run.
+            if current_branch() not in self._unwound and not isinstance(sys.exc_info()[1], AttemptOver):
+                self._unwound = []
+            self._raise_if_over()
+            self._need_stops()
+            if self._stopping is not None:
+                self._drop(blocks)
+            self._stopping = ("sleep", name)
+            stops = self._calls.stop_open(self._stopping, (each.name for each in self._in_flight() if isinstance(each, _Try)))
+            self._dropped |= self._calls.after.keys() & self._calls.stopped.keys()
+            self._has_dropped.notify_all()
+        for label in [*self._pending]:
+            self._pending.pop(label).cancel()
+        await self._ask("sleep", name, blocks, lambda: partial(self._open, {"kind": "sleep", "name": name, "stops": stops}, blocks))
+        for flight in self._in_flight():
+            await flight.over.wait(blocks)
+        if not blocks:
+            # A cancelled task may release a semaphore, and so let the next one make its call.
+            await self._until_idle()
+        self._raise_if_over()
+        with self._lock:
+            self._stopping = None
+            self._given = max(self._stored[label]["position"] + 1 for label in self._calls.after if label in self._stored)
+            return self._calls.outcomes()
+
+    def _drop(self, blocks: bool) -> NoReturn:
+        raise (AttemptOver if blocks else asyncio.CancelledError)("the call was stopped")
+
+    async def _until_dropped(self, label: Label, blocks: bool) -> NoReturn:
+        """A call that an earlier attempt has stopped ends where it did then, once the handler has reached that stop."""
+        if blocks:
+            with self._has_dropped:
+                self._has_dropped.wait_for(lambda: label in self._dropped, POLL_MAX_SECONDS)
+        elif label not in self._dropped:
+            await self._in_background(label, partial(asyncio.sleep, 0))
+        self._drop(blocks)
+
     @contextmanager
     def _checking(self, kind: str, name: str) -> Iterator[None]:
         try:
@@ -160,16 +246,26 @@ class WorkflowSteps(Steps):
     async def _ask(self, kind: str, name: str, blocks: bool, prepare: Callable[[], Begin]) -> dict[str, Any]:
         self._branches.append(current_branch())
         self.unstarted.discard(f'{kind} "{name}"')
+        label, calls, self._blocked_since = (kind, name), self._calls, None
+        if not blocks and "seen" in (self._ending or {}) and self._attempt._has_returned and sys.exc_info()[1] is None:
+            log.warning("run %s was suspended before a task reached %s; I/O belongs in steps", self._attempt.execution_id, text_of(label))
         with self._lock:
             what = self._check_call(kind, name, blocks)
             # The log doesn't know of that timeout, so the next attempt would take the other branch too.
             if self._timed_out:
-                late = '{} "{}"'.format(*self._timed_out[0])
+                late = text_of(self._timed_out[0])
                 self._fail(f"{what} can't begin, because asyncio timed out on {late}, which goes on; use its own timeout or deadline")
-            self._after[kind, name] = self._given
+            calls.after[label] = self._given
+            if self._stopping not in (None, label):
+                calls.stopped.setdefault(label, {})
+                self._dropped.add(label)
+            if kind == "signal":
+                calls.listeners[label] = current_branch()
             outcome = self._stored.get((kind, name))
             if outcome is None and (kind, name) not in self._waits:
                 self._count_call(what)
+        if label in calls.stopped:
+            await self._until_dropped(label, blocks)
         if outcome is None:
             with self._checking(kind, name):
                 begin = prepare()
@@ -177,13 +273,16 @@ class WorkflowSteps(Steps):
         await self._take_turn(outcome, blocks)
         self._raise_if_over()
         with self._lock:
-            self._given = max(self._given, outcome["position"] + 1)
-            self._read.add((kind, name))
+            if label in calls.stopped:
+                self._drop(blocks)
+            self._given, self._blocked_since = max(self._given, outcome["position"] + 1), None
+            calls.note_return(label, current_branch())
         return outcome
 
     async def _inline(self, label: Label, begin: Begin) -> dict[str, Any]:
         await begin()
-        return self._stored.get(label) or self._unwind()
+        with self._lock:
+            return self._stored.get(label) or (self._drop(True) if label in self._calls.stopped else self._unwind())
 
     def _unwind(self) -> NoReturn:
         self._unwound += [current_branch()]
@@ -235,13 +334,13 @@ class WorkflowSteps(Steps):
 
     async def _open(self, wait: dict[str, Any], blocks: bool) -> None:
         label = (wait["kind"], wait["name"])
-        if label in self._waits:
-            return
+        if label in self._waits or label in self._calls.stopped:
+            return self._calls.compare_topics(label, wait.get("topics", []))
         left_ms = wait["until_ms"] - time.time() * 1000 if "until_ms" in wait else wait.get("for_ms", WAIT_MAX_MS)
         self._waits[label] = {**wait, "due_at": time.monotonic() + left_ms / 1000}
         with self._flying(Flight("a wait")):
             await self._have_room(blocks)
-            await self._sync({**wait, "after": self._after[label]}, blocks)
+            await self._sync({**wait, "after": self._calls.after[label]}, blocks)
 
     async def _try_until_stored(self, name: str, run: Callable[..., Any], policy: Policy, blocks: bool) -> None:
         while ("step", name) not in self._stored:
@@ -256,6 +355,8 @@ class WorkflowSteps(Steps):
             if self._ending or self._is_handed_back or (self._attempt._has_returned and ("step", name) in self._waits):
                 return
             with self._flying(own := _Try(name, policy)):
+                if ("step", name) in self._calls.stopped:
+                    return
                 await self._try_once(own, run, blocks)
 
     async def _try_once(self, own: _Try, run: Callable[..., Any], blocks: bool) -> None:
@@ -293,7 +394,7 @@ class WorkflowSteps(Steps):
         if "kind" not in fields:
             self._values["step", own.name] = fields["value"]
         duration_ms = round((time.monotonic() - own.started_at) * 1000)
-        return {"name": own.name, "duration_ms": duration_ms, "after": self._after["step", own.name], **fields}
+        return {"name": own.name, "duration_ms": duration_ms, "after": self._calls.after["step", own.name], **fields}
 
     def _failure(self, own: _Try, error: BaseException) -> dict[str, Any]:
         """Returns the write for a try that failed: a backoff, or the step's final failure."""
@@ -303,7 +404,7 @@ class WorkflowSteps(Steps):
         self._attempt.log(f"warn {own.what} failed\n{trace}")
         error, is_unknown = own.timeout_error() if is_timeout else error, is_timeout or before.get("unknown", False)
         tries, for_ms = own.policy.after_failure(before.get("tries", 0), error)
-        if for_ms is None or self._attempt._is_at_most_once:
+        if for_ms is None or self._attempt._is_at_most_once or ("step", own.name) in self._calls.stopped:
             return {"value": error_text(error, max(1, tries), is_unknown), "failed": True}
         backoff = {"kind": "retry", "tries": tries, "unknown": is_unknown, "for_ms": for_ms}
         self._waits["step", own.name] = {**backoff, "due_at": time.monotonic() + for_ms / 1000}
@@ -326,6 +427,10 @@ class WorkflowSteps(Steps):
     def abandon_stuck(self, now: float) -> dict[str, Any] | None:
         """Python can't stop a thread. So a try that outlasts its timeout by far is stored as failed, and another attempt takes over."""
         with self._lock:
+            # The handler may be waiting for a thread that a wait has unwound.
+            if self._unwound and not (self._flights or self._ending or self._attempt._has_returned) and now >= self._attempt.deadline:
+                self._ending = self._suspension(BUSY_NOTE)
+                return self._ending
             tries = self._running_tries()
             if not tries or self._watcher is not None or any(now < each.timeout_at + OVERRUN_SECONDS for each in tries):
                 return None
@@ -340,7 +445,8 @@ class WorkflowSteps(Steps):
         now = time.monotonic()
         until = max([now + self._job.timeout_ms / 1000, *(each.timeout_at for each in self._running_tries())])
         self._covered_until = max(self._covered_until, until)
-        return {"seen": len(self._stored), "timeout_ms": round((until - now) * 1000)}
+        option = {"stop_on_failure": True} if self._stops_on_failure else {}
+        return {"seen": len(self._stored), "timeout_ms": round((until - now) * 1000), **option}
 
     async def _sync(self, write: dict[str, Any], blocks: bool) -> None:
         """Sends a write, and takes in the outcomes that come back."""
@@ -363,6 +469,8 @@ class WorkflowSteps(Steps):
         label = ("step" if outcome["kind"] == "failure" else outcome["kind"], outcome["name"])
         stored = self._stored[label] = {"value": self._values.pop(label, ""), **outcome, "position": len(self._stored)}
         self._waits.pop(label, None)
+        if label in self._calls.stopped:
+            return
         if (asked := self._pending.pop(label, None)) is not None and not asked.done() and self._ending is None:
             asked.set_result(stored)
 
@@ -374,11 +482,15 @@ class WorkflowSteps(Steps):
             while True:
                 self._changed.clear()
                 awaited = [wait for label, wait in self._waits.items() if label in self._pending and not self._pending[label].done()]
-                if (awaited or self._ending or self._is_handed_back) and not self._flights:
+                is_timed = awaited or self._ending or self._is_handed_back or not self._calls.stopped.keys().isdisjoint(self._pending)
+                if not self._running_tries():
+                    # This leaves time to suspend instead of timing out.
+                    self._attempt._overrun = SLACK_SECONDS if awaited else 0
+                if is_timed and not self._flights:
                     await until_loop_idle()
                     is_idle = not (self._flights or self._turns.is_busy)
-                    if is_idle and (self._ending or is_parked(root, set(self._pending.values()))):
-                        self._ending = self._ending or self._suspension()
+                    if is_idle and (ending := self._ending or self._idle_ending(root)):
+                        self._ending = ending
                         root.cancel()
                         return
                 now = time.monotonic()
@@ -388,30 +500,41 @@ class WorkflowSteps(Steps):
                 elif now >= poll_at:
                     await self._sync({}, blocks=False)
                     poll_at, interval = time.monotonic() + interval, min(2 * interval, POLL_MAX_SECONDS)
-                is_timed = awaited or self._ending or self._is_handed_back
+                is_timed = is_timed or self._ending
                 timer = asyncio.get_running_loop().call_later(POLL_FIRST_SECONDS, self._changed.set) if is_timed else None
                 await self._changed.wait()
                 if timer is not None:
                     timer.cancel()
 
-    def _suspension(self) -> dict[str, Any]:
+    def _idle_ending(self, root: asyncio.Task[Any]) -> dict[str, Any] | None:
+        """How the attempt ends while no step is in flight, or None if the handler may still go on."""
+        now = time.monotonic()
+        seconds_left = self._attempt.deadline - now
+        activity = Parking(set(self._pending.values()), seconds_left).of_handler(root, self._attempt)
+        self._blocked_since = (self._blocked_since or now) if activity is Activity.BLOCKED else None
+        if not self._is_handed_back and all(each.done() or label in self._calls.stopped for label, each in self._pending.items()):
+            return {"error": STUCK_ERROR, "retry": False} if activity is Activity.PARKED else None
+        if activity is Activity.PARKED or (activity is Activity.BLOCKED and self._is_handed_back):
+            return self._suspension(self._calls.mismatch())
+        if self._blocked_since is None:
+            return self._suspension(BUSY_NOTE) if seconds_left <= 0 else None
+        self._attempt.heartbeat()
+        return self._suspension(BLOCKED_NOTE) if seconds_left <= 0 or now >= self._blocked_since + BLOCKED_SECONDS else None
+
+    def _suspension(self, note: str | None = None) -> dict[str, Any]:
         retries = {label for label, wait in self._waits.items() if wait["kind"] == "retry"}
         if len(unasked := retries - self._used) >= UNASKED_RETRIES_MAX and retries & self._used:
             problem = f"""{len(unasked)} steps that failed, such as step "{min(unasked)[1]}", weren't called again"""
             return {"error": f"{problem}; names must be the same in every attempt", "retry": False}
-        now = {"retry_after": "0s"} if self._is_handed_back else {}
-        return {"outcome": "snoozed", "seen": len(self._stored), **now, **self._attempt._last_progress}
+        own = {"retry_after": "0s"} if self._is_handed_back else {}
+        if note is not None and not self._is_handed_back:
+            log.warning("run %s: %s", self._attempt.execution_id, note)
+            self._attempt.log(f"warn {note}")
+            own = {"note": note} if self._can_stop else {}
+        return {"outcome": "snoozed", "seen": len(self._stored), **own, **self._attempt._last_progress}
 
     def warning(self) -> str | None:
-        return super().warning() or next(self._left_behind(), None)
-
-    def _left_behind(self) -> Iterator[str]:
-        for kind, name in sorted(self._used - self._read):
-            outcome = self._stored.get((kind, name), {})
-            if kind == "step" and outcome.get("kind") != "step":
-                yield f'the handler returned before step "{name}" succeeded'
-            if kind == "signal" and outcome.get("value"):
-                yield f'signal "{name}" arrived, but was never read'
+        return super().warning() or next(self._calls.left_behind(), None)
 
     async def finish(self, error: BaseException | None, blocks: bool) -> dict[str, Any] | None:
         if self._watcher is not None:
@@ -434,7 +557,12 @@ class WorkflowSteps(Steps):
         if self._attempt.cancelled and "error" not in (self._ending or {}):
             return self._attempt._stopped_outcome()
         has_failed = isinstance(error, Exception) and self._attempt._branch not in self._unwound
-        return self._ending or (self._suspension() if self._unwound and not has_failed else None)
+        if self._stops_on_failure and has_failed:
+            # The run's earlier writes may come from code without the option.
+            self._send(self._sync_fields())
+        if self._calls.stopped and isinstance(error, (asyncio.CancelledError, AttemptOver)) and not self._unwound:
+            return self._ending or {"error": STUCK_ERROR, "retry": False}
+        return self._ending or (self._suspension(self._calls.mismatch()) if self._unwound and not has_failed else None)
 
 
 def _deadline(wake: Duration | datetime, field: str = "duration") -> dict[str, int]:

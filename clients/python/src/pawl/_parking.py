@@ -1,0 +1,117 @@
+"""Tells what an async handler is waiting for. asyncio has no public way to ask, so whatever isn't recognized here counts as busy."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Container, Iterable, Iterator
+from contextlib import suppress
+from enum import IntEnum
+from types import FrameType
+from typing import Any
+
+
+class Activity(IntEnum):
+    #: It can go on only once one of the run's outcomes arrives.
+    PARKED = 0
+    #: It is behind a lock or queue, which may belong to this run or to another.
+    BLOCKED = 1
+    BUSY = 2
+
+
+class Parking:
+    """`seconds_left` is the time until the attempt's timeout."""
+
+    def __init__(self, outcomes: Container[object], seconds_left: float) -> None:
+        self._outcomes = outcomes
+        self._seconds_left = seconds_left
+
+    def of_handler(self, root: asyncio.Task[Any], attempt: object) -> Activity:
+        """A task that the handler doesn't await yet may also be on its way to a step."""
+        if (activity := self._of(root, ())) is not Activity.PARKED:
+            return activity
+        for task in asyncio.all_tasks():
+            frames = _frames_of(task)
+            is_own = frames and _is_lock(frames[-1]) and any(each is attempt for frame in frames for each in frame.f_locals.values())
+            if is_own and self._of(task, ()) is not Activity.PARKED:
+                return Activity.BLOCKED
+        return activity
+
+    def _of(self, future: Any, above: tuple[object, ...]) -> Activity:
+        path = (*above, future)
+        if future is None or future.done() or future in above:
+            return Activity.BUSY
+        if future in self._outcomes:
+            return Activity.PARKED
+        if isinstance(future, asyncio.Task):
+            return self._of_task(future, path)
+        if hasattr(future, "_children"):
+            return self._of_all(future._children, path)
+        shields = (each for each in callbacks_of(future) if getattr(each, "__qualname__", "").startswith("shield."))
+        return self._of_wrapped(next((closure_of(each).get("inner") for each in shields), None), path)
+
+    def _of_task(self, task: asyncio.Task[Any], above: tuple[object, ...]) -> Activity:
+        waiter, frames = getattr(task, "_fut_waiter", None), _frames_of(task)
+        if waiter is None or waiter.done() or not frames or isinstance(waiter, asyncio.Task) or hasattr(waiter, "_children"):
+            return self._of(waiter, above)
+        path, names = (*above, waiter), frames[-1].f_locals
+        module, function = _place_of(frames[-1])
+        if module == "asyncio.tasks" and "fs" in names:
+            return self._of_all(names["fs"], path)
+        if (module, function) == ("asyncio.tasks", "wait_for") and "waiter" in names:
+            return self._of_wrapped(names["fut"], path)
+        if module.startswith(("asyncio.taskgroups", "anyio._backends")) and hasattr(names.get("self"), "_tasks"):
+            return self._of_all(names["self"]._tasks, path)
+        if len(frames) > 1 and _place_of(frames[-2]) == ("asyncio.tasks", "_wait_for_one"):
+            # as_completed() waits on a queue, which the callbacks of its tasks fill.
+            feeders = [each for each in asyncio.all_tasks() if any(_refers(one, [names["self"]]) for one in callbacks_of(each))]
+            return self._of_all(feeders, path) if feeders else Activity.BLOCKED
+        return Activity.BLOCKED if _is_lock(frames[-1]) else self._of(waiter, above)
+
+    def _of_all(self, futures: Iterable[Any], path: tuple[object, ...]) -> Activity:
+        return max((self._of(each, path) for each in futures if not each.done()), default=Activity.BUSY)
+
+    def _of_wrapped(self, inner: object, path: tuple[object, ...]) -> Activity:
+        """Behind shield() or wait_for(), a timeout of asyncio may still let the handler finish in this attempt."""
+        loop = asyncio.get_running_loop()
+        if inner is None or (timers := getattr(loop, "_scheduled", None)) is None:
+            return Activity.BUSY
+        soon = (each for each in timers if not each.cancelled() and each.when() < loop.time() + self._seconds_left)
+        return Activity.BUSY if any(_refers(each._callback, path, each._args) for each in soon) else self._of(inner, path)
+
+
+def callbacks_of(future: object) -> list[Any]:
+    return [callback for callback, _ in getattr(future, "_callbacks", None) or ()]
+
+
+def closure_of(function: Any) -> dict[str, Any]:
+    with suppress(AttributeError, TypeError, ValueError):
+        return {name: cell.cell_contents for name, cell in zip(function.__code__.co_freevars, function.__closure__)}
+    return {}
+
+
+def _refers(callback: object, targets: Iterable[object], arguments: Iterable[object] = ()) -> bool:
+    return not set(map(id, targets)).isdisjoint(map(id, [*arguments, *_referents_of(callback)]))
+
+
+def _referents_of(callback: object) -> Iterator[object]:
+    yield (owner := getattr(callback, "__self__", None))
+    yield from getattr(owner, "__dict__", {}).values()
+    yield from closure_of(callback).values()
+
+
+def _frames_of(task: asyncio.Task[Any]) -> list[FrameType]:
+    frames = []
+    coroutine: Any = task.get_coro()
+    while (frame := getattr(coroutine, "cr_frame", None)) is not None:
+        frames.append(frame)
+        coroutine = coroutine.cr_await
+    return frames
+
+
+def _place_of(frame: FrameType) -> tuple[str, str]:
+    return frame.f_globals.get("__name__", ""), frame.f_code.co_name
+
+
+def _is_lock(frame: FrameType) -> bool:
+    module, function = _place_of(frame)
+    return module in ("asyncio.queues", "asyncio.locks") or (module.startswith("anyio._backends") and "thread" not in function)

@@ -1,0 +1,159 @@
+"""Stopping what a workflow began, and when a handler is suspended, in simulated time."""
+
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from unittest import mock
+
+import pawl
+from test_workflows import WorkflowCase, down, notes, programs, threaded
+
+ONCE = {"attempts": 1}
+
+
+@pawl.define_workflow("hasty", timeout="1s", retry=ONCE, stop_on_failure=True, on_failure=lambda: notes.append("hook"))
+async def hasty(name: str, attempt: pawl.Attempt) -> object:
+    return await programs[name](attempt)
+
+
+async def hotel(attempt):
+    await attempt.sleep_async("ask", "1s")
+    await attempt.step_async("hotel", down, retry=ONCE)
+
+
+programs["sleeper"] = lambda attempt: attempt.sleep("nap", "1d") or "rested"
+
+
+class StopsTest(WorkflowCase):
+    jobs = [*WorkflowCase.jobs, hasty]
+
+    def warning_of(self, handle):
+        self.pawl.advance("8d")
+        run = self.pawl.client.executions.get(self.pawl.client.jobs.get(handle.id)["execution_id"])
+        self.assertEqual((run["status"], run.get("error")), ("completed", None))
+        return run.get("warning", "")
+
+    def why(self, handle):
+        return self.pawl.client.jobs.why(handle.id)["text"]
+
+    def test_a_stop_ends_backoffs_waits_and_children_with_the_same_outcomes_in_every_attempt(self):
+        seen = []
+
+        async def program(attempt):
+            limit, is_stopping = asyncio.Semaphore(1), asyncio.Event()
+
+            async def flight(name):
+                async with limit:
+                    await attempt.step_async(name, lambda: (self.note(name), down()), retry={"delay": "1m"})
+
+            async def car():
+                await attempt.sleep_async("soon", "1s")
+                await attempt.step_async("car", is_stopping.wait)
+                self.note("went on")
+
+            waits = attempt.wait_for_async("paid", timeout="1h"), attempt.call_async("child", threaded, "sleeper")
+            with suppress(pawl.StepError):
+                await asyncio.gather(flight("out"), flight("back"), car(), hotel(attempt), *waits)
+            is_stopping.set()
+            seen.append({name: each.value or each.status for name, each in (await pawl.stop_work_async(attempt, "stop")).items()})
+            await attempt.step_async("refund", int)
+            await attempt.wait_for_async("again", on="paid", timeout="2d")
+
+        with mock.patch("pawl._workflow.BLOCKED_SECONDS", 0):
+            self.assertEqual((self.warning_of(self.start(program)), notes), ("", ["0 out", {}]))
+        stopped = dict.fromkeys(["out", "back", "paid", "child"], "cancelled")
+        self.assertEqual(seen, 2 * [{**stopped, "soon": "completed", "ask": "completed", "car": True, "hotel": "failed"}])
+
+    def test_a_thread_stops_the_backoff_of_another(self):
+        def program(attempt):
+            with ThreadPoolExecutor() as pool:
+                pool.submit(attempt.step, "flight", lambda: (self.note("flight"), down()))
+            status = pawl.stop_work(attempt, "stop")["flight"].status
+            attempt.sleep("rest", "1d")
+            return status
+
+        self.assertEqual((self.finish(program).result, notes), ("cancelled", ["0 flight"]))
+
+    def test_awaiting_a_stopped_call_fails_the_run(self):
+        async def program(attempt):
+            await asyncio.gather(attempt.sleep_async("nap", "1d"), pawl.stop_work_async(attempt, "stop"))
+
+        self.assertIn("awaited a stopped call", self.finish(program).error)
+
+    def test_stop_on_failure_cancels_the_children(self):
+        notes.clear()
+        programs["trip"] = lambda attempt: asyncio.gather(attempt.call_async("child", threaded, "sleeper"), hotel(attempt))
+        self.pawl.enqueue(hasty, "trip")
+        self.pawl.advance("1m")
+        self.assertCountEqual(notes, [{}, "hook"])
+
+    def test_abandoned_work_that_succeeds_after_a_refund_gives_a_warning(self):
+        async def program(attempt):
+            with suppress(pawl.StepError):
+                await asyncio.gather(attempt.call_async("ship", threaded, "sleeper"), attempt.step_async("hotel", down, retry=ONCE))
+            await attempt.step_async("refund", int)
+            await attempt.sleep_async("rest", "2d")
+
+        self.assertIn('call "ship" succeeded after step "refund" began', self.warning_of(self.start(program)))
+
+    def test_a_signal_that_loses_a_race_gives_a_warning_unless_it_is_read_later(self):
+        for is_read in False, True:
+
+            async def program(attempt):
+                await attempt.sleep_async("rest", "1m")
+                tasks = [asyncio.create_task(attempt.wait_for_async(name, timeout="1h")) for name in ("approve", "reject")]
+                await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+                await attempt.step_async("pay", int)
+                return is_read and bool(await tasks[1])
+
+            handle = self.start(program)
+            for topic in "reject", "approve":
+                self.pawl.signal(handle, topic)
+            self.assertEqual(self.warning_of(handle), "" if is_read else 'signal "reject" arrived, but was never read')
+
+    def test_why_shows_a_renamed_wait(self):
+        names = ["renamed", "payment"]
+        handle = self.start(lambda attempt: attempt.wait_for(names.pop(), on="paid", timeout="300d"))
+        self.pawl.signal(handle, "paid")
+        self.pawl.advance()
+        self.assertIn('''didn't ask for signal "payment"''', self.why(handle))
+
+    def test_a_handler_behind_a_lock_gets_time_to_go_on_and_is_never_suspended_silently(self):
+        for is_released, is_in_task in (True, False), (True, True), (False, False):
+
+            async def program(attempt):
+                async def ask():
+                    async with limit:
+                        await attempt.step_async("ask", lambda: self.note("asked"))
+
+                limit = asyncio.Semaphore(0)
+                if is_released:
+                    asyncio.get_running_loop().call_later(0.1, limit.release)
+                answer = asyncio.create_task(attempt.wait_for_async("ok", timeout="300d"))
+                asking = asyncio.create_task(ask())
+                await (answer if is_in_task else asking)
+                await answer
+
+            with mock.patch("pawl._workflow.BLOCKED_SECONDS", 60 if is_released else 0.01):
+                why = self.why(self.start(program))
+            self.assertEqual((notes, "behind a lock" in why), (["0 asked"], False) if is_released else ([], True))
+
+    def test_a_wrapped_wait_suspends_at_once_or_else_at_the_timeout(self):
+        def bridged(work):
+            future = asyncio.get_running_loop().create_future()
+            asyncio.ensure_future(work).add_done_callback(lambda _: future.done() or future.set_result(None))
+            return future
+
+        for wrap in asyncio.shield, lambda work: asyncio.wait_for(work, 60), lambda work: next(asyncio.as_completed([work])), bridged:
+            programs["wrapped"] = lambda attempt: wrap(attempt.sleep_async("nap", "1d"))
+            handle = self.pawl.enqueue(hasty, "wrapped")
+            self.pawl.advance()
+            self.assertEqual("still busy" in self.why(handle), wrap is bridged)
+            self.assertEqual(self.warning_of(handle), "")
+
+    def test_a_short_timeout_of_asyncio_still_ends_the_handler(self):
+        async def program(attempt):
+            with suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(asyncio.shield(attempt.wait_for_async("ok", timeout="1d")), 0.1)
+
+        self.assertEqual(self.pawl.status(self.start(program)).status, "completed")

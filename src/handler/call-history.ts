@@ -1,0 +1,115 @@
+// What a workflow's handler has called in one attempt, compared with the step log: what was stopped (H45), what it never read, and what
+// the log has that this code doesn't ask for.
+
+import { stepLabel, type StoredStep } from "../definition/steps.ts";
+import type { CallOutcome, SignalOutcome, StoppedCall, WaitAtStart } from "../definition/workflows.ts";
+import { waitLabel } from "../definition/workflows.ts";
+import type { CallPromise } from "./call-promise.ts";
+import { stepErrorOf } from "./step-errors.ts";
+import type { NumberedStep } from "./step-runtime.ts";
+import type { WorkOutcome } from "./workflow-types.ts";
+
+/** `after` is the position after the newest outcome that the handler had when it made the call. */
+type Call = Pick<StoppedCall, "kind" | "name"> & { readonly after: number };
+
+const NAMED_MAX = 3;
+
+export class CallHistory {
+  /** All keyed by label. A stopped call never begins, and never returns. */
+  readonly made = new Map<string, Call>();
+  readonly promises = new Map<string, CallPromise>();
+  readonly stopped = new Map<string, StoppedCall>();
+  private readonly stored: ReadonlyMap<string, NumberedStep>;
+  private readonly waits: ReadonlyMap<string, WaitAtStart>;
+  private changedTopics: string | undefined;
+
+  constructor(stored: ReadonlyMap<string, NumberedStep>, waits: ReadonlyMap<string, WaitAtStart>) {
+    this.stored = stored;
+    this.waits = waits;
+    for (const { kind, value } of stored.values()) if (kind === "sleep" && value !== "") this.stop(JSON.parse(value) as StoppedCall[]);
+    for (const { stops = [] } of waits.values()) this.stop(stops);
+  }
+
+  stop(calls: readonly StoppedCall[]): void {
+    for (const call of calls) this.stopped.set(stepLabel(call.kind, call.name), call);
+  }
+
+  /** Describes a call for a stop. A step is known to have had no effect only during a backoff. */
+  toStop(label: string, isInFlight: boolean): StoppedCall {
+    const wait = this.waits.get(label);
+    const { kind, name } = this.made.get(label) ?? (wait as WaitAtStart);
+    if (kind !== "step" && kind !== "retry") return { kind, name };
+    return { kind: "step", name, ...((isInFlight || wait === undefined || wait.isUnknown) && { unknown: true }) };
+  }
+
+  /** The position after the newest outcome of any call so far. */
+  get reach(): number {
+    return Math.max(0, ...[...this.made.keys()].map((label) => (this.stored.get(label)?.position ?? -1) + 1));
+  }
+
+  /** By name. A step or child hides a wait of the same name. */
+  outcomes(): Record<string, WorkOutcome> {
+    const calls = [...this.made].sort(([, one], [, other]) => Number(isWork(one)) - Number(isWork(other)));
+    const entries = calls.flatMap(([label, { kind, name }]): [string, WorkOutcome][] => {
+      const stored = this.stored.get(label);
+      if (stored === undefined) return [[name, { status: this.stopped.get(label)?.unknown ? "unknown" : "cancelled" }]];
+      return kind === "sleep" && stored.value !== "" ? [] : [[name, outcomeOf(stored)]];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  /** Names an outcome that the handler should have read. It ended at the position `given`. */
+  unread(awaited: ReadonlySet<string>, given: number): string | undefined {
+    for (const [label, outcome] of this.stored) {
+      const { kind, value, position } = outcome;
+      const isStopped = this.stopped.has(label);
+      if (!isStopped && awaited.has(label) && position < given && !this.promises.get(label)?.hasLost(kind !== "signal")) continue;
+      if (kind === "signal" && value !== "") return `${label} arrived, but was never read`;
+      const own = this.made.get(label);
+      if (own === undefined || isStopped || !isWork(own) || !awaited.has(label) || outcomeOf(outcome).status !== "completed") continue;
+      const [later] = [...this.made].find(([, each]) => isWork(each) && each.after > own.after && each.after <= position) ?? [];
+      if (later !== undefined) return `${label} succeeded after ${later} began, and was never read; call stopWork before you go on`;
+    }
+    return undefined;
+  }
+
+  compareTopics(label: string, asked: readonly string[] = []): void {
+    const { topics = asked } = this.waits.get(label) ?? {};
+    if (topics.every((topic) => asked.includes(topic)) && asked.every((topic) => topics.includes(topic))) return;
+    this.changedTopics ??= `${label} still listens on ${topics.join(" or ")}, although the code now asks for ${asked.join(" or ")}`;
+  }
+
+  /** A handler that can only wait has made every call that earlier attempts made, unless its code has changed. */
+  mismatch(): string | undefined {
+    const labels = [...this.stored.values(), ...this.waits.values()].flatMap(({ kind, name }) => {
+      return kind === "sleep" ? [] : kind === "retry" ? waitLabel({ kind, name }) : stepLabel(kind, name);
+    });
+    const unasked = labels.filter((label) => !this.made.has(label));
+    if (unasked.length === 0) return this.changedTopics;
+    const more = unasked.length > NAMED_MAX ? ` and ${unasked.length - NAMED_MAX} more` : "";
+    return `the code didn't ask for ${unasked.slice(0, NAMED_MAX).join(", ")}${more}, which an earlier attempt began`;
+  }
+}
+
+function isWork({ kind }: Call): boolean {
+  return kind === "step" || kind === "call";
+}
+
+function parsed(json = ""): unknown {
+  return json === "" ? undefined : JSON.parse(json);
+}
+
+function outcomeOf({ kind, name, value: json }: StoredStep): WorkOutcome {
+  const value = parsed(json);
+  if (kind === "failure") {
+    const { outcome, message } = stepErrorOf(name, value);
+    return { status: outcome === "unknown" ? outcome : "failed", error: message };
+  }
+  if (kind === "call") {
+    const { status, result, error } = value as CallOutcome;
+    if (status === "completed") return { status, value: parsed(result) };
+    return { status: status === "failed" || status === "unknown" ? status : "cancelled", error };
+  }
+  const signal = kind === "signal" ? (value as SignalOutcome | undefined) : undefined;
+  return { status: "completed", value: signal ? { topic: signal.topic, value: parsed(signal.value) } : value };
+}

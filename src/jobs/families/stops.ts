@@ -1,0 +1,69 @@
+// Stops what a workflow has begun (H45). A stop is a sleep without a deadline, which ends once the run has no unfinished descendant. Its
+// value lists the stopped calls, so that no later attempt begins them again.
+
+import { stepLabel } from "../../definition/steps.ts";
+import type { StoppedCall } from "../../definition/workflows.ts";
+import { limits } from "../../limits.ts";
+import { endWait, makeDue, setWaits } from "../apply/waits.ts";
+import type { State } from "../state.ts";
+import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
+import { waitsOf } from "../waits.ts";
+import { hasDescendants, type Family } from "./family-table.ts";
+
+/** Opens the stop, unless this returns a problem. The caller must write the log afterward. */
+export function openStop(state: State, slot: number, log: StepLog, wait: OpenWait, stops: readonly StoppedCall[]): string | undefined {
+  if (waitsOf(log).some(isStop)) return "another stop is still under way";
+  const earlier = state.steps.stepsOf(log).filter(isStop);
+  const chars = earlier.reduce((sum, { value }) => sum + value.length, JSON.stringify(stops).length);
+  if (chars > limits.stepsMaxBytes) return `a run's stops can list ${limits.stepsMaxBytes} bytes of calls`;
+  const labels = [...stoppedByAttempt(state, slot, log), ...stops.map(({ kind, name }) => stepLabel(kind, name))];
+  log.extras = { ...log.extras, stopped: { token: state.live.token[slot] as number, labels } };
+  const children = waitsOf(log).filter(({ kind, blocked }) => kind === "call" && blocked === undefined);
+  setWaits(log, [...children, { ...wait, stops }]);
+  stopDescendants(state, log.root);
+  endStopIfQuiet(state, log);
+  return undefined;
+}
+
+/** An attempt's writes can overtake each other, so the request for a wait may arrive after the stop that ended it. */
+export function stoppedByAttempt({ live }: State, slot: number, { extras }: StepLog): readonly string[] {
+  return extras?.stopped !== undefined && extras.stopped.token === live.token[slot] ? extras.stopped.labels : [];
+}
+
+/** Cancels the descendants of a run or dead letter. The job `hook` waits until they have ended. */
+export function stopDescendants({ families, ties }: State, root: number, hook?: number): void {
+  const family = families.find(root);
+  if (family === undefined || family.sequence === 0 || !hasDescendants(family)) return;
+  const hooks = [...(family.stopping?.hooks ?? []), ...(hook === undefined ? [] : [hook])];
+  families.doom({ ...family, doomed: undefined, stopping: { hooks } });
+  if (hook !== undefined) ties.change(hook, { awaitedRoot: root });
+}
+
+/** Called when the last descendant of a stopping family has ended. */
+export function finishStopping(state: State, family: Family): void {
+  const { families, steps, live } = state;
+  families.write({ ...family, doomed: undefined, stopping: undefined });
+  const log = family.sequence === 0 ? undefined : steps.find(family.sequence);
+  if (log === undefined || !endStopIfQuiet(state, log)) return;
+  steps.write(family.sequence, log);
+  makeDue(state, live.find(family.sequence));
+}
+
+/** A stop comes after the outcomes of all its calls, so every attempt reports the same ones. The caller must write the log afterward. */
+export function endStopIfQuiet(state: State, log: StepLog): boolean {
+  const wait = waitsOf(log).find(isStop);
+  if (wait === undefined || waitsOf(log).some(({ kind }) => kind === "call") || state.families.find(log.root)?.stopping) return false;
+  endWait(state, log, wait, JSON.stringify(wait.stops));
+  return true;
+}
+
+function isStop(entry: LoggedStep | OpenWait): boolean {
+  return entry.kind === "sleep" && ("value" in entry ? entry.value !== "" : entry.stops !== undefined);
+}
+
+/** A resume that tries a failure again also forgets the stops that it led to, so that the stopped calls can go on. */
+export function stopsCausedBy(log: StepLog, stored: readonly LoggedStep[], failures: ReadonlySet<LoggedStep>): Set<LoggedStep | OpenWait> {
+  const fault = stored.findIndex((step) => failures.has(step) && step.name === log.extras?.fault?.name);
+  const isCaused = (after: number): boolean => failures.has(stored[after - 1] as LoggedStep) || (fault !== -1 && fault < after);
+  return new Set([...stored, ...waitsOf(log)].filter((entry, at) => isStop(entry) && isCaused(entry.after ?? at)));
+}
