@@ -34,7 +34,7 @@ export class CallPromise extends Promise<unknown> {
       this.#entering = caller;
       return caller !== undefined || this.#isDerived ? Promise : CallPromise;
     };
-    Object.defineProperty(this.prototype, "constructor", { get });
+    Reflect.defineProperty(this.prototype, "constructor", { get });
   }
 
   /** Whether anything waits for it, as opposed to only having attached a callback. */
@@ -101,6 +101,7 @@ function builtInCallerOf(callee: () => unknown): Contest | "finally" | undefined
 function resolvesWith(resolve: (value: unknown) => unknown, value: unknown): boolean {
   let isOpen = false;
   const probe = { configurable: true, get: () => void (isOpen = true) };
+  // oxlint-disable-next-line unicorn/no-thenable -- it yields undefined, and is removed at once
   const isProbed = typeof value === "object" && value !== null && !("then" in value) && Reflect.defineProperty(value, "then", probe);
   resolve(value);
   if (isProbed) Reflect.deleteProperty(value, "then");

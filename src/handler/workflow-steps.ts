@@ -454,7 +454,8 @@ export class WorkflowSteps extends StepRuntime {
     const label = [...this.calls.stopped.keys()].findLast((each) => this.awaited.has(each));
     if (label === undefined) return;
     if (!this.hasIdled) return this.idle(limits.workflowStuckMs);
-    this.guarded(() => this.giveUp(`the handler seems to await a stopped call, such as ${label}; await stopWork, and use its outcomes`));
+    const advice = "use the outcomes of stopWork, and keep I/O in steps";
+    this.guarded(() => this.giveUp(`the handler seems to await a stopped call, such as ${label}; ${advice}`));
   }
 
   /** The wait may just have lost a race, while the handler is busy outside a step. */

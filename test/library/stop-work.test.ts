@@ -122,6 +122,19 @@ test("a run is warned if abandoned work succeeds after later work began, unless 
   }
 });
 
+test("a run is warned if it completes while a descendant that its refund has overtaken is running", async () => {
+  for (const child of others) {
+    const program: Program = async ({ call, sleep, step }, play) => {
+      current = play;
+      await Promise.race([call("child", child), sleep("limit", "1s")]);
+      await step("refund", () => play.note("refund"));
+    };
+    const { notes, run } = await finish(program, { others });
+    assert.deepEqual(notes, ["1 refund", "10 shipped"]);
+    assert.match(String(run.warning), /^call "child" was still running after later work/);
+  }
+});
+
 test("a signal that loses a race gives a warning, and the winner stays", async () => {
   const races: ((ctx: WorkflowContext) => Promise<unknown>)[] = [
     ({ waitFor, sleep }) => Promise.race([sleep("now", 0), waitFor("paid", day)]),

@@ -51,7 +51,7 @@ class WorkflowCase(unittest.TestCase):
 
     def start(self, program):
         notes.clear()
-        programs[name := f"p{next(keys)}"] = program
+        programs[(name := f"p{next(keys)}")] = program
         self.began = self.pawl.now()
         handle = self.pawl.enqueue(looped if asyncio.iscoroutinefunction(program) else threaded, name, key=name)
         self.pawl.advance()

@@ -27,7 +27,7 @@ import { unreadNote, unreadTopics } from "./mail.ts";
 import { familyOf } from "../families/relatives.ts";
 import { mustStartOver, retriedOnResume } from "../families/resumes.ts";
 import { supports } from "../../base/state-versions.ts";
-import { stopsCausedBy } from "../families/stops.ts";
+import { overtakenChildWarning, stopsCausedBy } from "../families/stops.ts";
 
 const NAMED_MAX = 10;
 
@@ -78,7 +78,8 @@ export function finalNote(state: State, slot: number, note: string, isCompleted:
   const log = logOf(state, slot) as StepLog;
   if (log.extras === undefined) return note;
   const own = joinedWarnings(note || undefined, isCompleted ? log.extras.warning : undefined);
-  return joinedWarnings(own, unreadNote(unreadTopics(state, log))) ?? "";
+  const overtaken = isCompleted && supports(state, "stoppingWork") ? overtakenChildWarning(state, log) : undefined;
+  return joinedWarnings(joinedWarnings(own, overtaken), unreadNote(unreadTopics(state, log))) ?? "";
 }
 
 /**

@@ -9,6 +9,8 @@ import type { State } from "../state.ts";
 import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
 import { waitsOf } from "../waits.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
+import { familyOf, findChild } from "./relatives.ts";
+import { isWork } from "./resumes.ts";
 
 /** Opens the stop, unless this returns a problem. The caller must write the log afterward. */
 export function openStop(state: State, slot: number, log: StepLog, wait: OpenWait, stops: readonly StoppedCall[]): string | undefined {
@@ -66,4 +68,21 @@ export function stopsCausedBy(log: StepLog, stored: readonly LoggedStep[], failu
   const fault = stored.findIndex((step) => failures.has(step) && step.name === log.extras?.fault?.name);
   const isCaused = (after: number): boolean => failures.has(stored[after - 1] as LoggedStep) || (fault !== -1 && fault < after);
   return new Set([...stored, ...waitsOf(log)].filter((entry, at) => isStop(entry) && isCaused(entry.after ?? at)));
+}
+
+/** The warning of a run that completes without a stop. It cancels its descendants, but an attempt that is running can still succeed. */
+export function overtakenChildWarning(state: State, log: StepLog): string | undefined {
+  const calls = waitsOf(log).filter(({ kind }) => kind === "call");
+  if (calls.length === 0) return undefined;
+  const work = state.steps.stepsOf(log).flatMap(({ kind, after }, at) => (isWork(kind) ? (after ?? at) : []));
+  const newest = Math.max(0, ...work);
+  const jobs = calls.flatMap(({ name, after }) => (after < newest ? { name, job: findChild(state, log.root, name).job } : []));
+  for (const { name, job } of jobs) {
+    const slot = state.jobs.liveHead[job] as number;
+    if (slot === 0) continue;
+    if (state.occupies(slot)) return `call "${name}" was still running after later work, and may yet succeed; stop it before you go on`;
+    const below = jobs.length < limits.stepsMax ? familyOf(state, state.live.sequence[slot] as number) : undefined;
+    for (const child of below?.children ?? []) jobs.push({ name, job: child });
+  }
+  return undefined;
 }

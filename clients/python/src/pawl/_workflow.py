@@ -500,7 +500,7 @@ class WorkflowSteps(Steps):
                 elif now >= poll_at:
                     await self._sync({}, blocks=False)
                     poll_at, interval = time.monotonic() + interval, min(2 * interval, POLL_MAX_SECONDS)
-                is_timed = is_timed or self._ending
+                is_timed = bool(is_timed or self._ending)
                 timer = asyncio.get_running_loop().call_later(POLL_FIRST_SECONDS, self._changed.set) if is_timed else None
                 await self._changed.wait()
                 if timer is not None:
