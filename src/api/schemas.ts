@@ -333,6 +333,7 @@ export const deleteQuery = input({
   running: optional(Type.Enum(["leave", "cancel"])),
   dependants: optional(Type.Enum(["cancel"], { description: "Also delete the jobs that run after it" })),
   finished: optional(Type.Enum(["leave"], { description: "Leave a finished job alone, and respond with 404" })),
+  final: optional(Type.Boolean({ description: "Keep its id taken, and also cancel it if it has failed, with a workflow's onCancel" })),
   hold,
 });
 export const eventsQuery = input({ after: optional(Type.String({ maxLength: 64, description: "The id of the last event received" })) });

@@ -141,6 +141,8 @@ export function createClient(options: ClientOptions) {
 
 type Json = <T>(call: ClientCall) => Promise<T>;
 
+type Cancellation = { running?: "leave" | "cancel"; dependants?: "cancel"; finished?: "leave"; final?: boolean };
+
 function jobCalls(caller: Caller, json: Json, system: System) {
   const path = (jobId: string, rest = ""): string => `${API}/jobs/${encodeURIComponent(jobId)}${rest}`;
   const get = <T>(jobId: string, rest: string): Promise<T> => json<T>({ method: "GET", path: path(jobId, rest) });
@@ -165,9 +167,9 @@ function jobCalls(caller: Caller, json: Json, system: System) {
      * Running executions end by themselves unless `running` is "cancel". Refused as "has_dependants" while others run after it, unless
      * `dependants` is "cancel", too. With `finished: "leave"`, a finished job is "not_found" and stays as it is.
      */
-    cancel: (jobId: string, options?: ChangeOptions & { running?: "leave" | "cancel"; dependants?: "cancel"; finished?: "leave" }) => {
-      const { running, dependants, finished } = options ?? {};
-      return change<Changed<"cancelled">>("DELETE", path(jobId, queryOf({ running, dependants, finished })), options);
+    cancel: (jobId: string, options?: ChangeOptions & Cancellation) => {
+      const { running, dependants, finished, final } = options ?? {};
+      return change<Changed<"cancelled">>("DELETE", path(jobId, queryOf({ running, dependants, finished, final })), options);
     },
     ...resultCalls(json, queryOf), ...holdCalls(json), ...signalCalls(json),
     /** Which jobs it runs after and which run after it, and so on. */

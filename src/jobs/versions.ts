@@ -191,6 +191,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") {
     needs.push({ version: 2, field: "job_id", value: change.kind });
   }
+  if (change.kind === "cancel" && change.final === true) return { version: introducedIn.families, field: "final" };
   if (change.kind === "release" || (change.kind === "cancel" && change.hold === true)) return holding;
   if (change.kind === "cancel" && change.finished !== undefined) needs.push({ version: 4, field: "finished" });
   const usesSteps = change.kind === "store_steps" || change.kind === "wake" || (change.kind === "redrive" && change.steps !== undefined);

@@ -112,6 +112,11 @@ export class JobChanges {
     );
   }
 
+  /** It has no fallback, because an older cluster can't keep the key taken. */
+  cancelPermanently(id: string, stopsRunning: boolean): Promise<boolean> {
+    return this.remove(id, `?finished=leave&final=true${stopsRunning ? "&running=cancel" : ""}`);
+  }
+
   /** Returns false if the job has no wait that can be ended. */
   async wake(id: string): Promise<boolean> {
     try {

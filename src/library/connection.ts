@@ -16,7 +16,7 @@ import { OrderedCalls } from "./ordering.ts";
 import { OutboxSender, outboxOn } from "./outbox.ts";
 import { readOutcome, snapshotOf, waitForResult, type OutcomeSource } from "./outcomes.ts";
 import { ResultPolls } from "./polls.ts";
-import { idOf, prepareJob, prepareSet, stopsRunning, type PreparedSet } from "./prepare.ts";
+import { idOf, isFinal, prepareJob, prepareSet, stopsRunning, type PreparedSet } from "./prepare.ts";
 import type { CancelOptions, EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
 import { queueHandle } from "./queue-handle.ts";
 import { erase } from "./erasures.ts";
@@ -149,7 +149,7 @@ function canceller(changes: JobChanges, inOrder: InOrder): PawlConnection["cance
   return async (job: JobDefinition | JobReference | string, second?: JobKey | CancelOptions, third?: CancelOptions) => {
     const [key, options] = isObject(second) && !isDefinition(job) ? [undefined, second] : [second as JobKey | undefined, third];
     const running = stopsRunning(options);
-    return inOrder(job, key, (id) => changes.cancel(id, undefined, running));
+    return inOrder(job, key, (id) => (isFinal(options) ? changes.cancelPermanently(id, running) : changes.cancel(id, undefined, running)));
   };
 }
 

@@ -9,18 +9,22 @@ import type { WireJob } from "./changes.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
 import { ONE_OFF_OPTIONS, checkDefinition, jobFields } from "./fields.ts";
 import { groupLabel, keyText, randomId } from "./ids.ts";
-import type { ClusterLink } from "./link.ts";
+import type { ClusterLink, FetchedJob } from "./link.ts";
 import { storedPayload } from "./payload.ts";
 import type { EnqueueManyOptions, JobDefinition, JobHandle } from "./types.ts";
 import { GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
 import { isRelativeQueue, queueIn } from "./queue-names.ts";
 import { warnOfUnused } from "./setting-warnings.ts";
 
-export type JobListOptions = EnqueueManyOptions & { readonly then?: JobDefinition; readonly thenPayload?: unknown };
+export type JobListOptions = EnqueueManyOptions & {
+  readonly then?: JobDefinition;
+  readonly thenPayload?: unknown;
+  readonly thenLabels?: EnqueueManyOptions["labels"];
+};
 type JobList = { readonly items: readonly WireJob[]; readonly summary?: WireJob; readonly label?: string };
 type Keep = (job: WireJob, hasKey: boolean) => Promise<JobHandle>;
 
-const OPTIONS = [...ONE_OFF_OPTIONS, "then", "thenPayload"];
+const OPTIONS = [...ONE_OFF_OPTIONS, "then", "thenPayload", "thenLabels"];
 
 export async function prepareList(
   link: ClusterLink,
@@ -33,10 +37,10 @@ export async function prepareList(
   if (typeof given !== "object" || typeof given?.[Symbol.iterator] !== "function") throw invalid("payloads", "expected a list");
   const list = [...given];
   const { then } = options;
-  if ("then" in options || "thenPayload" in options) checkGroup(options, list.length);
+  if ("then" in options || "thenPayload" in options || "thenLabels" in options) checkGroup(options, list.length);
   const key = "key" in options ? keyText(options.key) : undefined;
   const fields = jobFields(link, job, options);
-  const summaryFields = then && jobFields(link, then, { traceparent: options.traceparent });
+  const summaryFields = then && jobFields(link, then, { traceparent: options.traceparent, labels: options.thenLabels });
   warnOfUnused(link, job, "list");
   if (then !== undefined) warnOfUnused(link, then, "summary");
   const [summaryPayload, payloads] = await Promise.all([
@@ -67,8 +71,14 @@ function checkGroup({ key, then }: JobListOptions, count: number): void {
   throw new PawlError("too_large", message, { field: "payloads" });
 }
 
-function differentList(id: string): PawlError {
-  return new PawlError("conflict", `key: ${id} belongs to a different list with this key; use a new key`, { field: "key" });
+/** A job that finished under Pawl 0.5.0 lost the hash with its body. */
+function checkSameList(id: string, { labels, removed }: FetchedJob, label: string | undefined): void {
+  if (labels?.[GROUP_LABEL] === label) return;
+  const isUnknown = removed !== undefined && labels?.[GROUP_LABEL] === undefined;
+  const problem = isUnknown
+    ? "has finished, and its list can no longer be compared; a new key would run every item again"
+    : "belongs to a different list with this key; use a new key";
+  throw new PawlError("conflict", `key: ${id} ${problem}`, { field: "key" });
 }
 
 /**
@@ -77,8 +87,8 @@ function differentList(id: string): PawlError {
  */
 async function checkSummary(link: ClusterLink, id: string, label: string | undefined): Promise<void> {
   try {
-    const { status, labels } = await link.job(id);
-    if (status !== "cancelled" && labels?.[GROUP_LABEL] !== label) throw differentList(id);
+    const job = await link.job(id);
+    if (job.status !== "cancelled") checkSameList(id, job, label);
   } catch (error) {
     if (!hasCode(error, "not_found", "forbidden")) throw error;
   }
@@ -88,8 +98,8 @@ export async function sendList(link: ClusterLink, keep: Keep, { items, summary, 
   const stored: JobHandle[] = [];
   const keepLabelled = async (job: WireJob): Promise<JobHandle> => {
     const handle = await keep({ ...job, labels: { ...(job["labels"] as object), [GROUP_LABEL]: label } }, true);
-    if (handle.status !== "kept" || (await link.job(handle.id)).labels?.[GROUP_LABEL] === label) return handle;
-    throw differentList(handle.id);
+    if (handle.status === "kept") checkSameList(handle.id, await link.job(handle.id), label);
+    return handle;
   };
   if (summary !== undefined) await checkSummary(link, summary.job_id, label);
   try {

@@ -1,6 +1,7 @@
 // The public types of what a worker runs: handlers and hooks. They extend those of types.ts, which users' fakes implement.
 
 import type { DefineOptions, JobContext, JobDefinition } from "./types.ts";
+import type { ReceivedSignal } from "../handler/workflow-types.ts";
 
 /** The fields that Pawl always sets, although a context that you build for a test can leave them out. */
 export type AttemptFacts = {
@@ -22,6 +23,8 @@ export type HookContext = JobContext<JobDefinition, AttemptFacts> & {
   readonly key: string;
   /** The values of the steps that the run has stored, by name. A step without a value may still have taken effect. */
   readonly steps: Readonly<Record<string, unknown>>;
+  /** The run's signals, by the wait that took each. Of those that no wait took, it has the oldest of each topic, under that topic. */
+  readonly signals?: Readonly<Record<string, ReceivedSignal>>;
 };
 
 /** Hooks run after the run has ended, at least once, with ten attempts of their own. A run gets at most one. */

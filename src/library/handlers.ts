@@ -139,9 +139,16 @@ async function runHook(job: JobDefinition, hook: HookName, host: HostContext, ar
     inputs,
     payload: Object.keys(inputs).length === 0 ? ended.payload : { ...(ended.payload as object | null), ...inputs },
     key: `${executionId}~${hook}`,
-    steps: Object.fromEntries(steps.map(({ name, value }) => [name, value === "" ? undefined : (JSON.parse(value) as unknown)])),
+    steps: Object.fromEntries(steps.map(({ name, value }) => [name, storedValue(value)])),
   });
+  // The oldest signal of each name wins. The field isn't enumerable, because programs log and compare their contexts.
+  const signals = (ended.signals ?? []).map(({ name, topic, value }) => [name, { topic, value: storedValue(value) }]).toReversed();
+  Object.defineProperty(context, "signals", { value: Object.fromEntries(signals), writable: true, configurable: true });
   await (around === undefined ? callHook(job, host, context) : runAround(job, host, around, context, callHook));
+}
+
+function storedValue(json: string): unknown {
+  return json === "" ? undefined : JSON.parse(json);
 }
 
 /** A payload that `input` refuses may be why the run failed, and must not keep the hook from reporting that. */

@@ -24,6 +24,7 @@ export type FetchedJob = {
   readonly namespace?: string;
   readonly status: string;
   readonly labels?: Readonly<Record<string, string>>;
+  readonly removed?: string;
   readonly execution_id?: string | null;
   readonly error?: string | null;
 };

@@ -12,7 +12,7 @@ import { checkDatabase, isOrmPool, isBuilder, sqlOn, withSenderLock, type RunSql
 import { checkNames, hasCode, invalid } from "./errors.ts";
 import { randomId, referenceOf } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
-import { idOf, prepareJob, prepareSet, stopsRunning } from "./prepare.ts";
+import { idOf, isFinal, prepareJob, prepareSet, stopsRunning } from "./prepare.ts";
 import type { EnqueueOptions, JobDefinition, JobOutbox, JobReference, OutboxDatabase, OutboxTotals, OutboxTransaction } from "./types.ts";
 import { isUnique } from "./fields.ts";
 import { isMailboxFull, prepareSignal, sendSignal } from "./signals.ts";
@@ -78,6 +78,7 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
       return { id };
     },
     async cancel(job, key, options) {
+      if (isFinal(options)) link.warnOnce("final", "an outbox ignores `final`; for that, call pawl.cancel() after the transaction");
       const running = stopsRunning(options) && { running: true };
       await write({ job_id: await idOf(link, job, key) }, { cancel: true, ...running, idempotency_key: randomId(link.system) });
     },

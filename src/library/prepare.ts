@@ -50,3 +50,7 @@ export async function prepareSet(link: ClusterLink, job: JobDefinition, payload:
 export function stopsRunning(options: unknown): boolean {
   return isObject(options) && Boolean(options["running"]);
 }
+
+export function isFinal(options: unknown): boolean {
+  return isObject(options) && Boolean(options["final"]);
+}

@@ -241,6 +241,8 @@ export type JobGroupOptions<Summary extends JobDefinition> = OneOffOptions & {
   readonly key: JobKey;
   /** The job that runs once all items have ended, whatever their outcome. It finds them in `ctx.upstream`. */
   readonly then: Summary;
+  /** The summary's labels. It doesn't get those of the items. */
+  readonly thenLabels?: Readonly<Record<string, string>> | undefined;
 } & ({ key: string } extends PayloadOf<Summary>
     ? Partial<SummaryPayload<PayloadOf<Summary>>>
     : undefined extends PayloadOf<Summary>

@@ -13,7 +13,7 @@ export const stateFields = [
   "status", "detail", "next_run", "last_run", "start_time", "end_time", "retries", "execution_id", "error", "running", "revision", "recent",
   "managed_by", "schedule_text", "schedule_warning", "waiting_for", "upstreams", "awaited_run",
   "executions_made", "skips", "warning", "copies", "copy_of", "traceparent", "actions", "trigger_repeats", "counted_as", "removed",
-  "kept_until",
+  "reschedule_warning", "kept_until",
 ] as const;
 
 const states: ReadonlySet<string> = new Set(stateFields);

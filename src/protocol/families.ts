@@ -10,7 +10,7 @@ export const redriveAdvice = {
   needs_force: Type.Optional(Type.String({ description: "Why the workflow may have been undone, so that a redrive needs `force`" })),
   may_be_undone: Type.Optional(Type.String({ description: "Why a bulk redrive skips it, unless it has `force`" })),
   final_failure: Type.Optional(Type.String({ description: "The failed step or call, if resuming wouldn't run it again" })),
-  needs_retry: Type.Optional(Type.Array(text, { description: "Children that can only start over. A resume must name them in `retry`" })),
+  needs_retry: Type.Optional(Type.Array(text, { description: "Calls whose work can only start over, if `retry` names them" })),
   redrive_warning: Type.Optional(Type.String({ description: "What to know before you redrive or resume it" })),
   aside_warning: Type.Optional(Type.String({ description: "What setting it aside means for its parent" })),
 };

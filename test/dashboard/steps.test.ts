@@ -4,7 +4,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Client } from "../../src/client/index.ts";
-import { layOut, TOKEN } from "../support/processes.ts";
+import { connect, defineJob, defineWorkflow } from "../../src/library/index.ts";
+import { layOut, TOKEN, until } from "../support/processes.ts";
 import { StepWorker } from "../support/step-worker.ts";
 import { BrowserPage } from "./browsing.ts";
 import { launch, withChromium } from "./chromium.ts";
@@ -54,6 +55,7 @@ test(
     assert.deepEqual((await worker.next()).steps ?? [], []);
 
     await steerWorkflow(page, client);
+    await resumeFamily(page, client, node.api);
   }),
 );
 
@@ -95,4 +97,42 @@ async function steerWorkflow(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(/may have been undone, because its error came from outside a step.*--force/);
   await page.press("Resume");
   assert.equal((await worker.next()).workflow?.outcomes.length, 3);
+}
+
+async function resumeFamily(page: BrowserPage, client: Client, server: string): Promise<void> {
+  let isDown = true;
+  const label = defineJob("label", { retry: { attempts: 1 }, run: (_payload: void) => isDown && assert.fail("503") });
+  const parcel = defineWorkflow("parcel", {
+    async run(isSaga: boolean, { call, step, sleep }) {
+      await call("label", label).finally(() => isSaga && step("refund", () => 1));
+      await sleep("rest", "1d");
+    },
+  });
+  await using pawl = connect({ servers: [server], token: TOKEN });
+  void pawl.work([parcel, label]);
+  const [plain, saga] = [await pawl.enqueue(parcel, false), await pawl.enqueue(parcel, true)];
+  await Promise.allSettled([plain.result(), saga.result()]);
+  isDown = false;
+  await page.open(`/jobs/${saga.id}`);
+  await page.press("Resume");
+  await page.sees(/refund ran after label had failed. Resuming won't run label again/);
+
+  await page.open(`/jobs/${(await client.jobs.get(plain.id)).execution_id}:label`);
+  await page.press("Set aside");
+  await page.sees(/has also failed its parent/);
+  await page.write("Reason", "twice");
+  await page.press("Set aside");
+  await page.sees(/was set aside/);
+  await page.open(`/jobs/${plain.id}`);
+  await page.press("Resume");
+  await page.sees(/repeats its work.*--retry label/);
+  await page.press("Resume");
+  await until("it sleeps", 20_000, async () => (await client.jobs.get(plain.id)).detail === "sleeping");
+
+  await page.open(`/jobs/${plain.id}/edit`);
+  await page.write("At", "2099-01-01T12:00");
+  await page.press("Save");
+  await page.sees(/a new time adds another, which repeats every step/);
+  await page.press("Add a run");
+  await page.sees(/was updated/);
 }

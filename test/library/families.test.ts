@@ -20,9 +20,10 @@ async function letterOf({ client }: TestPawl, type: string): Promise<DeadLetter>
 function warehouse() {
   const own = { isDown: true, done: [] as string[] };
   const send = (): string => (own.isDown ? down() : (own.done.push("ship"), "sent"));
-  const ship = defineJob("ship", { ...once, run: (_: void) => send() });
+  const ship = defineJob("ship", { ...once, run: (_payload: void) => send() });
   const packed = defineWorkflow("packed", {
     ...once,
+    keep: { failed: "1h" },
     run: (_: void, { step }) => step("pack", () => own.done.push("pack")).then(() => step("ship", send)),
   });
   const middle = defineWorkflow("middle", { run: (_: void, { call }) => call("ship", ship) });
@@ -34,7 +35,7 @@ test("a bulk cancel takes ancestors first, although their descendants have earli
     const seen: string[] = [];
     const labels = { team: "a" };
     const hooks = { onCancel: () => seen.push("onCancel"), onFailure: () => seen.push("onFailure") };
-    const filler = defineJob("filler", { run: (_: number) => undefined });
+    const filler = defineJob("filler", { run: (_payload: number) => undefined });
     const middle = defineWorkflow("middle", {
       ...hooks,
       run: (_: void, { call }) => call("leaf", unserved, undefined, { labels }).catch(() => seen.push("catch")),
@@ -118,7 +119,7 @@ test("a saga that has refunded says that resuming won't ship, and a bulk retry d
 
 test("whatever was done to a failed child, its parent can resume, and repeats the child's work only if it is told to", async () => {
   for (const type of ["ship", "packed"] as const) {
-    for (const move of ["aside", "delete", "redrive"]) {
+    for (const move of ["aside", "delete", "redrive", "expire"]) {
       const shop = warehouse();
       await using play = await start(
         ({ call, step }) => step("charge", () => shop.done.push("charge")).then(() => call("it", shop[type])),
@@ -131,7 +132,7 @@ test("whatever was done to a failed child, its parent can resume, and repeats th
       if (move === "aside") assert.match((await deadLetters.putAside(child, "twice")).warning ?? "", /its parent/);
       if (move === "delete") await jobs.cancel(child);
       if (move === "redrive") await deadLetters.redrive(child, { steps: "resume" });
-      await pawl.advance("1s");
+      await pawl.advance(move === "expire" ? "2h" : "1s");
       const isGone = move === "aside" || (type === "packed" && move !== "redrive");
       assert.deepEqual((await letterOf(pawl, "flow")).needs_retry, isGone ? ["it"] : undefined, `${type} ${move}`);
       if (isGone) await assert.rejects(deadLetters.redrive(id, { steps: "resume", force: true }), { field: "retry", message: /repeats/ });
@@ -209,7 +210,7 @@ test("a new time for a workflow that has begun warns of the second run", async (
 });
 
 test("a parent hears that its child was cancelled only once the grandchild has ended", async () => {
-  const slow = defineJob("slow", { run: (_: void): Promise<void> => play.pawl.delay("20s").then(() => play.note("ship")) });
+  const slow = defineJob("slow", { run: (_payload: void): Promise<void> => play.pawl.delay("20s").then(() => play.note("ship")) });
   const middle = defineWorkflow("middle", { run: (_: void, { call }) => call("slow", slow) });
   await using play: WorkflowPlay = await WorkflowPlay.enqueue(
     ({ call }, { note }) => call("it", middle, undefined, { deadline: "5s" }).catch(() => note("catch")),
@@ -217,4 +218,50 @@ test("a parent hears that its child was cancelled only once the grandchild has e
   );
   await play.pawl.advance("1m");
   assert.deepEqual(play.notes, ["20 ship", "20 catch"]);
+});
+
+test("a bulk cancel names the summaries that it releases, and takes those that have the label", async () => {
+  const publish = defineJob("publish", { run: () => undefined });
+  await using pawl = await testPawl({ jobs: [publish], now });
+  const options = { labels: { user: "ann" }, then: publish };
+  const { summary } = await pawl.enqueueMany(unserved, [1, 2], { ...options, key: "plain" });
+  await pawl.enqueueMany(unserved, [1, 2], { ...options, key: "labelled", thenLabels: options.labels });
+  const { changed, releasedSummaries } = await pawl.jobs().cancel({ labels: options.labels });
+  assert.deepEqual([changed, releasedSummaries], [5, { count: 1, ids: [summary.id] }]);
+});
+
+test("a final cancellation ends a workflow with its hook even if it has failed, and keeps its key", async () => {
+  for (const isFailed of [true, false]) {
+    const seen: unknown[] = [];
+    await using play = await start(
+      async ({ step, waitFor }, { note }) => {
+        await step("charge", () => note("charge"));
+        await waitFor("payment", { on: "paid", timeout: "1d" });
+        await step("ship", down);
+      },
+      { retry: { attempts: isFailed ? 1 : 9 }, onCancel: (_, ctx) => seen.push(ctx.signals, Object.keys(ctx).includes("signals")) },
+    );
+    const { pawl, job, id } = play;
+    for (const [at, topic] of ["paid", "note", "note"].entries()) await pawl.signal(id, topic, at);
+    await pawl.advance("1s");
+    assert.deepEqual([await pawl.cancel(job, "k", { final: true }), await pawl.cancel(id)], [true, false]);
+    assert.equal((await pawl.enqueue(job, undefined, { key: "k" })).status, "kept");
+    assert.equal((await pawl.jobs(job).redrive({ steps: "resume", force: true })).changed, 0);
+    await pawl.advance("1m");
+    assert.deepEqual(seen, [{ payment: { topic: "paid", value: 0 }, note: { topic: "note", value: 1 } }, false]);
+    assert.deepEqual([play.notes, (await pawl.status(id)).status], [["0 charge"], "cancelled"]);
+    await pawl.client.jobs.cancel(id);
+    assert.equal((await pawl.enqueue(job, undefined, { key: "k" })).status, "submitted");
+  }
+});
+
+test("a bulk cancel that stops attempts also stops a child that went with its parent before its own turn", async () => {
+  const slow = defineJob("slow", {
+    run: (_: void, { signal }): Promise<void> => play.pawl.delay("4s").then(() => play.note(signal.aborted)),
+  });
+  await using play: WorkflowPlay = await WorkflowPlay.enqueue(({ call }) => call("it", slow), { others: [slow] });
+  await play.pawl.advance();
+  await play.pawl.client.operations.begin({ action: "cancel", select: {}, all: true, running: "cancel", rate: 1 });
+  await play.pawl.advance("1m");
+  assert.deepEqual(play.notes, ["4 true"]);
 });

@@ -50,6 +50,7 @@ import { backups } from "./backups.ts";
 import { lifeCycle } from "./life-cycle.ts";
 import { actions } from "./actions.ts";
 import { keptCounts } from "./counts.ts";
+import { families } from "./families.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -95,6 +96,7 @@ export const mutants: readonly Mutant[] = [
   ...results,
   ...steps,
   ...workflows,
+  ...families,
   ...adoption,
   ...backups,
   ...bodies,

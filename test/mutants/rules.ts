@@ -50,6 +50,7 @@ export const timelines: readonly string[] = [
   ...lettered("H40", "e"),
   ...lettered("H41", "f"),
   ...lettered("H42", "e"),
+  ...lettered("H44", "f"),
   ...lettered("H46", "e"),
 ];
 

@@ -38,6 +38,7 @@
 //   I36                  life-cycle.ts: a deletion is final, a pause creates no runs, and a one-off job waits for room
 //   I41                  counts.ts: the kept counts equal a scan
 //   I53 to I58           workflow-ledger.ts: one branch for each race, no lost signal, no orphan, and a hook for each cancellation
+//   I75 to I77           families.ts: bulk actions and cancellations respect ancestors and descendants
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -95,6 +96,7 @@ import { Counts, tablesAreCounted } from "./counts.ts";
 import { LifeCycle, namespacesCountRuns } from "./life-cycle.ts";
 import type { Actions } from "./actions.ts";
 import { wholeDefinition } from "../../src/jobs/views/bodies.ts";
+import type { Families } from "./families.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
 type Shown = { readonly index: number; readonly seen: Seen };
@@ -136,6 +138,7 @@ export class Judge {
   conversions: Conversions | undefined;
   upserts: Upserts | undefined;
   hooks: Hooks | undefined;
+  families: Families | undefined;
   actions: Actions | undefined;
   steps: StepPrograms | undefined;
   workflows: Workflows | undefined;
@@ -337,6 +340,7 @@ export class Judge {
     this.upserts?.entry(entry.data, reference.replies, events);
     this.hooks?.entry(events, recordOf);
     this.steps?.ledger.entry(entry.data, reference.replies, events);
+    this.families?.entry(entry.data, events);
     this.workflows?.ledger.entry(entry.data, reference.replies, events, recordOf);
     this.pods?.entry();
     this.actions?.entry(reference.replies, events, recordOf);

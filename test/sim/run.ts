@@ -36,6 +36,7 @@ import { Conversions } from "./conversions.ts";
 import { Hooks } from "./hooks.ts";
 import { Upserts } from "./upserts.ts";
 import { Actions } from "./actions.ts";
+import { Families } from "./families.ts";
 
 export type RunResult = {
   readonly seed: number;
@@ -83,6 +84,8 @@ export type RunOptions = {
   readonly steps?: boolean;
   /** The same with workflows (workflows.ts). */
   readonly workflows?: boolean;
+  /** Bulk actions on those workflows (families.ts). */
+  readonly families?: boolean;
   /** The attached workers form a Kubernetes pool, and run only container jobs (pods.ts). */
   readonly pods?: boolean;
   /** The workers run only handlers that ignore their timeout (overruns.ts). */
@@ -169,6 +172,7 @@ export class Simulation implements Field {
     if (options.overruns) this.judge.overruns = new Overruns(this);
     if (options.pods) this.judge.pods = new SimKubernetes(this);
     if (options.steps) this.judge.steps = new StepPrograms(this.judge.reference);
+    if (options.families) this.judge.families = new Families(this.judge.reference.state);
     if (options.workflows) this.judge.workflows = new Workflows(this.judge.reference);
     if (options.conversions) this.judge.conversions = new Conversions(this.judge.reference.state);
     this.callers.acknowledged = (jobId, node) => {
@@ -402,6 +406,7 @@ export class Simulation implements Field {
     this.judge.actions?.begin(world, this.nodes, () => !this.storming);
     const { everyNode, conversions, upserts, steps, pods, backups } = this.judge;
     for (const each of [everyNode, conversions, upserts, steps, pods, backups]) each?.begin(world, this.nodes, () => !this.storming);
+    this.judge.families?.begin(world, this.nodes, () => !this.storming);
     this.judge.workflows?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
   }

@@ -53,10 +53,15 @@ mail = pawl.define_job("mail", input=Order, output=int, retry={"attempts": 1})
 wrapped = []
 
 
+@pawl.define_workflow("notify", on_failure=lambda _: None, on_cancel=lambda _, attempt: seen.append(attempt.signals))
+def notify(_: int, attempt: pawl.Attempt) -> int:
+    return attempt.call("mail", mail, Order(0))
+
+
 def setUpModule():
     global jobs
     mailer = mail.implement(lambda each: 10 // each.id, on_failure=seen.append)
-    jobs = test_pawl([order, steps, errors, mailer], around=lambda attempt: nullcontext(wrapped.append(attempt.hook)))
+    jobs = test_pawl([order, steps, errors, mailer, notify], around=lambda attempt: nullcontext(wrapped.append(attempt.hook)))
     unittest.addModuleCleanup(jobs.close)
 
 
@@ -64,6 +69,31 @@ class Hooks(unittest.TestCase):
     def setUp(self):
         seen.clear()
         wrapped.clear()
+
+    def test_redrives_and_a_final_cancellation_know_the_family(self):
+        labels = {"case": "family"}
+        job = jobs.enqueue(notify, 1, key="k", labels=labels)
+        jobs.signal(job, "paid", 7)
+        jobs.advance("1s")
+        [child] = jobs.jobs(mail).redrive(labels=labels).refusals
+        with self.assertLogs("pawl", "WARNING"):
+            self.assertIn("may have been undone", jobs.jobs(mail).redrive(id=child.id).warnings[child.id])
+        jobs.advance("1s")
+        self.assertIn("its parent", jobs.jobs(mail).set_aside(labels=labels).warnings[child.id])
+        self.assertIn("repeats its work", jobs.jobs(notify).redrive(steps="resume", force=True).refusals[0].message)
+        self.assertEqual(jobs.jobs(notify).redrive(id=job.id, retry=["mail"], force=True), pawl.JobSetChange(1, 0, []))
+        jobs.advance("1s")
+        self.assertTrue(jobs.cancel(notify, "k", final=True))
+        jobs.advance("1s")
+        self.assertEqual((seen[-1], jobs.enqueue(notify, 1, key="k").status), ({"paid": pawl.ReceivedSignal("paid", 7)}, "kept"))
+
+    def test_a_bulk_cancel_names_the_summaries_that_it_releases(self):
+        labels = {"case": "summary"}
+        plain = jobs.enqueue_many(mail, [Order(1)], key="plain", in_="1d", labels=labels, then=errors)
+        jobs.enqueue_many(mail, [Order(1)], key="labelled", in_="1d", labels=labels, then=errors, then_labels=labels)
+        change = jobs.jobs().cancel(labels=labels)
+        jobs.advance("1s")
+        self.assertEqual((change.changed, change.released_summaries.ids), (3, [plain.summary.id]))
 
     def test_on_failure_gets_the_run_that_failed(self):
         job = jobs.enqueue(order, Order(1))

@@ -12,8 +12,8 @@ import { counted, plain, shownOn } from "../output.ts";
 import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
-import { showDone, showStarted } from "../format/results.ts";
-import { addStepFlags, refuseForce, stepChoice, type StepFlags } from "../flags/redrive.ts";
+import { showDone, showStarted, showWarnings } from "../format/results.ts";
+import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { redriveAdvice, showSteps } from "../format/steps.ts";
 import { addJobFilter, jobFilterOf, type JobFilterFlags } from "../flags/job-filter.ts";
 
@@ -214,10 +214,12 @@ async function setAside(ids: readonly string[], options: AsideOptions, context: 
   if (options.dryRun) return previewAside(found, options, context);
   const shown = progress(context.io, "aside", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: AllRedriven["refused"][number][] = [];
+  const warnings: JobWarning[] = [];
   let count = 0;
   const setOneAside = async ({ job_id, execution_id: runId }: Target): Promise<void> => {
     try {
-      await deadLetters.putAside(job_id, options.reason, { execution_id: runId ?? undefined });
+      const { warning } = await deadLetters.putAside(job_id, options.reason, { execution_id: runId ?? undefined });
+      if (warning !== undefined) warnings.push({ job_id, message: warning });
       count++;
     } catch (error) {
       if (!isAboutOneJob(error)) throwPartial(error, `at least ${count} were already set aside; it's safe to repeat the command`);
@@ -229,7 +231,7 @@ async function setAside(ids: readonly string[], options: AsideOptions, context: 
     shown.at(count + refused.length);
   }
   shown.end();
-  printResult("put_aside", count, refused, options, context);
+  printResult("put_aside", count, { refused, warnings }, options, context);
 }
 
 function isAboutOneJob(error: unknown): error is PawlError {
@@ -254,12 +256,13 @@ async function redrive(ids: readonly string[], options: RedriveOptions, context:
   const [only, second] = ids;
   if (only !== undefined && second === undefined && !options.dryRun)
     return showStarted(await deadLetters.redrive(only, { ...choice, force: options.force }), options, context);
-  refuseForce(options);
   const targets = ids.map((id) => ({ job_id: id }));
   const found = options.all ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax }) : targets;
   if (options.dryRun) return printDryRun(options.all ? found : lookUp(ids, deadLetters), options, context);
   await redriveAll(found, deadLetters, options, context);
 }
+
+type JobWarning = { readonly job_id: string; readonly message: string };
 
 type Target = {
   readonly job_id: string;
@@ -267,6 +270,9 @@ type Target = {
   readonly steps?: number;
   readonly workflow?: boolean;
   readonly needs_force?: string;
+  readonly may_be_undone?: string;
+  readonly final_failure?: string;
+  readonly needs_retry?: readonly string[];
   readonly payload_changed?: boolean;
   readonly paused?: boolean;
 };
@@ -284,8 +290,11 @@ async function printDryRun(found: AsyncIterable<Target> | Iterable<Target>, opti
   const resumes = stepChoice(options).steps === "resume";
   let [count, left, paused] = [0, 0, 0];
   const undone: string[] = [];
-  for await (const { job_id: id, steps, workflow, needs_force: needsForce, payload_changed: isChanged, paused: isPaused } of found) {
-    if (needsForce !== undefined) {
+  for await (const letter of found) {
+    const { job_id: id, steps, workflow, payload_changed: isChanged, paused: isPaused } = letter;
+    const isSkipped = options.all && letter.may_be_undone !== undefined && !(options.fresh && letter.final_failure !== undefined);
+    if (resumes && letter.needs_retry?.some((name) => !options.retry?.includes(name))) io.stderr.write(`${plain(id)} needs --retry\n`);
+    if (!options.force && (letter.needs_force !== undefined || isSkipped)) {
       undone.push(id);
       continue;
     }
@@ -327,20 +336,42 @@ async function redriveAll(
 ): Promise<void> {
   const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: AllRedriven["refused"][number][] = [];
+  const warnings: JobWarning[] = [];
   let [redriven, paused] = [0, 0];
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
     // Pass the execution id, so a newer failure isn't redriven by mistake (D1).
     const targets = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
     const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
-    const done = await deadLetters.redriveAll(targets, stepChoice(options)).catch((error: unknown) => throwPartial(error, hint));
+    const done = await redriveBatch(targets, deadLetters, options).catch((error: unknown) => throwPartial(error, hint));
     redriven += done.redriven;
     paused += jobs.filter((job) => job.paused && !done.refused.some(({ job_id: id }) => id === job.job_id)).length;
     refused.push(...done.refused);
+    warnings.push(...(done.warnings ?? []));
     shown.at(redriven + refused.length);
   }
   shown.end();
-  printResult("redriven", redriven, refused, options, context);
+  printResult("redriven", redriven, { refused, warnings }, options, context);
   if (!options.json) notePaused(paused, context.io);
+}
+
+/** A batch skips the jobs that may have been undone. Those that the user has named are then redriven by id, with a warning. */
+async function redriveBatch(
+  targets: readonly { job_id: string }[],
+  deadLetters: Client["deadLetters"],
+  options: RedriveOptions,
+): Promise<AllRedriven> {
+  const choice = { ...stepChoice(options), force: options.force };
+  const done = await deadLetters.redriveAll(targets, choice);
+  if (options.all) return done;
+  const [refused, warnings] = [new Set(done.refused), [...(done.warnings ?? [])]];
+  for (const each of done.refused.filter(({ code }) => code === "conflict")) {
+    const reply = await deadLetters
+      .redrive(each.job_id, choice)
+      .catch((error: unknown) => (isAboutOneJob(error) ? undefined : Promise.reject(error)));
+    if (reply !== undefined) refused.delete(each);
+    if (reply?.warning !== undefined) warnings.push({ job_id: each.job_id, message: reply.warning });
+  }
+  return { redriven: done.redriven + done.refused.length - refused.size, refused: [...refused], warnings };
 }
 
 function throwPartial(error: unknown, hint: string): never {
@@ -351,12 +382,13 @@ function throwPartial(error: unknown, hint: string): never {
 function printResult(
   status: "redriven" | "put_aside",
   count: number,
-  refused: AllRedriven["refused"],
+  { refused, warnings = [] }: Omit<AllRedriven, "redriven">,
   { json }: GlobalOptions,
   { io, out, exit }: Context,
 ): void {
-  if (json) out.json({ [status]: count, refused });
+  if (json) out.json({ [status]: count, refused, ...(warnings.length > 0 && { warnings }) });
   else out.line(`${status === "redriven" ? status : "set aside"} ${count}${refused.length === 0 ? "" : `, refused ${refused.length}`}`);
+  if (!json) showWarnings(warnings.slice(0, SHOWN_MAX), io);
   if (refused.length === 0) return;
   exit(exitCodes.refused);
   if (json) return;

@@ -12,12 +12,12 @@ import { changeMany, isBulkCommand, pastTense, addBulkFlags, type BulkFlags } fr
 import { bestEffort, blockersOf, showDeleted, showDone, tellBlockers } from "../format/results.ts";
 import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
-import { addStepFlags, refuseForce, stepChoice, type StepFlags } from "../flags/redrive.ts";
+import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { addSignal } from "./signal.ts";
 
 type Done = Pick<Triggered, "job_id" | "repeats"> & { readonly status: string; readonly execution_id?: string };
 type JobAction = (typeof actions)[number][1];
-type Options = BulkFlags & StepFlags & { readonly set?: readonly string[]; readonly restart?: true };
+type Options = BulkFlags & StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly final?: true };
 type Failure = { readonly id: string; readonly error: PawlError };
 
 const actions = [
@@ -37,6 +37,7 @@ export function addSwitches(job: Command, context: Context): void {
     if (name === "rm") {
       command.alias("delete").option("--running", "also cancel its current runs");
       command.option("--dependants", "also delete the jobs that run after it");
+      command.option("--final", "keep its id taken, and run the onCancel hook of a workflow that has failed");
     }
     if (name === "redrive") addStepFlags(command);
     if (name === "trigger") command.option("--set <name=value>", "set an input for this run; repeat it for several", collect);
@@ -45,7 +46,7 @@ export function addSwitches(job: Command, context: Context): void {
       const options = command.optsWithGlobals<Options>();
       if (options.set && ids.length === 0) throw new PawlError("invalid", "--set needs the job's name");
       if (options.restart && ids.length === 0) throw new PawlError("invalid", "--restart needs the job's name");
-      if (ids.length > 1) refuseForce(options);
+      if (options.final && ids.length === 0) throw new PawlError("invalid", "--final needs the job's name");
       return isBulkCommand(ids, options) ? changeMany(action, options, context) : changeNamed(action, ids, options, context);
     });
   }
@@ -69,11 +70,11 @@ Examples:
 }
 
 function change(action: JobAction, id: string, options: Options, { jobs, deadLetters }: Client): Promise<Done> {
-  const { running, dependants, set, restart, force } = options;
+  const { running, dependants, set, restart, force, final } = options;
   if (action === "trigger") return jobs.trigger(id, { ...(set && { inputs: setInputs(set) }), restart });
   if (action === "redrive") return deadLetters.redrive(id, { ...stepChoice(options), force });
   if (action !== "cancel") return jobs[action](id);
-  return jobs.cancel(id, { running: running ? "cancel" : "leave", ...(dependants && { dependants: "cancel" }) });
+  return jobs.cancel(id, { running: running ? "cancel" : "leave", ...(dependants && { dependants: "cancel" }), ...(final && { final }) });
 }
 
 async function changeNamed(action: JobAction, named: readonly string[], options: Options, context: Context): Promise<void> {

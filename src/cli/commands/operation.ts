@@ -15,7 +15,7 @@ import { refusalText } from "../format/error-messages.ts";
 import { counted, plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
-import { showOne } from "../format/results.ts";
+import { showOne, showWarnings } from "../format/results.ts";
 import { bulkStepChoice, type StepFlags } from "../flags/redrive.ts";
 import { COUNTED_AS } from "../flags/job-filter.ts";
 
@@ -180,13 +180,18 @@ export async function waitForOperation(
 }
 
 function printResult(operation: Operation, { json }: GlobalOptions, { io, out, exit }: Context): void {
-  const { action, dry_run: isDry, done: count, refused, refusals, reason } = operation;
+  const { action, dry_run: isDry, done: count, refused, refusals, reason, warnings = [], released_summaries: released } = operation;
   if (refused > 0 || reason !== null) exit(exitCodes.refused);
   if (json) return out.json(operation);
   const what = counted(count, action === "backfill" ? "run" : "job");
   const text = isDry ? `${what} would be ${pastTense[action]}` : `${pastTense[action]} ${what}`;
   out.line(`${text}${refused === 0 ? "" : `, refused ${refused}`}`);
   if (action === "backfill" && !isDry && count > 0) out.line(BACKFILL_RESULTS);
+  showWarnings(warnings, io);
+  if (released !== undefined) {
+    const names = `${plain(released.job_ids.join(", "))}${released.count > released.job_ids.length ? ", ..." : ""}`;
+    io.stderr.write(`this releases the summary of ${counted(released.count, "group")}: ${names}\n`);
+  }
   if (reason !== null) io.stderr.write(`the operation stopped early: ${plain(reason)}\n`);
   for (const each of refusals) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
   if (refused > refusals.length) io.stderr.write(`and ${refused - refusals.length} more\n`);

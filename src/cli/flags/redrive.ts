@@ -15,7 +15,7 @@ export function addStepFlags(command: Command): Command {
     .option("--resume", "keep the failed run's stored steps, and run only the rest")
     .option("--fresh", "run every step again, with new keys")
     .option("--retry <step>", "resume, and run this step again although its failure is stored (repeatable)", collect)
-    .option("--force", "redrive one workflow although it may have been undone");
+    .option("--force", "redrive jobs although their work may have been undone");
 }
 
 function collect(name: string, earlier: readonly string[] = []): string[] {
@@ -33,12 +33,7 @@ export function stepChoice({ resume, fresh, retry }: StepFlags): {
 }
 
 /** For an operation, which selects jobs that nobody has looked at. */
-export function bulkStepChoice(flags: StepFlags): { readonly steps?: "resume" | "fresh" } {
-  refuseForce(flags);
+export function bulkStepChoice(flags: StepFlags): { readonly steps?: "resume" | "fresh"; readonly force?: true } {
   if (flags.retry) throw new PawlError("invalid", "--retry needs the jobs' names, or `pawl dead-letter redrive --all`");
-  return stepChoice(flags);
-}
-
-export function refuseForce({ force }: StepFlags): void {
-  if (force) throw new PawlError("invalid", "--force takes one job, whose steps you have checked");
+  return { ...stepChoice(flags), ...(flags.force && { force: true }) };
 }

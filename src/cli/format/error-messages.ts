@@ -15,6 +15,7 @@ const rewrites: readonly Rewrite[] = [
   ["not_found", /^there is no execution_id "(.+)"$/, (_, id) => `there is no run ${id}. To list a job's runs: ${line("job", "history")}`],
   ["conflict", /say whether to resume or to start fresh$/, "redrive it with --resume to continue, or with --fresh to start over"],
   ["conflict", /, or start fresh$/, ", or start over with --fresh"],
+  ["conflict", /with retry: .+$/, (advice) => withRetryFlags(advice)],
   ["has_dependants", /dependants=cancel/, "--dependants"],
   ["no_quorum", /, or read with \?consistency=stale/, ""],
   ["invalid", /^the body names nothing to change/, "specify what to change, for example with --cron, --timeout or a command after --"],
@@ -23,6 +24,12 @@ const rewrites: readonly Rewrite[] = [
 
 function line(...words: readonly string[]): string {
   return `\`${typeable(["pawl", ...words])}\``;
+}
+
+export function withRetryFlags(text: string): string {
+  return text.replace(/with retry: (.+)$/, (_, names: string) => {
+    return `with ${typeable(names.split(", ").flatMap((name) => (name === "..." ? name : ["--retry", name])))}`;
+  });
 }
 
 export function nothingToRedrive(id: string): string {

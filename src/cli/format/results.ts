@@ -9,6 +9,7 @@ import { upcomingText } from "./timestamps.ts";
 import { fieldTable } from "../views.ts";
 import { nodeTag } from "../../definition/copies.ts";
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";
+import { withRetryFlags } from "./error-messages.ts";
 
 export function showOne(value: object, options: GlobalOptions, { out }: Context): void {
   if (options.json) return out.json(value);
@@ -26,6 +27,11 @@ export function showDone(value: object, options: GlobalOptions, { out, io }: Con
     .map(([, text]) => plain(text));
   out.line(words.join(" ").replace(/^put_aside /, "set aside "));
   if ("managed_by" in value) io.stderr.write(`note: ${plain(managedNote(value))}\n`);
+  if ("warning" in value) showWarnings([{ message: String(value.warning) }], io);
+}
+
+export function showWarnings(warnings: readonly { readonly message: string }[], { stderr }: Context["io"]): void {
+  for (const { message } of warnings) stderr.write(`warning: ${plain(withRetryFlags(message))}\n`);
 }
 
 /** Prints "deleted" instead of the API's status "cancelled", which would suggest that only a run was stopped. */

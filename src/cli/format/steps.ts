@@ -5,6 +5,7 @@ import type { DeadLetter, Execution, ExecutionStep } from "../../client/index.ts
 import type { Context } from "../context.ts";
 import { roughDuration } from "../durations.ts";
 import { counted, plain, statusText } from "../output.ts";
+import { withRetryFlags } from "./error-messages.ts";
 
 const VALUE_CHARS = 60;
 const states: Readonly<Record<ExecutionStep["kind"], string>> = { step: "completed", failure: "failed", sleep: "slept" };
@@ -48,9 +49,11 @@ function shortened(text: string): string {
 }
 
 export function redriveAdvice(letter: DeadLetter, run: StepLog): string {
-  const { needs_force: reason } = letter;
-  const advice = resumeAdvice(letter, run);
-  return reason === undefined ? advice : `${advice}. It may have been undone, because ${reason}, so check that and add --force`;
+  const { needs_force: reason, needs_retry: calls, redrive_warning: warning } = letter;
+  const told = warning === undefined || (reason !== undefined && calls === undefined) ? [] : [plain(withRetryFlags(warning))];
+  const advice = [...told, ...(calls === undefined ? [resumeAdvice(letter, run)] : [])].join(". ");
+  if (reason === undefined) return advice;
+  return calls ? `${advice} --force` : `${advice}. It may have been undone, because ${reason}, so check that and add --force`;
 }
 
 function resumeAdvice(letter: DeadLetter, { steps = [], failed_step: failed }: StepLog): string {

@@ -202,11 +202,11 @@ class Step {
     return true;
   }
 
-  /** With `select.deleted`, stops the attempts that a deleted job has left running. Returns whether it was such a job. */
+  /** Stops the attempts that a deleted job has left running, if the operation should. Returns whether it was such a job. */
   private stopIfDeleted({ job, generation }: JobRef): boolean {
     const { state, operation } = this;
     const { jobs } = state;
-    if (operation.select.deleted !== true || jobs.generation[job] !== generation || !jobs.has(job, jobFlags.deleted)) return false;
+    if (jobs.generation[job] !== generation || !jobs.has(job, jobFlags.deleted) || !stopsDeleted(state, operation, job)) return false;
     const slots = unstoppedAttempts(state, job);
     for (const slot of slots) cancelLive(state, slot);
     if (slots.length > 0) this.done++;
@@ -319,6 +319,13 @@ class Step {
     }
     this.stoppedAt = at === count ? undefined : String(at);
   }
+}
+
+/** Whether a cancel stops this deleted job's attempts. A child may have been deleted with its parent before the operation reached it. */
+export function stopsDeleted(state: State, { select, running, beganAtMs = Infinity }: Partial<OperationRow>, job: number): boolean {
+  if (select?.deleted === true) return true;
+  if (running !== "cancel" || !supports(state, "families") || !state.ties.has(job, "parent")) return false;
+  return (findEnded(state, definitionOf(state, job).jobId)?.endedAtMs ?? 0) >= beganAtMs;
 }
 
 /** Whether `select.paused` excludes the job. Apply checks this again, because the job may have been paused since the leader read it. */

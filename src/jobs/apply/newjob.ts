@@ -32,7 +32,7 @@ export function isTaken(state: State, found: number, jobId: string): Reply | und
   const isInTable = found !== 0 && state.jobs.pool.has(found);
   if (isInTable) return refused("exists", `job ${jobId} exists; update it with PUT or choose another job_id`);
   const ended = findEnded(state, jobId);
-  if (ended?.keepsId === true) return refused("exists", `job ${jobId} was cancelled for good; to free its id, delete it again`);
+  if (ended?.keepsId === true) return refused("exists", `job ${jobId} was cancelled permanently; to free its id, delete it again`);
   if (!ended || ended.status === "cancelled") return undefined;
   if (state.version < 3) return refused("exists", `job ${jobId} has run and ended; DELETE it before its id is used again`);
   const way = "choose another job_id, or delete the job to free its id. It then shows as cancelled, but its runs stay in the history";

@@ -9,7 +9,7 @@ from ._erasures import ErasedJobs
 from ._errors import JobFailed, OutcomeUnknown, PawlError, Rejected
 from ._groups import GroupHandle, GroupMember, GroupSnapshot
 from ._job import job
-from ._job_set import JobSet, JobSetChange, JobSetCounts, JobSetEntry, JobSetRefusal
+from ._job_set import JobSet, JobSetChange, JobSetCounts, JobSetEntry, JobSetRefusal, ReleasedSummaries
 from ._library import EnqueuedJobs, JobGroup, JobOutbox, Pawl, connect
 from ._queues import QueueHandle, QueuePause, QueueSnapshot
 from ._results import JobHandle, JobSnapshot
@@ -25,5 +25,6 @@ __all__ = [
     "JobSnapshot", "OutcomeUnknown", "Pawl", "PawlError", "Rejected", "Retry", "StepError", "Worker", "connect", "define_job", "job",
     "define_workflow", "ReceivedSignal", "types", "GroupHandle", "GroupMember", "GroupSnapshot", "Schedule", "ScheduleChanges",
     "JobSet", "JobSetChange", "JobSetCounts", "JobSetEntry", "JobSetRefusal", "QueueHandle", "QueuePause", "QueueSnapshot",
+    "ReleasedSummaries",
     "ErasedJobs", "WorkOutcome", "stop_work", "stop_work_async",
 ]

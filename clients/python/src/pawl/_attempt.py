@@ -150,6 +150,8 @@ class Attempt:
         self.key = ""
         #: In a hook, the values of the run's stored steps, as plain JSON. A step without a value may still have taken effect.
         self.steps: dict[str, Any] = {}
+        #: In a hook, the run's signals, by the wait that took each, or else by topic.
+        self.signals: dict[str, ReceivedSignal] = {}
         #: When it times out, on the clock of time.monotonic().
         self.deadline: float = time.monotonic() + sent["timeout_ms"] / 1000
         # How much longer a workflow's timed-out step is awaited.
@@ -348,6 +350,8 @@ class Attempt:
         self.status, self.error, self.key, self.inputs = run["status"], run["error"], f"{self.execution_id}~{name}", run["inputs"]
         self.payload = {**(run["payload"] or {}), **self.inputs} if self.inputs else run["payload"]
         self.steps = {step["name"]: json.loads(step["value"] or "null") for step in run["steps"]}
+        for signal in run.get("signals", []):
+            self.signals.setdefault(signal["name"], ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null")))
 
     def _open_steps(self) -> Steps:
         with self._lock:

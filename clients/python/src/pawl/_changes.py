@@ -102,12 +102,14 @@ class Changes:
                 raise type(error)("upgrade_pending", f"{call} needs a newer version of Pawl on every member", error.status) from None
             raise
 
-    def cancel(self, job_id: str, key: str | None = None, running: bool = False) -> bool:
+    def cancel(self, job_id: str, key: str | None = None, running: bool = False, final: bool = False) -> bool:
         """Returns False if there is no such job, or it has finished."""
         stop: dict[str, Any] = {"running": "cancel"} if running else {}
         call = Call("DELETE", f"{JOBS}/{segment(job_id)}", {"finished": "leave", "hold": self._hold, **stop}, key=key_or_new(key))
         jobs = self._client.jobs
         try:
+            if final:
+                return bool(jobs.cancel(job_id, finished="leave", final=True, **stop))
             return self._either(
                 lambda: bool(self._caller.json(call)),
                 lambda: jobs.get(job_id)["status"] not in FINISHED and bool(jobs.cancel(job_id, idempotency_key=call.key, **stop)),

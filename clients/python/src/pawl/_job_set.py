@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, fields
 from itertools import islice
@@ -14,6 +14,7 @@ from ._definition import JobDefinition
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
 from ._options import queue_in
+from ._runner import log
 from ._values import Mismatch, decode
 
 P = TypeVar("P")
@@ -68,12 +69,38 @@ class JobSetRefusal:
 
 
 @dataclass(frozen=True)
+class ReleasedSummaries:
+    """`ids` has the first ten."""
+
+    count: int
+    ids: list[str]
+
+
+@dataclass(frozen=True)
 class JobSetChange:
     """What a bulk call did. `refusals` has the first ten of the selected jobs that it couldn't change."""
 
     changed: int
     refused: int
     refusals: list[JobSetRefusal]
+
+    # These aren't fields, so that equality, `astuple` and `asdict` give what they always have.
+    @property
+    def warnings(self) -> dict[str, str]:
+        """The first ten changes that may repeat or undo work, by job id. They are also logged."""
+        return dict(vars(self).get("_warnings", {}))
+
+    @property
+    def released_summaries(self) -> ReleasedSummaries:
+        """The summaries that run because the call cancelled their last items."""
+        released = vars(self).get("_released", {})
+        return ReleasedSummaries(released.get("count", 0), released.get("job_ids", []))
+
+    def _with(self, warnings: dict[str, str], released: object = None) -> JobSetChange:
+        for message in warnings.values():
+            log.warning("%s", message)
+        vars(self).update(_without_none({"_warnings": warnings or None, "_released": released}))
+        return self
 
 
 class Connection(Protocol):
@@ -113,13 +140,19 @@ class JobSet(Generic[P]):
 
     def redrive(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET,
-        steps: Literal["resume", "fresh"] | None = None, id: str = UNSET,
+        steps: Literal["resume", "fresh"] | None = None, id: str = UNSET, force: bool = False, retry: Sequence[str] | None = None,
     ) -> JobSetChange:
-        """Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them."""
+        """Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them.
+
+        `force` includes jobs whose work may have been undone. With `id`, `retry` resumes and runs these failed steps or children again.
+        """
         select = _filter(status, ("failed",), labels, error, id)
         if id is not UNSET:
-            return self._decide(select, lambda: self._pawl.client.dead_letters.redrive(id, steps=steps))
-        return self._operate("redrive", {**select, "status": None}, steps=steps)
+            choice = _without_none({"steps": steps, "force": force or None, "retry": retry})
+            return self._decide(select, lambda: self._pawl.client.dead_letters.redrive(id, **choice))
+        if retry is not None:
+            raise invalid("retry", "needs the id of one job")
+        return self._operate("redrive", {**select, "status": None}, steps=steps, force=force or None)
 
     def wake(self, *, status: Literal["retrying", "sleeping", "scheduled"] = "retrying", labels: Mapping[str, str] = UNSET) -> JobSetChange:
         """Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status."""
@@ -145,17 +178,17 @@ class JobSet(Generic[P]):
             return self._decide(select, lambda: self._pawl.client.dead_letters.put_aside(id, reason=reason))
         return self._operate("put_aside", {**select, "status": None}, reason=reason)
 
-    def _decide(self, select: Mapping[str, Any], send: Callable[[], object]) -> JobSetChange:
+    def _decide(self, select: Mapping[str, Any], send: Callable[[], Any]) -> JobSetChange:
         """Changes one dead letter, and reports it as a bulk operation would."""
         if next(self.list(**select), None) is None:
             return JobSetChange(0, 0, [])
         try:
-            send()
+            warning = send().get("warning")
         except Rejected as error:
             if error.code not in REFUSALS:
                 raise
             return JobSetChange(0, 1, [JobSetRefusal(select["id"], error.code, error.message)])
-        return JobSetChange(1, 0, [])
+        return JobSetChange(1, 0, [])._with({select["id"]: warning} if warning else {})
 
     def _scope(self) -> dict[str, Any]:
         namespace = self._pawl._own_namespace
@@ -210,7 +243,8 @@ class JobSet(Generic[P]):
             stopped = f"operation {operation['operation_id']} was stopped after it had changed {operation['done']} jobs"
             raise OutcomeUnknown("conflict", f"{stopped}: {operation['reason']}")
         refusals = [JobSetRefusal(each["job_id"], each["code"], each["message"]) for each in operation["refusals"]]
-        return JobSetChange(operation["done"], operation["refused"], refusals)
+        warnings = {each["job_id"]: each["message"] for each in operation.get("warnings", [])}
+        return JobSetChange(operation["done"], operation["refused"], refusals)._with(warnings, operation.get("released_summaries"))
 
 
 def _filter(status: Any, statuses: tuple[str, ...], labels: Any, error: Any = UNSET, id: Any = UNSET) -> dict[str, Any]:

@@ -157,32 +157,36 @@ class Pawl:
         return self._handle(job, self._lanes.run(built["job_id"], send, is_set=True), key)
 
     @overload
-    def cancel(self, job: AnyJob, key: Key, *, running: bool = False) -> bool: ...
+    def cancel(self, job: AnyJob, key: Key, *, running: bool = False, final: bool = False) -> bool: ...
     @overload
-    def cancel(self, job: str | JobHandle[Any], *, running: bool = False) -> bool: ...
-    def cancel(self, job: Any, key: Any = None, *, running: bool = False) -> bool:
+    def cancel(self, job: str | JobHandle[Any], *, running: bool = False, final: bool = False) -> bool: ...
+    def cancel(self, job: Any, key: Any = None, *, running: bool = False, final: bool = False) -> bool:
         """Cancels a job by its key or its id. Returns False if there is none, or it has finished.
 
-        A running attempt goes on to its end, unless `running` is true.
+        A running attempt goes on to its end, unless `running` is true. With `final`, the key stays taken, and a job that has failed is
+        cancelled too. A failed workflow then runs its `on_cancel`.
         """
         job_id = self._target_id(job, key)
-        return bool(self._lanes.run(job_id, partial(self._changes.cancel, job_id, running=running), is_set=False))
+        return bool(self._lanes.run(job_id, partial(self._changes.cancel, job_id, running=running, final=final), is_set=False))
 
     @overload
     def enqueue_many(
-        self, job: JobDefinition[P, R], payloads: Iterable[P], *, key: Key, then: JobDefinition[Q, S], then_payload: Q = ..., **options: Any
+        self, job: JobDefinition[P, R], payloads: Iterable[P], *, key: Key, then: JobDefinition[Q, S], then_payload: Q = ...,
+        then_labels: Mapping[str, str] | None = None, **options: Any,
     ) -> JobGroup[R, S]: ...
     @overload
     def enqueue_many(
         self, job: JobDefinition[P, R], payloads: Iterable[P], *, key: Key = ..., then: None = None, **options: Any
     ) -> EnqueuedJobs[R]: ...
     def enqueue_many(
-        self, job: AnyJob, payloads: Iterable[Any], *, key: Key = UNSET, then: Any = None, then_payload: Any = UNSET, **options: Any
+        self, job: AnyJob, payloads: Iterable[Any], *, key: Key = UNSET, then: Any = None, then_payload: Any = UNSET,
+        then_labels: Mapping[str, str] | None = None, **options: Any,
     ) -> Any:
         """Adds one job for each payload. With a `key`, repeating the call adds only what is missing, and a different list is refused.
 
         With `then`, it is a group of up to 1,000: that job runs when all items have ended, and finds them in `attempt.upstream`.
         Its payload is `then_payload`, or else {"key": key}. `options` are those of a one-off job, and apply to the items.
+        The summary gets `then_labels` instead of their labels.
         """
         fields = self._fields(job, options, ONE_OFF_OPTIONS)
         self._warnings.unused(job.type, "list", {"unique": job._is_unique})
@@ -190,11 +194,14 @@ class Pawl:
             raise invalid("payloads", "must be a list")
         if then is None and then_payload is not UNSET:
             raise invalid("then_payload", "needs then")
+        if then is None and then_labels is not None:
+            raise invalid("then_labels", "needs then")
         if then is not None and key is UNSET:
             raise invalid("key", "a group needs a key, so that repeating the call can complete it")
         written = [job._write_payload(payload, f"payloads.{at}") for at, payload in enumerate(payloads)]
         items = [{**fields, "payload": payload, **self._identity(job, key, at)} for at, payload in enumerate(written)]
-        summary = None if then is None else self._summary(then, then_payload, key, job, items, options.get("traceparent"))
+        then_options = {"traceparent": options.get("traceparent"), **({} if then_labels is None else {"labels": then_labels})}
+        summary = None if then is None else self._summary(then, then_payload, key, job, items, then_options)
         label = None if key is UNSET else group_label(then and then.type, written)
         send = partial(self._send_list, items, summary, label)
         replies = send() if key is UNSET else self._lanes.run(self.id_of(job, key), send)
@@ -409,11 +416,11 @@ class Pawl:
         status: Any = "submitted" if key is UNSET else reply.get("status", "submitted")
         return JobHandle(job_id, status, receipt, lambda **options: self.result(job_id, of=job, receipt=receipt, **options))
 
-    def _summary(self, then: AnyJob, payload: object, key: Key, job: AnyJob, items: list[Any], traceparent: str | None) -> dict[str, Any]:
+    def _summary(self, then: AnyJob, payload: object, key: Key, job: AnyJob, items: list[Any], options: dict[str, Any]) -> dict[str, Any]:
         if len(items) > GROUP_ITEMS_MAX:
             problem = f"a group can have up to {GROUP_ITEMS_MAX} items, not {len(items)}; split it, or give each item more work"
             raise Rejected("too_large", f"payloads: {problem}", None, "payloads")
-        summary = {**self._fields(then, {"traceparent": traceparent}), **self._identity(then, key, "of", job.type)}
+        summary = {**self._fields(then, options), **self._identity(then, key, "of", job.type)}
         summary["payload"] = then._write_payload({"key": key_text(key)} if payload is UNSET else payload, "then_payload")
         self._warnings.unused(then.type, "summary", {**summary, "unique": then._is_unique})
         if items:
@@ -444,8 +451,8 @@ class Pawl:
         if label is None:
             return self._changes.keep(job)
         reply = self._changes.keep(merge(job, {"labels": {GROUP_LABEL: label}}))
-        if reply["status"] == "kept" and self.client.jobs.get(job["job_id"]).get("labels", {}).get(GROUP_LABEL) != label:
-            raise _different_list(job["job_id"])
+        if reply["status"] == "kept":
+            _check_same_list(self.client.jobs.get(job["job_id"]), label)
         return reply
 
     def _check_summary(self, job_id: str, label: str | None) -> None:
@@ -456,8 +463,8 @@ class Pawl:
             if error.code in ("not_found", "forbidden"):
                 return
             raise
-        if job["status"] != "cancelled" and job.get("labels", {}).get(GROUP_LABEL) != label:
-            raise _different_list(job_id)
+        if job["status"] != "cancelled":
+            _check_same_list(job, label)
 
 
 def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None) -> dict[str, Any]:
@@ -470,8 +477,15 @@ def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = Non
     return _given(topic=topic, value=written, id=UNSET if id is None else str(id))
 
 
-def _different_list(job_id: str) -> Rejected:
-    return Rejected("conflict", f"key: {job_id} belongs to a different list with this key; use a new key", None, "key")
+def _check_same_list(job: Mapping[str, Any], label: str | None) -> None:
+    """A job that finished under Pawl 0.5.0 lost the hash with its body."""
+    stored = job.get("labels", {}).get(GROUP_LABEL)
+    if stored == label:
+        return
+    problem = "belongs to a different list with this key; use a new key"
+    if stored is None and "removed" in job:
+        problem = "has finished, and its list can no longer be compared; a new key would run every item again"
+    raise Rejected("conflict", f"key: {job['job_id']} {problem}", None, "key")
 
 
 class JobOutbox:

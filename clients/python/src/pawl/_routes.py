@@ -58,14 +58,14 @@ class JobsRoutes:
         return self._caller.json(call)
 
     def cancel(self, job_id: str, *, running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
-            finished: Optional[Literal["leave"]] = None, hold: Optional[bool] = None,
+            finished: Optional[Literal["leave"]] = None, final: Optional[bool] = None, hold: Optional[bool] = None,
             idempotency_key: Optional[str] = None) -> types.JobsCancelResponse:
         """DELETE /api/v1/jobs/{job_id}
 
         Cancels a job and its queued executions. Running executions continue unless running=cancel
         """
         call = Call("DELETE", f"/api/v1/jobs/{segment(job_id)}", query={"running": running, "dependants": dependants, "finished": finished,
-                "hold": hold}, key=key_or_new(idempotency_key))
+                "final": final, "hold": hold}, key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,

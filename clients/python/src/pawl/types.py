@@ -1203,6 +1203,7 @@ class _TakeRequestResultsItemOptional(TypedDict, total=False):
     until: str
     seen: int
     ticket: str
+    note: str
     progress: Any
     duration_ms: float
     checkpoint: Any
@@ -1228,6 +1229,19 @@ class TakeRequestRunningItem(_TakeRequestRunningItemRequired, _TakeRequestRunnin
     pass
 
 
+class _TakeRequestStepsItemStopsItemRequired(TypedDict):
+    kind: Literal["step", "sleep", "signal", "call"]
+    name: str
+
+
+class _TakeRequestStepsItemStopsItemOptional(TypedDict, total=False):
+    unknown: bool
+
+
+class TakeRequestStepsItemStopsItem(_TakeRequestStepsItemStopsItemRequired, _TakeRequestStepsItemStopsItemOptional):
+    pass
+
+
 class _TakeRequestStepsItemRequired(TypedDict):
     token: str
 
@@ -1247,6 +1261,8 @@ class _TakeRequestStepsItemOptional(TypedDict, total=False):
     tries: int
     topics: list[str]
     unknown: bool
+    stops: list[TakeRequestStepsItemStopsItem]
+    stop_on_failure: bool
 
 
 class TakeRequestStepsItem(_TakeRequestStepsItemRequired, _TakeRequestStepsItemOptional):
@@ -1326,6 +1342,8 @@ class _TakenAttemptWorkflowWaitsItemOptional(TypedDict, total=False):
     in_ms: int
     tries: int
     unknown: bool
+    topics: list[str]
+    stops: list[TakeRequestStepsItemStopsItem]
 
 
 class TakenAttemptWorkflowWaitsItem(_TakenAttemptWorkflowWaitsItemRequired, _TakenAttemptWorkflowWaitsItemOptional):
@@ -1341,10 +1359,18 @@ class TakenAttemptWorkflowRetry(TypedDict):
     jitter: float
 
 
-class TakenAttemptWorkflow(TypedDict):
+class _TakenAttemptWorkflowRequired(TypedDict):
     outcomes: list[TakenAttemptWorkflowOutcomesItem]
     waits: list[TakenAttemptWorkflowWaitsItem]
     retry: TakenAttemptWorkflowRetry
+
+
+class _TakenAttemptWorkflowOptional(TypedDict, total=False):
+    can_stop: bool
+
+
+class TakenAttemptWorkflow(_TakenAttemptWorkflowRequired, _TakenAttemptWorkflowOptional):
+    pass
 
 
 class TakenAttemptNews(TypedDict):

@@ -2,7 +2,7 @@
 
 import type { Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
-import { isLeftOut } from "../../../jobs/apply/applyoperations.ts";
+import { isLeftOut, stopsDeleted } from "../../../jobs/apply/applyoperations.ts";
 import { unstoppedAttempts } from "../../../jobs/apply/deleted-runs.ts";
 import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
@@ -27,7 +27,8 @@ import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
 import { DeletionOrder } from "./deletion-order.ts";
 
-type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants"> & { readonly end?: number };
+type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants"> &
+  Partial<Pick<OperationRow, "end" | "running" | "beganAtMs">>;
 
 /** A dependent job recurs if one of its upstream jobs does. If there are too many to look at, it is taken to recur. */
 function mayRecur(state: State, job: number): boolean {
@@ -77,7 +78,7 @@ export class JobSelector {
       ...searchBy(search, rights, operation.byWords),
       isWide: operation.select.isWide,
       countedAs: operation.select.countedAs && [operation.select.countedAs],
-      withDeleted: operation.select.deleted === true,
+      withDeleted: operation.select.deleted === true || (operation.running === "cancel" && supports(state, "families")),
       lastStatus: lastStatus as JobFilter["lastStatus"],
       owner,
       startFromMs: due?.fromMs,
@@ -114,7 +115,8 @@ export class JobSelector {
   private isSpared(job: number): boolean {
     const { state } = this;
     const { alerts, recurring } = this.operation.select;
-    if (state.jobs.has(job, jobFlags.deleted)) return unstoppedAttempts(state, job).length === 0;
+    if (state.jobs.has(job, jobFlags.deleted))
+      return !stopsDeleted(state, this.operation, job) || unstoppedAttempts(state, job).length === 0;
     return (alerts === false && state.alerts.rows.has(job)) || (recurring === false && mayRecur(state, job));
   }
 
