@@ -54,7 +54,8 @@ async function walk(subject: Subject, path: readonly MoveName[], isEachChecked: 
   for (const [at, name] of path.entries()) {
     play(model, name);
     if (model.isUndecided) return "";
-    wasHeld ||= isEachChecked && (model.isQueuePaused || model.isClusterPaused || !model.hasWorker);
+    const waitsForItself = model.runs.length > 1 || model.job?.isDue === true;
+    wasHeld ||= isEachChecked && (waitsForItself || model.isQueuePaused || model.isClusterPaused || !model.hasWorker);
     await job.play(name, model.writes, model.nowMs);
     if (isEachChecked) await check(at + 1);
   }
@@ -70,6 +71,10 @@ test("the headline is true in every state of every kind of job", async () => {
     for (const path of paths) states.add(await walk(subject, path, false));
   }
   assert.equal([...states].filter(Boolean).sort().join(), STATES);
+});
+
+test("a run that waited for a cancelled one may count as late", async () => {
+  await walk({ kind: "one-off", isAtMostOnce: false }, ["wait", "cancel", "enqueue unless unfinished", "throw"], true);
 });
 
 test("the headline is true after any moves", async () => {
