@@ -33,7 +33,7 @@ import { skipRoutes } from "./routes/skips.ts";
 import { refuseCopy } from "./job-input/every-node.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { BulkWriter, type CreateMode } from "../jobs/bulk.ts";
-import { modeOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
+import { modeOf, restartOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
 import { jobFilterOf } from "./routes/list-filters.ts";
 import { erasureRoutes } from "./routes/erasures.ts";
 import { jobGroupRoutes } from "./routes/job-groups.ts";
@@ -133,7 +133,7 @@ function aroundRoutes(backend: Backend): readonly Route[] {
       handle: ({ param, body, origin }) => {
         const inputs = givenInputs(body.inputs);
         if (inputs && body.restart) throw new PawlError("unprocessable", "restart: can't be combined with inputs", { field: "restart" });
-        const own = { ...(inputs && { inputs }), ...(body.restart === true && { restart: body.restart }) };
+        const own = { ...(inputs && { inputs }), ...restartOf(body.restart, body.keep_signals) };
         return changedJob(backend, { kind: "trigger", jobId: param("job_id"), ...own }, origin);
       },
     }),

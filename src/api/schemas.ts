@@ -217,11 +217,13 @@ export type PreviewItem = PreviewBody["schedules"][number];
 /** More lines than any list has. */
 const LINES_MAX = 1_000_000_000_000;
 const restart = optional(Type.Boolean({ description: "Cancels a one-off job's runs first. A workflow that has begun needs this" }));
+const keepSignals = optional(Type.Boolean({ description: "With `restart`, the new run gets the signals that the old one hasn't read" }));
 const hold = optional(Type.Boolean({ description: "Start no attempt until the next request for this job that doesn't have hold" }));
 const creating = {
   if_exists: optional(Type.Enum([...ifExistsModes], { description: "What to do if the id is taken. A job without a time is due now" })),
   at_latest: optional(Type.String({ maxLength: 32, description: "How long replacements may postpone a one-off job, like 1m" })),
   restart,
+  keep_signals: keepSignals,
   declare_type: optional(Type.Boolean({ description: "With if_exists, accept a job type that no worker has offered yet" })),
   hold,
 };
@@ -365,7 +367,7 @@ const reportedToken = optional(Type.String({ pattern: "^[0-9]{1,19}$", descripti
 export const saving = input({ checkpoint: Type.Unknown({ description: "Any JSON value to resume from" }), fencing_token: reportedToken });
 export const beating = input({ fencing_token: reportedToken });
 export const noQuery = input({});
-export const triggering = input({ inputs: optional(inputs), restart });
+export const triggering = input({ inputs: optional(inputs), restart, keep_signals: keepSignals });
 export const wakeQuery = input({
   wait: optional(Type.String({ minLength: 1, maxLength: limits.stepNameMaxBytes, description: "Which wait of a workflow to end" })),
 });

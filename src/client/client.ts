@@ -37,7 +37,7 @@ import type {
 } from "./types.ts";
 import type { JobDiff, JobRevisions } from "../protocol/revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
-import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
+import { triggerBody, type SkipOptions, type Skipped, type TriggerOptions, type UnskipOptions } from "./trigger-skip.ts";
 import { holdCalls } from "./holds.ts";
 import { resultCalls } from "./results.ts";
 import { backupCalls } from "./backups.ts";
@@ -189,9 +189,7 @@ function jobCalls(caller: Caller, json: Json, system: System) {
     wake: (jobId: string, options?: WakeOptions) => change<Changed<"woken">>("POST", path(jobId, wakePath(options)), options),
     /** Starts an extra run now. */
     trigger: (jobId: string, options?: TriggerOptions) =>
-      change<Triggered>("POST", path(jobId, "/trigger"), options, (options?.inputs ?? options?.restart) === undefined ? undefined : {
-        inputs: options?.inputs, restart: options?.restart,
-      }),
+      change<Triggered>("POST", path(jobId, "/trigger"), options, triggerBody(options)),
     /** Skips the next run, or the one at a time. */
     skip: (jobId: string, { at, timezone, reason, ...options }: SkipOptions = {}) =>
       change<Skipped>("POST", path(jobId, "/skip"), options, { at, timezone, reason }),

@@ -10,6 +10,8 @@ export type TriggerOptions = Keyed & {
   readonly inputs?: Readonly<Record<string, string>> | undefined;
   /** Cancels a one-off job's runs first. A workflow that has begun needs this. */
   readonly restart?: boolean | undefined;
+  /** With `restart`, the new run gets the signals that the old one hasn't read. */
+  readonly keep_signals?: boolean | undefined;
 };
 
 export type UnskipOptions = Keyed & {
@@ -28,3 +30,8 @@ export type Skipped = Shape<typeof answers.skipped>;
 
 /** The run ignores a later signal with the same `id`. */
 export type SentSignal = { readonly topic: string; readonly value?: unknown; readonly id?: string | undefined };
+
+export function triggerBody(options: TriggerOptions | undefined): object | undefined {
+  const { inputs, restart, keep_signals } = options ?? {};
+  return (inputs ?? restart ?? keep_signals) === undefined ? undefined : { inputs, restart, keep_signals };
+}

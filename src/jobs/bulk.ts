@@ -4,8 +4,8 @@
 //
 //   u8 form, u32 jobs, u16 schedules, u16 classes, their texts; per job: f64 first due time, f64 anchor or instant, u16 schedule
 //   (0: one-shot, else its text's place + 1), u16 class, u8 paused; then per job its id and its spec, each with its length
-// Form 2, from state version 4 on, ends with its mode: u8 bits (1: replace, else keep; 2: declares types; 4: hold; 8: restart),
-// f64 at_latest or -1.
+// Form 2, from state version 4 on, ends with its mode: u8 bits (1: replace, else keep; 2: declares types; 4: hold; 8: restart;
+// 32: keeps signals), f64 at_latest or -1.
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { hashBytes } from "../base/checksum.ts";
@@ -124,6 +124,7 @@ export type CreateMode = {
   readonly declaresType?: boolean | undefined;
   readonly hold?: boolean | undefined;
   readonly restart?: boolean | undefined;
+  readonly keepsSignals?: boolean | undefined;
 };
 
 const MODE_BITS = { keep: 0, replace: 1, keep_unfinished: 16 } as const;
@@ -135,11 +136,11 @@ export function mayReplace(mode: CreateMode | undefined): boolean {
 
 /** Returns a copy of the batch that carries the mode. */
 export function withMode(batch: Uint8Array, mode: CreateMode): Uint8Array<ArrayBuffer> {
-  const { ifExists, atLatestMs = -1, declaresType, hold, restart } = mode;
+  const { ifExists, atLatestMs = -1, declaresType, hold, restart, keepsSignals } = mode;
   const copy = new Uint8Array(batch.length + MODE_BYTES);
   copy.set(batch);
   copy[0] = MODE_FORMAT;
-  copy[batch.length] = MODE_BITS[ifExists] | (declaresType ? 2 : 0) | (hold ? 4 : 0) | (restart ? 8 : 0);
+  copy[batch.length] = MODE_BITS[ifExists] | (declaresType ? 2 : 0) | (hold ? 4 : 0) | (restart ? 8 : 0) | (keepsSignals ? 32 : 0);
   new DataView(copy.buffer).setFloat64(batch.length + 1, atLatestMs, true);
   return copy;
 }
@@ -154,7 +155,7 @@ function takeMode(input: ByteReader): CreateMode {
   const [bits, ms] = [input.u8(), input.f64()];
   const flags = { declaresType: (bits & 2) !== 0, ...((bits & 4) !== 0 && { hold: true }), ...((bits & 8) !== 0 && { restart: true }) };
   const ifExists = ifExistsModes.find((mode) => bits & MODE_BITS[mode]) ?? "keep";
-  return { ifExists, atLatestMs: ms >= 0 ? Math.floor(ms) : undefined, ...flags };
+  return { ifExists, atLatestMs: ms >= 0 ? Math.floor(ms) : undefined, ...flags, ...((bits & 32) !== 0 && { keepsSignals: true }) };
 }
 
 /** A batch as it is read: views into its bytes. Throws PawlError("invalid") for what is no batch. */

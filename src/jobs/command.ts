@@ -365,6 +365,7 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
   if (command.kind === "triggerWith" || command.kind === "skip") out.string(command.text);
   if (command.kind === "release" || command.kind === "wakeJob" || command.kind === "summarize") out.string(command.jobId);
   if (command.kind === "wakeJob") out.string(command.only);
+  if (command.kind === "restart" && command.keepsSignals) out.u8(1);
   if (command.kind === "resume") out.f64(command.nextDueMs);
   if (command.kind === "pause" || command.kind === "resume") out.bytes(command.specJson);
 }

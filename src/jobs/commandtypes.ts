@@ -122,7 +122,7 @@ export type Command =
   /** Cancels the next batch of children that are overdue or no longer wanted. */
   | { readonly kind: "tend"; readonly text: string }
   /** Replaces the run of a one-off job. For any other job it is a trigger. */
-  | { readonly kind: "restart"; readonly key: KeyUse | undefined; readonly ref: JobRef }
+  | { readonly kind: "restart"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly keepsSignals?: true | undefined }
   /** `text` is JSON: the inputs of a trigger, or a SkipOrder (onerun.ts). */
   | { readonly kind: "triggerWith" | "skip"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly text: string }
   | { readonly kind: "cancelExecution"; readonly key: KeyUse | undefined; readonly sequence: number }

@@ -19,6 +19,7 @@ export type TriggerChange = {
   readonly jobId: string;
   readonly inputs?: InputValues | undefined;
   readonly restart?: true;
+  readonly keepsSignals?: true;
 };
 
 /** The leader's decision on a SkipChange. Even a refusal goes in the log, so the Idempotency-Key can be checked first (H11). */

@@ -147,6 +147,14 @@ function workflowField(change: Parameters<typeof neededBy>[0]): string | undefin
   return change.kind === "store_steps" && !change.writes.every(isOlder) ? "workflows" : undefined;
 }
 
+function workflowNeed(change: Parameters<typeof neededBy>[0]): Need | undefined {
+  if (change.kind === "store_steps" && change.writes.some(usesStops)) return { version: introducedIn.stoppingWork, field: "stops" };
+  const restart = change.kind === "create_many" ? new Bulk(change.batch).mode : change.kind === "trigger" ? change : undefined;
+  if (restart?.keepsSignals === true) return { version: introducedIn.carriedSignals, field: "keep_signals" };
+  const field = workflowField(change);
+  return field === undefined ? undefined : { version: introducedIn.workflows, field };
+}
+
 function usesStops({ step, stopsOnFailure }: StepWrite): boolean {
   return stopsOnFailure !== undefined || (step?.kind === "sleep" && step.stops !== undefined);
 }
@@ -196,9 +204,8 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "cancel" && change.finished !== undefined) needs.push({ version: 4, field: "finished" });
   const usesSteps = change.kind === "store_steps" || change.kind === "wake" || (change.kind === "redrive" && change.steps !== undefined);
   if (usesSteps) needs.push({ version: 4, field: "steps" });
-  if (change.kind === "store_steps" && change.writes.some(usesStops)) return { version: introducedIn.stoppingWork, field: "stops" };
-  const field = workflowField(change);
-  if (field !== undefined) return { version: introducedIn.workflows, field };
+  const forWorkflows = workflowNeed(change);
+  if (forWorkflows !== undefined) return forWorkflows;
   if (change.kind === "operate" && change.force !== undefined) needs.push({ version: introducedIn.families, field: "force" });
   if (change.kind === "operate" && change.steps !== undefined) needs.push({ version: 4, field: "steps" });
   if (change.kind === "operate" && change.select.paused !== undefined) needs.push({ version: 4, field: "leaving out paused jobs" });

@@ -11,6 +11,7 @@ export type ReplaceParameters = {
   readonly at_latest?: string | undefined;
   readonly declare_type?: boolean | undefined;
   readonly restart?: boolean | undefined;
+  readonly keep_signals?: boolean | undefined;
   readonly idempotency_key?: string | undefined;
 };
 
@@ -86,9 +87,11 @@ export class JobChanges {
 
   /** A repeat could run the job again, so every request has an idempotency key. */
   private async upsert(job: WireJob, mode: string, parameters: ReplaceParameters, call: string): Promise<CreateReply> {
-    const { at_latest, declare_type, restart, idempotency_key: idempotencyKey } = parameters;
+    const { at_latest, declare_type, restart, keep_signals, idempotency_key: idempotencyKey } = parameters;
     const latest = at_latest ? `&at_latest=${encodeURIComponent(at_latest)}` : "";
-    const flags = (declare_type === true ? "&declare_type=true" : "") + (restart === true ? "&restart=true" : "");
+    const flags = Object.entries({ declare_type, restart, keep_signals })
+      .map(([name, value]) => (value === true ? `&${name}=true` : ""))
+      .join("");
     const query = `?if_exists=${mode}${latest}${flags}${this.holdQuery}`;
     try {
       if (idempotencyKey === undefined) return await this.batches.add(job, query, false);

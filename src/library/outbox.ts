@@ -172,7 +172,8 @@ export class OutboxSender {
     const { id } = referenceOf(jobId);
     if (text === null) return changes.remove(id, "?dependants=cancel");
     const { pawl = {}, ...fields } = parseRow(text);
-    checkNames(pawl, ["if_exists", "at_latest", "declare_type", "idempotency_key", "cancel", "running", "restart", "signal"], "pawl");
+    const names = ["if_exists", "at_latest", "declare_type", "idempotency_key", "cancel", "running", "restart", "keep_signals", "signal"];
+    checkNames(pawl, names, "pawl");
     const { if_exists: mode, cancel, running, declare_type: declaresType, idempotency_key: key } = pawl as Instructions;
     const isSignal = (pawl as Instructions).signal === true;
     const needsKey = key !== undefined || mode === "replace" || mode === "keep_unfinished" || isSignal;

@@ -14,7 +14,7 @@ import { isRelativeQueue, queueIn } from "./queue-names.ts";
 export type PreparedSet = { readonly job: WireJob; readonly parameters: ReplaceParameters };
 
 const UNIQUE_OPTIONS = [...ENQUEUE_OPTIONS, "unique"];
-const SET_OPTIONS = [...ENQUEUE_OPTIONS, "atLatest", "restart"];
+const SET_OPTIONS = [...ENQUEUE_OPTIONS, "atLatest", "restart", "keepSignals"];
 
 export async function idOf(link: ClusterLink, job: JobDefinition, key: unknown): Promise<string> {
   checkDefinition(job);
@@ -40,9 +40,15 @@ export async function prepareJob(link: ClusterLink, job: JobDefinition, given: u
 export async function prepareSet(link: ClusterLink, job: JobDefinition, payload: unknown, options: SetJobOptions): Promise<PreparedSet> {
   const key = keyText(options?.key);
   checkNames(options, SET_OPTIONS);
-  const { atLatest, restart, ...others } = options;
+  const { atLatest, restart, keepSignals, ...others } = options;
+  if (keepSignals === true && restart !== true) throw invalid("keepSignals", "needs restart: true");
   if (atLatest !== undefined && (options.cron ?? options.every) !== undefined) throw invalid("atLatest", "only applies to a one-off job");
-  const parameters = { at_latest: isoDuration(atLatest, "atLatest"), declare_type: true, ...(restart === true && { restart }) };
+  const parameters = {
+    at_latest: isoDuration(atLatest, "atLatest"),
+    declare_type: true,
+    ...(restart === true && { restart }),
+    ...(keepSignals === true && { keep_signals: true }),
+  };
   return { job: await prepareJob(link, job, payload, { ...others, key }), parameters };
 }
 

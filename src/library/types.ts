@@ -222,6 +222,8 @@ export type SetJobOptions = Omit<EnqueueOptions, "key" | "unique"> & {
   readonly atLatest?: Duration | undefined;
   /** Cancels the job's run first. Without it, `set` on a workflow that has begun rejects with the code "conflict". */
   readonly restart?: boolean | undefined;
+  /** With `restart`, the new run gets the signals that the old one hasn't read. */
+  readonly keepSignals?: boolean | undefined;
 };
 
 /** Options for `enqueueMany`. They apply to every item. */

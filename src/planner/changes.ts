@@ -171,7 +171,7 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
     case "mute":
       return { kind: "mute", key, ref, untilMs: change.untilMs };
     case "trigger":
-      if (change.restart === true) return { kind: "restart", key, ref };
+      if (change.restart === true) return { kind: "restart", key, ref, keepsSignals: change.keepsSignals };
       return change.inputs ? { kind: "triggerWith", key, ref, text: JSON.stringify(change.inputs) } : { kind: "trigger", key, ref };
     case "skip":
       return skipCommand(state, { ...change, principal: change.by?.principal ?? ADMIN }, ref, key, nowMs);

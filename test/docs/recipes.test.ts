@@ -158,3 +158,11 @@ test("an album names the photos whose children failed", async () => {
   await own.pawl.advance("1h");
   assert.deepEqual([await job.result(), own.calls], [{ failed: ["b.png"] }, ["resize 0", "resize 0"]]);
 });
+
+test("a chat that restarts itself replies to every message once, in order", async () => {
+  const [sent, replies] = [Array.from({ length: 110 }, (_, at) => String(at)), [] as string[]];
+  await using own = await play({ reply: (text) => replies.push(text) });
+  for (const text of sent) await own.pawl.signal(own.recipes.chat, order.id, "message", text, { start: order });
+  await own.pawl.advance("1m");
+  assert.deepEqual(replies, sent);
+});

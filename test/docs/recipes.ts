@@ -7,7 +7,7 @@ import { blocksOf, pageAt } from "./pages.ts";
 
 type ById = library.JobDefinition<{ id: string }>;
 
-export type Recipes = Record<"order" | "purchase" | "sale" | "expense" | "checkout" | "bonus" | "reminders" | "report", ById> & {
+export type Recipes = Record<"order" | "purchase" | "sale" | "expense" | "checkout" | "bonus" | "reminders" | "report" | "chat", ById> & {
   readonly parcel: library.JobDefinition<string>;
   readonly ship: library.JobDefinition<string>;
   readonly album: library.JobDefinition<string[]>;

@@ -177,3 +177,30 @@ test("a signal can start its job, and outlasts a set that postpones it", async (
   assert.equal((await pawl.runs(plain))[0]?.warning, "1 signal was never read: lost");
   await assert.rejects(pawl.signal(await pawl.enqueue(cart, "eve", { key: 3, every: "1h" }), "item"), /send the signal to one/);
 });
+
+test("a restart with keepSignals passes on what a waiting or failed run hasn't read", async () => {
+  for (const [way, fails] of [
+    ["set", false],
+    ["set", true],
+    ["trigger", false],
+  ] as const) {
+    let isFirst = true;
+    await using play = await enqueue(async (ctx, own) => {
+      if (!isFirst) return listener(ctx, own);
+      await ctx.waitFor("a", { timeout: "1h" });
+      await (fails ? down() : ctx.waitFor("b", { timeout: "1h" }));
+    });
+    const { pawl, job, id } = play;
+    await pawl.signal(id, "a", 1);
+    await pawl.advance("1s");
+    await pawl.signal(id, "b", 2);
+    await pawl.signal(id, "a", 3);
+    isFirst = false;
+    await assert.rejects(pawl.client.jobs.trigger(id, { keep_signals: true }), /needs restart/);
+    if (way === "set") await pawl.set(job, undefined, { key: "k", restart: true, keepSignals: true });
+    else await pawl.client.jobs.trigger(id, { restart: true, keep_signals: true });
+    await pawl.signal(id, "a", 4);
+    await pawl.advance("1m");
+    assert.deepEqual(play.notes.join().match(/\d(?=})/g), ["2", "3", "4"], `${way} ${fails}`);
+  }
+});

@@ -51,6 +51,7 @@ export const timelines: readonly string[] = [
   ...lettered("H41", "f"),
   ...lettered("H42", "e"),
   ...lettered("H44", "f"),
+  ...lettered("H45", "e"),
   ...lettered("H46", "e"),
 ];
 

@@ -6,6 +6,8 @@ const simulator = "test/sim/workflows.test.ts";
 const steps = "test/library/workflows.test.ts";
 const signals = "test/library/signals.test.ts";
 const children = "test/library/children.test.ts";
+const stops = "test/library/stop-work.test.ts";
+const stopping = "src/jobs/families/stops.ts";
 const runtime = "src/handler/workflow-steps.ts";
 const storing = "src/jobs/apply/workflows.ts";
 const sending = "src/jobs/apply/signals.ts";
@@ -38,6 +40,9 @@ export const workflows: readonly Mutant[] = [
   mutant("H40a", "a wait ignores the signals that came before it", signals, {
     file: storing, find: "readEarlySignal(state, log, wait, request.untilMs);", put: "void readEarlySignal;",
   }),
+  mutant("H40a", "a restart that should keep the unread signals drops them", signals, {
+    file: "src/jobs/apply/restarts.ts", find: "if (hasMailbox || ", put: "if (true || ",
+  }),
   mutant("H40b", "a signal stays in the mailbox once it is read", signals, {
     file: mail, find: "mailboxes.take(mailbox, signal);", put: "",
   }),
@@ -63,5 +68,19 @@ export const workflows: readonly Mutant[] = [
   }),
   mutant("H41f", "a child outlives its deadline", children, {
     file: ending, find: "ties.change(job, { parent, deadlineMs });", put: "ties.change(job, { parent });",
+  }),
+  mutant("H45a", "a later attempt begins a stopped step again", stops, {
+    file: "src/handler/call-history.ts", find: 'if (kind === "sleep" && value !== "") this.stop', put: "if (false) this.stop",
+  }),
+  mutant("H45b", "a stop returns while a step is in flight", stops, { file: runtime, find: " || label === this.stopping", put: "" }),
+  mutant("H45b", "a stop returns before the descendants have ended", simulator, {
+    file: stopping, find: ' || waitsOf(log).some(({ kind }) => kind === "call") || state.families.find(log.root)?.stopping', put: "",
+  }),
+  mutant("H45c", "a stopped wait stays open", stops, { file: stopping, find: "[...children, {", put: "[...waitsOf(log), {" }),
+  mutant("H45d", "onFailure starts before the descendants have ended", stops, {
+    file: stopping, find: "ties.change(hook, { awaitedRoot: root });", put: "void ties;",
+  }),
+  mutant("H45e", "a resume leaves the siblings of its failure stopped", stops, {
+    file: stopping, find: "isStop(entry) && isCaused", put: "false && isCaused",
   }),
 ];

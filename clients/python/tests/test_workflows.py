@@ -230,6 +230,13 @@ class SignalsTest(WorkflowCase):
                 self.pawl.signal(target, "yes", value)
             self.assertEqual(caught.exception.code, code)
 
+    def test_a_restart_can_keep_the_unread_signals(self):
+        handle = self.start(lambda attempt: attempt.sleep("rest", "1h") or attempt.wait_for("paid", timeout="1h").value)
+        self.pawl.signal(handle, "paid", 12)
+        handle = self.pawl.set(threaded, name := list(programs)[-1], key=name, restart=True, keep_signals=True)
+        self.pawl.advance("3h")
+        self.assertEqual(handle.result(), 12)
+
     def test_a_race_between_a_signal_and_a_child_has_one_winner(self):
         async def program(attempt):
             stop = asyncio.create_task(attempt.wait_for_async("stop", timeout="5d"))

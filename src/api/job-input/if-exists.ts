@@ -19,6 +19,7 @@ export function modeOf({
   declare_type: declaresType = false,
   hold,
   restart,
+  keep_signals: keepsSignals,
 }: CreateQuery): CreateMode | undefined {
   if (atLatest !== undefined && ifExists !== "replace") throw invalid("at_latest", "needs if_exists=replace");
   if (restart === true && ifExists !== "replace") throw invalid("restart", "needs if_exists=replace");
@@ -26,7 +27,13 @@ export function modeOf({
   if (hold === true && ifExists === undefined) throw invalid("hold", "needs if_exists");
   const atLatestMs = atLatest === undefined ? undefined : Math.round(parseDuration(atLatest, "at_latest"));
   if (atLatestMs !== undefined && atLatestMs < 0) throw invalid("at_latest", "can't be negative");
-  return ifExists && { ifExists, atLatestMs, declaresType, ...(hold === true && { hold }), ...(restart === true && { restart }) };
+  const restarting = restartOf(restart, keepsSignals);
+  return ifExists && { ifExists, atLatestMs, declaresType, ...(hold === true && { hold }), ...restarting };
+}
+
+export function restartOf(restart = false, keepsSignals = false): { readonly restart?: true; readonly keepsSignals?: true } {
+  if (keepsSignals && !restart) throw invalid("keep_signals", "needs restart");
+  return { ...(restart && { restart }), ...(keepsSignals && { keepsSignals }) };
 }
 
 /**

@@ -17,7 +17,8 @@ import { addSignal } from "./signal.ts";
 
 type Done = Pick<Triggered, "job_id" | "repeats"> & { readonly status: string; readonly execution_id?: string };
 type JobAction = (typeof actions)[number][1];
-type Options = BulkFlags & StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly final?: true };
+type Options = BulkFlags &
+  StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly keepSignals?: true; readonly final?: true };
 type Failure = { readonly id: string; readonly error: PawlError };
 
 const actions = [
@@ -42,9 +43,11 @@ export function addSwitches(job: Command, context: Context): void {
     if (name === "redrive") addStepFlags(command);
     if (name === "trigger") command.option("--set <name=value>", "set an input for this run; repeat it for several", collect);
     if (name === "trigger") command.option("--restart", "cancel a one-off job's run first; a workflow that has begun needs this");
+    if (name === "trigger") command.option("--keep-signals", "with --restart, pass the unread signals to the new run");
     command.action((ids: readonly string[]) => {
       const options = command.optsWithGlobals<Options>();
       if (options.set && ids.length === 0) throw new PawlError("invalid", "--set needs the job's name");
+      if (options.keepSignals && !options.restart) throw new PawlError("invalid", "--keep-signals needs --restart");
       if (options.restart && ids.length === 0) throw new PawlError("invalid", "--restart needs the job's name");
       if (options.final && ids.length === 0) throw new PawlError("invalid", "--final needs the job's name");
       return isBulkCommand(ids, options) ? changeMany(action, options, context) : changeNamed(action, ids, options, context);
@@ -71,7 +74,7 @@ Examples:
 
 function change(action: JobAction, id: string, options: Options, { jobs, deadLetters }: Client): Promise<Done> {
   const { running, dependants, set, restart, force, final } = options;
-  if (action === "trigger") return jobs.trigger(id, { ...(set && { inputs: setInputs(set) }), restart });
+  if (action === "trigger") return jobs.trigger(id, { ...(set && { inputs: setInputs(set) }), restart, keep_signals: options.keepSignals });
   if (action === "redrive") return deadLetters.redrive(id, { ...stepChoice(options), force });
   if (action !== "cancel") return jobs[action](id);
   return jobs.cancel(id, { running: running ? "cancel" : "leave", ...(dependants && { dependants: "cancel" }), ...(final && { final }) });

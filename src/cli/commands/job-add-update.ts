@@ -19,7 +19,13 @@ import { ifExistsModes } from "../../jobs/bulk.ts";
 
 type IfExists = (typeof ifExistsModes)[number];
 type Flags = GlobalOptions &
-  JobFlags & { readonly key?: string; readonly ifExists?: IfExists; readonly atLatest?: string; readonly restart?: true };
+  JobFlags & {
+    readonly key?: string;
+    readonly ifExists?: IfExists;
+    readonly atLatest?: string;
+    readonly restart?: true;
+    readonly keepSignals?: true;
+  };
 
 const NO_WORK = 'say what to run: a command after --, or --url, or --image. For example: pawl job add --cron "0 3 * * *" -- echo hello';
 
@@ -46,6 +52,7 @@ export function addDefine(job: Command, context: Context): void {
     .option("--key <key>", "idempotency key: repeating the command with the same key doesn't add a second job")
     .addOption(new Option("--if-exists <action>", "what to do if a job has this id, instead of failing").choices(ifExistsModes))
     .option("--restart", "with --if-exists replace, cancel the job's run first; a workflow that has begun needs this")
+    .option("--keep-signals", "with --restart, pass the unread signals to the new run")
     .option("--at-latest <duration>", "with --if-exists replace, postpone the run by no more than this in total")
     .addHelpText("after", addExamples)
     .action((words: string[], options: Flags) => add(words, options, context));
@@ -89,13 +96,14 @@ async function hasStoredSteps({ jobs }: Client, { job_id: id, schedule }: NewJob
   return job.trigger_repeats === "steps";
 }
 
-async function submit(client: Client, job: NewJob, { key, ifExists, atLatest, restart, json }: Flags): Promise<Upserted> {
+async function submit(client: Client, job: NewJob, { key, ifExists, atLatest, restart, keepSignals, json }: Flags): Promise<Upserted> {
   const options = key === undefined ? {} : { idempotencyKey: key };
   if (atLatest !== undefined && ifExists !== "replace") throw new PawlError("invalid", "--at-latest needs --if-exists replace");
+  if (keepSignals && !restart) throw new PawlError("invalid", "--keep-signals needs --restart");
   if (restart && ifExists !== "replace") throw new PawlError("invalid", "--restart needs --if-exists replace");
   if (ifExists === undefined) return client.jobs.submit(job, options);
   if (job.job_id === undefined) throw new PawlError("invalid", "--if-exists needs the job's name: add --id");
-  const done = await client.jobs.upsert(job, { ...options, if_exists: ifExists, at_latest: atLatest, restart });
+  const done = await client.jobs.upsert(job, { ...options, if_exists: ifExists, at_latest: atLatest, restart, keep_signals: keepSignals });
   if (json || ifExists === "keep" || done.status === "kept" || done.next_run !== undefined) return done;
   // The change succeeded, so a failure to read its next run isn't an error.
   const stored = await client.jobs.get(done.job_id).catch(() => undefined);

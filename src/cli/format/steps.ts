@@ -34,7 +34,8 @@ export function showSteps(log: StepLog, { out }: Context): void {
     rows.push([plain(failed.name), state, out.time(failed.start_time), took, ""]);
   }
   for (const { name, kind, start_time: start, until, tries = 0, topics, job_id: child, error } of waits) {
-    const about = error ?? (child === undefined ? topics && `for the signal ${topics.join(" or ")}` : `for the job ${child}`) ?? "";
+    const below = child === undefined ? "for its descendants to stop" : `for the job ${child}`;
+    const about = error ?? (kind === "call" ? below : topics && `for the signal ${topics.join(" or ")}`) ?? "";
     const state = statusText(out.paint, waiting[kind]) + (tries > 0 ? ` after ${counted(tries, "failure")}` : "");
     rows.push([plain(name), state, out.time(start), until === undefined ? "" : `until ${out.time(until)}`, plain(shortened(about))]);
   }

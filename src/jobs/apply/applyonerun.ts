@@ -12,7 +12,7 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { isAhead } from "../tables/skips.ts";
 import { current, trigger } from "./applychanges.ts";
 import { makeExecution, origin } from "./executions.ts";
-import { cancelForRestart } from "./restarts.ts";
+import { cancelForRestart, carrySignals } from "./restarts.ts";
 import { noRunRoom } from "../run-room.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { CopyTimes, passSkipOn, recordedUntilMs } from "./copyskips.ts";
@@ -47,6 +47,7 @@ export function applyRestart(state: State, body: ByteReader, index: number): Rep
   if (slot === 0) return noRunRoom(state);
   if (isScheduled) jobs.lastAtMs[job] = atMs;
   jobs.rows.touch(job);
+  if (body.left > 0) carrySignals(state, job, slot);
   cancelForRestart(state, job, jobId, slot);
   return { kind: "done", status: "triggered", jobId, sequence: state.live.sequence[slot] as number, index };
 }

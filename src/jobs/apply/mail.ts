@@ -5,7 +5,8 @@ import type { SignalOutcome } from "../../definition/workflows.ts";
 import { limits } from "../../limits.ts";
 import type { State } from "../state.ts";
 import { runKind } from "../tables/livetable.ts";
-import type { OpenWait, StepLog } from "../tables/steplogs.ts";
+import type { Mailbox, Mailboxes } from "../tables/mailboxes.ts";
+import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
 import { waitsOf } from "../waits.ts";
 import { endWait } from "./waits.ts";
 
@@ -63,17 +64,35 @@ export function salvageMailbox({ mailboxes, steps }: State, sequence: number): s
   const log = steps.find(sequence);
   if (log?.extras?.mailbox === undefined) return undefined;
   const mailbox = mailboxes.find(log.extras.mailbox);
-  const late = steps.stepsFrom(log, log.extras.told ?? 0).filter(({ kind, value }) => kind === "signal" && value !== "");
-  const unread = mailbox.unread.splice(0);
-  for (const { value, endAtMs } of late) {
-    const { topic, value: text } = JSON.parse(value) as SignalOutcome;
-    mailboxes.add(mailbox, { number: ++mailbox.last, topic, atMs: endAtMs, bytes: utf8Length(text) }, text);
-  }
-  mailbox.unread.push(...unread);
+  putBack(mailboxes, mailbox, steps.stepsFrom(log, log.extras.told ?? 0));
   const bytes = mailbox.unread.reduce((sum, signal) => sum + signal.bytes, 0);
-  mailboxes.write({ ...mailbox, count: mailbox.unread.length, bytes, ids: unread.flatMap(({ id }) => id ?? []) });
+  mailboxes.write({ ...mailbox, count: mailbox.unread.length, bytes, ids: mailbox.unread.flatMap(({ id }) => id ?? []) });
   steps.write(sequence, { ...log, extras: { ...log.extras, mailbox: undefined } });
   return mailbox.key;
+}
+
+/** Puts the signals among these outcomes before the unread ones. */
+function putBack(mailboxes: Mailboxes, mailbox: Mailbox, outcomes: readonly LoggedStep[]): void {
+  const unread = mailbox.unread.splice(0);
+  for (const { kind, value, endAtMs } of outcomes) {
+    if (kind !== "signal" || value === "") continue;
+    const { topic, value: text } = JSON.parse(value) as SignalOutcome;
+    const bytes = utf8Length(text);
+    mailboxes.add(mailbox, { number: ++mailbox.last, topic, atMs: endAtMs, bytes }, text);
+    mailbox.count++;
+    mailbox.bytes += bytes;
+  }
+  mailbox.unread.push(...unread);
+}
+
+/** Called when a run is cancelled. A restart may have stopped its attempt between getting a signal and doing anything about it. */
+export function passOnUnhandled({ mailboxes, steps }: State, log: StepLog): void {
+  const { passedMailbox, told } = log.extras ?? {};
+  if (passedMailbox === undefined || !mailboxes.has(passedMailbox)) return;
+  const [stored, mailbox] = [steps.stepsOf(log), mailboxes.find(passedMailbox)];
+  const calls = [...stored, ...waitsOf(log).filter(({ kind }) => kind !== "retry")];
+  putBack(mailboxes, mailbox, stored.slice(Math.max(0, ...calls.map(({ after }, at) => after ?? at)), told));
+  mailboxes.write(mailbox);
 }
 
 /** Called before a set cancels a run that hasn't begun. Its signals wait for the job's next run. */

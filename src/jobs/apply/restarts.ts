@@ -8,6 +8,10 @@ import { isWorkflow } from "../waits.ts";
 import { cancelLive } from "./executions.ts";
 import { supports } from "../../base/state-versions.ts";
 import { triggerRepeats } from "../repeats.ts";
+import { logOf } from "../steps.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { salvageMailbox } from "./mail.ts";
+import { attachMailbox } from "./steplife.ts";
 
 /** Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. */
 export function restartProblem(state: State, job: number, jobId: string): Reply | undefined {
@@ -54,4 +58,20 @@ export function cancelForRestart(state: State, job: number, jobId: string, kept 
     live.markReplaced(slot);
     cancelLive(state, slot);
   }
+}
+
+/** Passes the unread signals of the job's newest run or dead letter to the run `heir`, or with 0, to the job's next run (H40). */
+export function carrySignals(state: State, job: number, heir: number): void {
+  const { jobs, live, ties } = state;
+  const hasMailbox = heir === 0 ? ties.has(job, "mailbox") : logOf(state, heir)?.extras?.mailbox !== undefined;
+  if (hasMailbox || !supports(state, "carriedSignals")) return;
+  let slot = jobs.liveHead[job] as number;
+  while (slot !== 0 && (slot === heir || live.isReplaced(slot))) slot = live.nextOfJob[slot] as number;
+  const sequence = slot === 0 ? findDeadLetter(state, definitionOf(state, job).jobId)?.sequence : live.sequence[slot];
+  const mailbox = sequence === undefined ? undefined : salvageMailbox(state, sequence);
+  if (mailbox === undefined) return;
+  const log = slot === 0 ? undefined : logOf(state, slot);
+  if (log !== undefined) state.steps.write(sequence as number, { ...log, extras: { ...log.extras, passedMailbox: mailbox } });
+  if (heir === 0) ties.change(job, { mailbox });
+  else attachMailbox(state, heir, mailbox);
 }

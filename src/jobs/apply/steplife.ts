@@ -23,11 +23,12 @@ import { isFailedStep, timelineStep, waitsOf } from "../waits.ts";
 import { workflowRedriveProblem } from "../families/redrives.ts";
 import { endTimers, setWaits } from "./waits.ts";
 import { joinedWarnings } from "../warnings.ts";
-import { unreadNote, unreadTopics } from "./mail.ts";
+import { passOnUnhandled, unreadNote, unreadTopics } from "./mail.ts";
 import { familyOf } from "../families/relatives.ts";
 import { mustStartOver, retriedOnResume } from "../families/resumes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { overtakenChildWarning, stopsCausedBy } from "../families/stops.ts";
+import { endings } from "../history.ts";
 
 const NAMED_MAX = 10;
 
@@ -92,6 +93,7 @@ export function closeLog(state: State, slot: number): void {
   const log = logOf(state, slot) as StepLog;
   live.countSuspended(slot, -1);
   changeKind(state, slot, runKind.plain, log);
+  if (endings[state.record.ending] === "cancelled") passOnUnhandled(state, log);
   const failedStep = isFailure(state.record.ending) ? currentFault(state, slot, log) : undefined;
   if (stepCount(log) > 0 || (failedStep ?? log.extras?.mailbox) !== undefined) keepTimeline(state, sequence, log, failedStep);
   const definition = state.jobs.has(job, jobFlags.dead) ? findDefinition(state, job, live.version[slot] as number) : undefined;

@@ -35,7 +35,7 @@ import { cancelLive, dropVersion, origin } from "./executions.ts";
 import { identityProblem, typeProblem } from "./newjob.ts";
 import { revive } from "./revive.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
-import { cancelForRestart, restartProblem } from "./restarts.ts";
+import { cancelForRestart, carrySignals, restartProblem } from "./restarts.ts";
 import { carryFailures } from "./failing.ts";
 import { keepSignals } from "./mail.ts";
 import { unblock, waiveHooks } from "../families/hooks.ts";
@@ -271,6 +271,7 @@ function replaceWithOneOff(state: State, { job, definition, spec, lastAtMs }: Up
   // second. A paused job keeps its change history, which records who paused it.
   const past = isPaused || spec.schedule.kind !== "at" ? definition.past : withoutChanges(definition, jobs.revision[job] as number);
   redefine(state, job, kept === 0 ? added : { ...added, nextDueMs: 0 }, true, { ...definition, past, firstSetAtMs });
+  if (request.mode?.keepsSignals === true) carrySignals(state, job, kept);
   replaceRuns(state, job, kept);
   if (kept === 0) return lastAtMs;
   const oldVersion = live.version[kept] as number;

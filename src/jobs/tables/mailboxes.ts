@@ -46,6 +46,10 @@ export class Mailboxes {
     return { key: `${index.toString(36)}.${this.made.count}`, namespace, count: 0, last: 0, bytes: 0, ids: [], unread: [] };
   }
 
+  has(key: string): boolean {
+    return this.cold.get(coldKeys.mailbox(key)) !== undefined;
+  }
+
   find(key: string): Mailbox {
     return JSON.parse(utf8Text(required(this.cold.get(coldKeys.mailbox(key))))) as Mailbox;
   }

@@ -65,6 +65,8 @@ export type LogExtras = {
   // Since state version 6 (H45).
   note?: string | undefined;
   stopsOnFailure?: true;
+  /** The mailbox that a restart has passed from this run to the next. */
+  passedMailbox?: string;
   /** The calls that the attempt with this token has stopped. */
   stopped?: { readonly token: number; readonly labels: readonly string[] } | undefined;
 };

@@ -20,7 +20,7 @@ JOBS = "/api/v1/jobs"
 FINISHED = ("completed", "failed", "cancelled", "missed", "skipped", "unknown")
 # After meeting an older member, the older requests are used for this long.
 FALLBACK_SECONDS = 10.0
-_NEW_NAMES = ("if_exists", "declare_type", "at_latest", "restart", "finished", "traceparent")
+_NEW_NAMES = ("if_exists", "declare_type", "at_latest", "restart", "keep_signals", "finished", "traceparent")
 # No older request can carry these settings, so one job that has them must not make every call fall back.
 _NEW_SETTINGS = ("rate", "burst", "queue")
 
@@ -89,11 +89,11 @@ class Changes:
 
     def replace(
         self, body: bytes, at_latest: str | None, key: str | None = None, declare_type: bool = True, restart: bool = False,
-        mode: str = "replace",
+        mode: str = "replace", keep_signals: bool = False,
     ) -> Any:
         """With the mode "keep_unfinished", only a finished job is replaced."""
         query = {"if_exists": mode, "at_latest": at_latest, "declare_type": declare_type or None, "hold": self._hold}
-        query["restart"] = restart or None
+        query.update(restart=restart or None, keep_signals=keep_signals or None)
         try:
             return self._caller.json(Call("POST", JOBS, query, body=body, key=key_or_new(key)))
         except PawlError as error:

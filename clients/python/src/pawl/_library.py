@@ -144,16 +144,16 @@ class Pawl:
     def set(
         self, job: JobDefinition[P, R], payload: P = UNSET, *, key: Key, in_: Duration | None = None, at: datetime | str = UNSET,
         cron: str = UNSET, every: Duration = UNSET, timezone: str | tzinfo | None = None, at_latest: Duration | None = None,
-        restart: bool = False, traceparent: str | None = None, **settings: Any,
+        restart: bool = False, keep_signals: bool = False, traceparent: str | None = None, **settings: Any,
     ) -> JobHandle[R]:
         """Creates the job with this key, or replaces its time and payload, in one step. A running or finished job runs once more.
 
         To debounce, pass `in_`. With `at_latest`, the job runs at most that long after the first call, however many follow.
-        A workflow that has begun is replaced only with `restart`, which cancels it first.
+        A workflow that has begun is replaced only with `restart`, which cancels it first. `keep_signals` passes on its unread signals.
         """
         options = _given(key=key, in_=in_, at=at, cron=cron, every=every, timezone=timezone, traceparent=traceparent, **settings)
         built = self._build(job, payload, options)
-        send = partial(self._changes.replace, json_body(built), _latest(built, at_latest), restart=restart)
+        send = partial(self._changes.replace, json_body(built), _latest(built, at_latest), restart=restart, keep_signals=keep_signals)
         return self._handle(job, self._lanes.run(built["job_id"], send, is_set=True), key)
 
     @overload
@@ -507,13 +507,14 @@ class JobOutbox:
 
     def set(
         self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key, at_latest: Duration | None = None, restart: bool = False,
-        **options: Any,
+        keep_signals: bool = False, **options: Any,
     ) -> str:
         """Like `Pawl.set`. Returns the id that the job will have."""
         built = self._pawl._build(job, payload, {**options, "key": key})
         latest = _latest(built, at_latest) or UNSET
         once = f"{self._stamp()}-{new_id()}"
-        return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, restart=restart or UNSET, idempotency_key=once)
+        flags = {"restart": restart or UNSET, "keep_signals": keep_signals or UNSET}
+        return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, **flags, idempotency_key=once)
 
     def cancel(self, job: AnyJob, key: Key, *, running: bool = False) -> None:
         """Like `Pawl.cancel`."""

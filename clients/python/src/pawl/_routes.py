@@ -18,14 +18,16 @@ class JobsRoutes:
         self._caller = caller
 
     def submit(self, body: types.NewJob, *, if_exists: Optional[Literal["keep", "replace", "keep_unfinished"]] = None,
-            at_latest: Optional[str] = None, restart: Optional[bool] = None, declare_type: Optional[bool] = None,
-            hold: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.JobsSubmitResponse:
+            at_latest: Optional[str] = None, restart: Optional[bool] = None, keep_signals: Optional[bool] = None,
+            declare_type: Optional[bool] = None, hold: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> types.JobsSubmitResponse:
         """POST /api/v1/jobs
 
         Submits a job. Also accepts a job as GET returns it, and ignores the read-only fields
         """
         call = Call("POST", "/api/v1/jobs", query={"if_exists": if_exists, "at_latest": at_latest, "restart": restart,
-                "declare_type": declare_type, "hold": hold}, body=json_body(body), key=key_or_new(idempotency_key))
+                "keep_signals": keep_signals, "declare_type": declare_type, "hold": hold}, body=json_body(body),
+                key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
@@ -113,13 +115,13 @@ class JobsRoutes:
         return self._caller.json(call)
 
     def trigger(self, job_id: str, *, inputs: Optional[dict[str, str]] = None, restart: Optional[bool] = None,
-            idempotency_key: Optional[str] = None) -> types.JobsTriggerResponse:
+            keep_signals: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.JobsTriggerResponse:
         """POST /api/v1/jobs/{job_id}/trigger
 
         Runs a job now, in addition to its schedule. The optional body sets inputs for this run
         """
-        call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/trigger", body=fields_body({}, {"inputs": inputs, "restart": restart}),
-                key=key_or_new(idempotency_key))
+        call = Call("POST", f"/api/v1/jobs/{segment(job_id)}/trigger", body=fields_body({}, {"inputs": inputs, "restart": restart,
+                "keep_signals": keep_signals}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def skip(self, job_id: str, *, at: Optional[Union[str, datetime]] = None, timezone: Optional[str] = None, reason: Optional[str] = None,
@@ -162,15 +164,17 @@ class JobsRoutes:
         return self._caller.json(call)
 
     def submit_many(self, jobs: Iterable[types.NewJob], *, if_exists: Optional[Literal["keep", "replace", "keep_unfinished"]] = None,
-            at_latest: Optional[str] = None, restart: Optional[bool] = None, declare_type: Optional[bool] = None,
-            hold: Optional[bool] = None, results: Optional[Literal["all", "errors"]] = None, dry_run: Optional[bool] = None,
-            idempotency_key: Optional[str] = None) -> builtins.list[Union[types.JobsSubmitManyLine, types.JobsSubmitManyLine2]]:
+            at_latest: Optional[str] = None, restart: Optional[bool] = None, keep_signals: Optional[bool] = None,
+            declare_type: Optional[bool] = None, hold: Optional[bool] = None, results: Optional[Literal["all", "errors"]] = None,
+            dry_run: Optional[bool] = None, idempotency_key: Optional[str] = None) -> builtins.list[Union[types.JobsSubmitManyLine,
+            types.JobsSubmitManyLine2]]:
         """POST /api/v1/jobs/batch
 
         Submits jobs in bulk, and streams a result for each line
         """
         call = Call("POST", "/api/v1/jobs/batch", query={"if_exists": if_exists, "at_latest": at_latest, "restart": restart,
-                "declare_type": declare_type, "hold": hold, "results": results, "dry_run": dry_run}, key=key_or_new(idempotency_key))
+                "keep_signals": keep_signals, "declare_type": declare_type, "hold": hold, "results": results, "dry_run": dry_run},
+                key=key_or_new(idempotency_key))
         return _streams.batch(self._caller, call, jobs)
 
     def executions(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,

@@ -38,7 +38,7 @@ ROUND_ROWS_MAX = 500
 _TEMPORARY = TRANSIENT | {"capacity", "disk_full", "upgrade_pending", "unauthorized", "config", "internal", "io"}
 _INSTRUCTIONS = {
     "if_exists": str, "at_latest": str, "declare_type": bool, "idempotency_key": str, "cancel": bool, "running": bool, "restart": bool,
-    "signal": bool,
+    "keep_signals": bool, "signal": bool,
 }
 # A repeat of these could run a job again, so their rows have an idempotency key.
 _REPLACING = ("replace", "keep_unfinished")
@@ -185,7 +185,7 @@ class Sender:
         try:
             if change.action in _REPLACING:
                 latest, restart = change.instructions.get("at_latest"), change.instructions.get("restart", False)
-                changes.replace(json_body(change.job), latest, key, declares, restart, change.action)
+                changes.replace(json_body(change.job), latest, key, declares, restart, change.action, change.instructions.get("keep_signals", False))
             elif change.action == "signal":
                 fields = {name: value for name, value in change.job.items() if name != "job_id"}
                 changes.signal(change.job["job_id"], fields, key, hold)
