@@ -160,7 +160,7 @@ export function visibleOperations(operations: readonly Operation[], nowMs: numbe
     const { dry_run: isDry, status, ended_at: end, refused, reason } = operation;
     if (isDry) return false;
     if (status === "running" || end === null) return true;
-    const forMs = refused > 0 || reason !== null ? PROBLEM_SHOWN_MS : SHOWN_MS;
+    const forMs = refused > 0 || reason !== null || (operation.warnings ?? operation.released_summaries) ? PROBLEM_SHOWN_MS : SHOWN_MS;
     return !hidden.has(operationKey(operation)) && nowMs - Date.parse(end) < forMs;
   });
 }

@@ -84,7 +84,7 @@ export function Operations({ operations, begun, hide }: OperationsState) {
 }
 
 function Row({ operation, begun, hide }: Pick<OperationsState, "begun" | "hide"> & { readonly operation: Operation }) {
-  const { operation_id: id, status, began_by: by, began_at: at, refusals } = operation;
+  const { operation_id: id, status, began_by: by, began_at: at, refusals, warnings = [], released_summaries: released } = operation;
   const { state, text, far, refused } = describeOperation(operation);
   return (
     <li>
@@ -98,6 +98,15 @@ function Row({ operation, begun, hide }: Pick<OperationsState, "begun" | "hide">
         <button type="button" class="small plain" onClick={() => hide(operation)}>
           Hide
         </button>
+      )}
+      {warnings.map(({ job_id: job, message }) => (
+        <p key={job}>{message}.</p>
+      ))}
+      {released && (
+        <p>
+          Summaries that now run: {released.job_ids.map((job) => nameOf(job)).join(", ")}
+          {released.count > released.job_ids.length ? ` and ${released.count - released.job_ids.length} more` : ""}.
+        </p>
       )}
       {refused === "" ? null : refusals.length < 2 ? (
         <p class="failed">{refused}</p>
