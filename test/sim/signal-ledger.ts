@@ -1,5 +1,6 @@
 // Invariant I55. A confirmed signal is read by at most one wait, in the order of the log. A wait times out only if no signal came in time.
 // When a run ends, each of its signals has been read, or is reported. A run that starts over can only be checked for the first of these.
+// A restart that keeps signals also passes on one that its run had got, but not yet handled.
 
 import type { WaitRequest } from "../../src/definition/workflows.ts";
 import type { SignalOrder } from "../../src/jobs/commandtypes.ts";
@@ -16,11 +17,13 @@ export class SignalLedger {
   /** The jobs that may be redriven from the start or restarted, and the waits that may be ended by hand. */
   readonly mayStartOver = new Set<string>();
   readonly mayBeWoken = new Set<string>();
+  readonly mayKeepSignals = new Set<string>();
   private readonly state: State;
   private readonly byJob = new Map<string, Signal[]>();
   /** By job id and wait name. */
   private readonly waits = new Map<string, { readonly topic: string; readonly atMs: number; readonly untilMs: number }>();
-  private readonly values = new Set<unknown>();
+  /** For each signal that was read, whether its run has stored a step that must have followed it. */
+  private readonly values = new Map<unknown, () => boolean>();
 
   constructor(state: State) {
     this.state = state;
@@ -39,10 +42,12 @@ export class SignalLedger {
   }
 
   /** Called once for each wait that a handler sees end. */
-  read(jobId: string, name: string, got: ReceivedSignal | undefined): void {
+  read(jobId: string, name: string, got: ReceivedSignal | undefined, isHandled: () => boolean): void {
     const id = `${jobId} ${name}`;
-    demand(got === undefined || !this.values.has(got.value), "I55", `${id} reads ${String(got?.value)}, which was read before`);
-    this.values.add(got?.value);
+    const earlier = got && this.values.get(got.value);
+    const isDue = earlier === undefined || (this.mayKeepSignals.has(jobId) && !earlier());
+    demand(isDue, "I55", `${id} reads ${String(got?.value)}, which was read before`);
+    this.values.set(got?.value, isHandled);
     if (this.mayStartOver.has(jobId)) return;
     const { topic, atMs, untilMs } = this.waits.get(id) ?? { atMs: 0, untilMs: 0 };
     const oldest = this.byJob.get(jobId)?.find((each) => each.topic === topic && !each.isRead);

@@ -133,7 +133,9 @@ export class WorkflowLedger {
       return demand(textOf(before) === textOf(outcome), "I53", `${name} of ${run.jobId} was ${textOf(before)}, and is ${textOf(outcome)}`);
     }
     if (tries !== undefined) return this.sawStep(run, name, outcome, tries);
-    if (/^(?:wait|race)-\d+$/.test(name)) return this.signals.read(run.jobId, name, (outcome as { value?: ReceivedSignal }).value);
+    const isHandled = (): boolean => name.startsWith("wait") && [...run.stored.keys()].some((step) => actionOf(step) > actionOf(name));
+    if (/^(?:wait|race)-\d+$/.test(name))
+      return this.signals.read(run.jobId, name, (outcome as { value?: ReceivedSignal }).value, isHandled);
     if (!name.endsWith("-sleep")) this.sawChild(`${run.key}:${name}`, outcome);
   }
 
@@ -297,6 +299,11 @@ export class WorkflowLedger {
     const [owed] = this.owedHooks.keys();
     demand(owed === undefined, "I57", `${owed} was cancelled, and got no hook`);
   }
+}
+
+/** The position of a call's action in its program. */
+function actionOf(name: string): number {
+  return Number(/\d+/.exec(name)?.[0]);
 }
 
 function textOf(outcome: Outcome): string {

@@ -108,6 +108,7 @@ export class Workflows {
     if (fate < 0.66) return { kind: "cancel", jobId, running: "leave" };
     if (fate < 0.7) return { kind: "cancel_execution", executionId: id };
     const restart = { kind: "trigger", jobId, restart: true, ...(fate < 0.71 && { keepsSignals: true as const }) } as const;
+    if (restart.keepsSignals) signals.mayKeepSignals.add(jobId);
     if (fate < 0.72 && !jobId.includes(":")) return signals.mayStartOver.add(jobId) && restart;
     const wait = fate < 0.8 ? waits.find(({ name }) => name !== "forever")?.name : undefined;
     return wait === undefined ? undefined : signals.mayBeWoken.add(`${jobId} ${wait}`) && { kind: "wake", executionId: id, wait };
