@@ -9,7 +9,7 @@ const under = (folder, names) => names.split(" ").map((name) => `${folder}/${nam
 /** Each part of the test suite, with its path prefixes under test/. A file belongs to the first matching part. */
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
-  simulator: ["sim/", "lifecycle/pairs."],
+  simulator: ["sim/", ...under("lifecycle", "pairs settings families")],
   properties: [
     ...under("api", "bulk access bulkpause oidc refusals bulkwindow"),
     ...under("schedule", "oracle schedule days holidays readings"),
@@ -46,7 +46,7 @@ const quick = ["process/failover.", "dashboard/pages.", ...under("sim", "failove
 const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
 
 /** These run in every share of CI. */
-const required = ["sim/sim.", "lifecycle/pairs."];
+const required = ["sim/sim.", ...under("lifecycle", "pairs settings families")];
 /** These depend on how long elections and leases take, so no other cluster runs beside them. */
 const alone = under("process", "failover pause chaos health");
 /** These run several clusters at once. */
