@@ -25,7 +25,10 @@ const keywords = new Set(
 );
 
 /** A shape is named after its first use. These have gained an earlier one, and keep the name that they were released with. */
-const releasedNames: Readonly<Record<string, string>> = { ClusterBodiesLost: "ClusterBodiesResponseScarce" };
+const releasedNames: Readonly<Record<string, string>> = {
+  ClusterBodiesLost: "ClusterBodiesResponseScarce",
+  JobsBackfillResponseReleasedSummaries: "CalendarsListResponseItemNeverDue",
+};
 
 export function identifier(name: string): string {
   const plain = name.replaceAll(/\W/g, "_");

@@ -1773,7 +1773,7 @@ class JobsBackfillResponseWarningsItem(TypedDict):
     message: str
 
 
-class JobsBackfillResponseReleasedSummaries(TypedDict):
+class CalendarsListResponseItemNeverDue(TypedDict):
     count: int
     job_ids: list[str]
 
@@ -1809,7 +1809,7 @@ class _JobsBackfillResponseOptional(TypedDict, total=False):
     steps: Literal["resume", "fresh"]
     force: bool
     warnings: list[JobsBackfillResponseWarningsItem]
-    released_summaries: JobsBackfillResponseReleasedSummaries
+    released_summaries: CalendarsListResponseItemNeverDue
     backfill: JobsBackfillResponseBackfill
 
 
@@ -2696,7 +2696,7 @@ class _CalendarsListResponseItemRequired(TypedDict):
 
 
 class _CalendarsListResponseItemOptional(TypedDict, total=False):
-    never_due: JobsBackfillResponseReleasedSummaries
+    never_due: CalendarsListResponseItemNeverDue
 
 
 class CalendarsListResponseItem(_CalendarsListResponseItemRequired, _CalendarsListResponseItemOptional):
@@ -2712,7 +2712,7 @@ class _CalendarsGetResponseRequired(TypedDict):
 
 
 class _CalendarsGetResponseOptional(TypedDict, total=False):
-    never_due: JobsBackfillResponseReleasedSummaries
+    never_due: CalendarsListResponseItemNeverDue
 
 
 class CalendarsGetResponse(_CalendarsGetResponseRequired, _CalendarsGetResponseOptional):
