@@ -138,6 +138,20 @@ class StopsTest(WorkflowCase):
                 why = self.why(self.start(program))
             self.assertEqual((notes, "behind a lock" in why), (["0 asked"], False) if is_released else ([], True))
 
+    def test_a_test_spends_no_real_time_behind_a_lock_that_nothing_can_release(self):
+        async def program(attempt):
+            limit = asyncio.Semaphore(1)
+
+            async def child(name):
+                async with limit:
+                    await attempt.call_async(name, threaded, "sleeper")
+
+            await asyncio.gather(child("first"), child("second"))
+
+        with mock.patch.object(pawl.Attempt, "heartbeat") as waited:
+            self.assertEqual(self.warning_of(self.start(program)), "")
+        waited.assert_not_called()
+
     def test_a_wrapped_wait_suspends_at_once_or_else_at_the_timeout(self):
         def bridged(work):
             future = asyncio.get_running_loop().create_future()

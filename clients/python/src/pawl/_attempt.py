@@ -156,6 +156,8 @@ class Attempt:
         self.deadline: float = time.monotonic() + sent["timeout_ms"] / 1000
         # How much longer a workflow's timed-out step is awaited.
         self._overrun = 0.0
+        # In a test, no other run can hold a lock that this one waits for.
+        self._runs_alone = False
         self._token: str = sent["token"]
         self._scheduled_at: str = sent["scheduled_at"]
         self._heartbeat_seconds: float = sent.get("heartbeat_timeout_ms", float("inf")) / 1000

@@ -36,6 +36,13 @@ class Parking:
                 return Activity.BLOCKED
         return activity
 
+    def is_loop_stalled(self) -> bool:
+        """Whether the event loop has no timer and no other task that could release a lock."""
+        timers = getattr(asyncio.get_running_loop(), "_scheduled", None)
+        others = asyncio.all_tasks() - {asyncio.current_task()}
+        is_timed = timers is None or not all(each.cancelled() for each in timers)
+        return not is_timed and all(self._of(task, ()) is not Activity.BUSY for task in others)
+
     def _of(self, future: Any, above: tuple[object, ...]) -> Activity:
         path = (*above, future)
         if future is None or future.done() or future in above:

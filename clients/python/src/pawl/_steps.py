@@ -69,6 +69,7 @@ class StepOwner(Protocol):
     _branch: object
     _loop_thread: int | None
     _has_returned: bool
+    _runs_alone: bool
 
     @property
     def cancelled(self) -> bool: ...

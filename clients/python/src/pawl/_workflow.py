@@ -510,7 +510,8 @@ class WorkflowSteps(Steps):
         """How the attempt ends while no step is in flight, or None if the handler may still go on."""
         now = time.monotonic()
         seconds_left = self._attempt.deadline - now
-        activity = Parking(set(self._pending.values()), seconds_left).of_handler(root, self._attempt)
+        parking = Parking(set(self._pending.values()), seconds_left)
+        activity = parking.of_handler(root, self._attempt)
         self._blocked_since = (self._blocked_since or now) if activity is Activity.BLOCKED else None
         if not self._is_handed_back and all(each.done() or label in self._calls.stopped for label, each in self._pending.items()):
             return {"error": STUCK_ERROR, "retry": False} if activity is Activity.PARKED else None
@@ -518,6 +519,8 @@ class WorkflowSteps(Steps):
             return self._suspension(self._calls.mismatch())
         if self._blocked_since is None:
             return self._suspension(BUSY_NOTE) if seconds_left <= 0 else None
+        if self._attempt._runs_alone and parking.is_loop_stalled():
+            return self._suspension(BLOCKED_NOTE)
         self._attempt.heartbeat()
         return self._suspension(BLOCKED_NOTE) if seconds_left <= 0 or now >= self._blocked_since + BLOCKED_SECONDS else None
 

@@ -181,6 +181,7 @@ class _WatchedAttempt(Attempt):
 
     def __init__(self, sent: dict[str, Any], on_progress: OnProgress | None, ask: Callable[[dict[str, Any]], Any]) -> None:
         super().__init__(sent, store=self)
+        self._runs_alone = True
         self._on_progress = on_progress
         self._ask = ask
 
