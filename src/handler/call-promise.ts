@@ -12,9 +12,12 @@ type Contest = "race" | "any" | "all";
 const BUILT_IN_CALLER = /^.*\n(?: +at \w+\.resolve \(<anonymous>\)\n)? +at \w+\.(race|any|all|finally) \(<anonymous>\)/;
 /** The members of a contest share the function that ends it. These have been called. */
 const decided = new WeakSet<object>();
+const wonByWork = new WeakSet<object>();
 
 export class CallPromise extends Promise<unknown> {
   onAwait: (() => void) | undefined;
+  /** Whether it stands for a step or a child, as opposed to a wait. */
+  isWork = false;
   #isDerived = false;
   #isDeriving = false;
   #entering: Contest | undefined;
@@ -64,6 +67,7 @@ export class CallPromise extends Promise<unknown> {
     if (contest !== undefined && onValue && onError) return this.#enter(contest, onValue, onError) as Promise<A | B>;
     const derived = this.observe(onValue, onError) as Promise<A | B> & CallPromise;
     derived.#isDerived = true;
+    derived.isWork = this.isWork;
     this.#derived.push(derived);
     // An async function that returns this promise passes both.
     this.#hasWaiter ||= Boolean(onValue && onError);
@@ -76,7 +80,11 @@ export class CallPromise extends Promise<unknown> {
     const fulfil = (value: unknown): void => {
       const isTaken = contest === "all" ? (onValue(value), true) : resolvesWith(onValue, value);
       this.#hasReader ||= isTaken && !decided.has(shared);
-      if (contest !== "all") decided.add(shared);
+      // A loser's own callback has dealt with it if it frees a place in a pool, or takes a signal and passes nothing on.
+      this.#hasReader ||= this.#isDerived && (this.isWork ? wonByWork.has(shared) : value === undefined);
+      if (contest === "all" || decided.has(shared)) return;
+      decided.add(shared);
+      if (this.isWork) wonByWork.add(shared);
     };
     const reject = (error: unknown): void => {
       this.#hasReader ||= !decided.has(shared);

@@ -195,6 +195,7 @@ export class WorkflowSteps extends StepRuntime {
   protected override watched(label: string, work: () => Promise<unknown>): Promise<unknown> {
     const promise = new CallPromise((resolve, reject) => void work().then(resolve, reject));
     void promise.observe(undefined, (error) => this.rejections.set(label, { error }));
+    promise.isWork = label.startsWith("step") || label.startsWith("call");
     promise.onAwait = () => this.noteAwaited(label);
     this.calls.promises.set(label, promise);
     return promise;

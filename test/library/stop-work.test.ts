@@ -153,6 +153,32 @@ test("a signal that loses a race gives a warning, and the winner stays", async (
   }
 });
 
+test("a pool that races its steps for a free place gives no warning", async () => {
+  const { run } = await finish(async ({ step }, { pawl }) => {
+    const pool = new Set<Promise<unknown>>();
+    for (const at of [1, 2, 3]) {
+      const item: Promise<unknown> = step(`item-${at}`, () => pawl.delay(at * 1_000)).then(() => pool.delete(item));
+      if (pool.add(item).size < 2) continue;
+      await Promise.race(pool);
+      await step(`page-${at}`, () => pawl.delay("5s"));
+    }
+    await Promise.all(pool);
+  });
+  assert.deepEqual([run.status, run.warning], ["completed", undefined]);
+});
+
+test("a signal that a callback keeps gives no warning, although it lost a race", async () => {
+  await using play = await start(async ({ waitFor, sleep, step }, { note }) => {
+    let topic: string | undefined;
+    await Promise.race([sleep("brief", 0), waitFor("paid", day).then((signal) => void (topic = signal?.topic))]);
+    await sleep("grace", "10s");
+    await step("decide", () => note(topic));
+  });
+  await play.pawl.signal(play.id, "paid");
+  await play.pawl.advance("1m");
+  assert.deepEqual([play.notes, (await play.run()).warning], [["10 paid"], undefined]);
+});
+
 test("`why` shows at once where a deployment doesn't match a waiting run", async () => {
   const paid = { on: "paid", ...day };
   const before: Program = ({ step, waitFor }) => step("charge", () => 1).then(() => waitFor("payment", paid));
