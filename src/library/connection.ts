@@ -11,7 +11,7 @@ import type { PawlConnection } from "./connection-types.ts";
 import { referenceOf } from "./ids.ts";
 import { Lifetime, closedError } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
-import { EnqueueTurns } from "./enqueue-turns.ts";
+import { EnqueueTurns, orderingKey } from "./enqueue-turns.ts";
 import { OrderedCalls } from "./ordering.ts";
 import { OutboxSender, outboxOn } from "./outbox.ts";
 import { readOutcome, snapshotOf, waitForResult, type OutcomeSource } from "./outcomes.ts";
@@ -108,7 +108,7 @@ function enqueueCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, {
   const keepUnkeyed = (job: WireJob): Promise<JobHandle> => keep(job, false);
   return (job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}) =>
     life.call(() =>
-      turns.run(options?.concurrencyKey ?? job?.options?.concurrencyKey, async (inTurn) => {
+      turns.run(orderingKey(job?.options, options), async (inTurn) => {
         const preparing = prepareJob(link, job, payload, options);
         if (!isObject(options) || !("key" in options)) return await inTurn(keepUnkeyed)(await preparing);
         const send = async (prepared: WireJob): Promise<JobHandle> =>

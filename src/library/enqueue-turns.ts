@@ -1,9 +1,16 @@
 // Sends the `enqueue` calls of each concurrency key in call order, although some take longer to check their payload or derive their id.
 
+import type { JobSettings } from "./types.ts";
+
 /** Delays `send` until the key's earlier calls have been sent. It doesn't wait for their replies, so they can share a batch. */
 type InTurn = <Job, Reply>(send: (job: Job) => Promise<Reply>) => (job: Job) => Promise<Reply>;
 
 const atOnce: InTurn = (send) => send;
+
+/** A key with a limit above one gives no order. The settings haven't been checked yet. */
+export function orderingKey(defaults: JobSettings | undefined, own: JobSettings | undefined): unknown {
+  return (own?.maxConcurrent ?? defaults?.maxConcurrent ?? 1) === 1 ? (own?.concurrencyKey ?? defaults?.concurrencyKey) : undefined;
+}
 
 export class EnqueueTurns {
   private readonly last = new Map<string, Promise<void>>();

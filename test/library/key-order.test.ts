@@ -28,6 +28,17 @@ test("calls with one concurrency key run in call order, whatever their types and
   );
 });
 
+test("a key with a limit above one doesn't make a call wait for an earlier one's validation", async () => {
+  await using app = await started();
+  const shared = { concurrencyKey: "ann", maxConcurrent: 2 };
+  const gate = Promise.withResolvers<{ value: unknown }>();
+  const checked = defineJob("checked", { input: { "~standard": { version: 1, vendor: "test", validate: () => gate.promise } } });
+  const first = app.pawl.enqueue(checked, 1, shared);
+  assert.equal((await app.pawl.enqueue(app.follow, 2, shared)).status, "submitted");
+  gate.resolve({ value: 1 });
+  await first;
+});
+
 test("outbox rows with one concurrency key run in the order of the rows", async () => {
   await using app = await started();
   const db = new DatabaseSync(":memory:");
