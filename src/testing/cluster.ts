@@ -90,7 +90,7 @@ export class SimulatedCluster {
   readonly wheel: Wheel;
   readonly queries: Queries;
   readonly outputs = new OutputStore();
-  /** Whether the clock stops when a `keep` passes. Otherwise, the bodies stay until other work has made it stop a few times. */
+  /** Whether the clock stops when a `keep` passes. Only Pawl's own tests set it, since users' tests read results long afterward. */
   stopsForKeep = false;
   private readonly options: ClusterOptions;
   private readonly cold = new MemoryRows();

@@ -102,7 +102,6 @@ function checkNames(options: SimulateOptions): void {
 type Harness = {
   readonly remote?: StandInParts["remote"] | undefined;
   readonly supervisor?: Supervisor;
-  readonly stopsForKeep?: boolean;
   readonly bodyRefused?: BodyRefused | undefined;
   /** What to do about a handler that doesn't finish. */
   readonly advice?: string;
@@ -148,7 +147,6 @@ export class Simulation {
     const machines = machinesOf(options.nodes);
     const jobsMax = Math.min(testingLimits.simulatedJobsMax, options.jobs.length + jobsMore);
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax, vault, types: [...executors.keys()], executorsOf });
-    this.cluster.stopsForKeep = harness.stopsForKeep === true;
     const backend = simulatedBackend({ cluster: this.cluster, executors, workerTypes: this.workerTypes, vault, isOver: () => this.isOver });
     const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_SEED_SALT) };
     const direct = routeTransport(routesOf(backend, reading), harness.bodyRefused);

@@ -162,7 +162,6 @@ export class Stepper implements OutcomeSource {
     const warn = (difference: string): void => this.warn(difference);
     this.simulation = new Simulation(options, seed, testingLimits.steppedJobsMax, {
       remote,
-      stopsForKeep: strict,
       supervisor: strict ? withStrictValues(handlerSupervisor(this.patienceMs, undefined)) : handlerSupervisor(this.patienceMs, warn),
       bodyRefused: remote === undefined ? (error) => this.bodyRefused(error) : undefined,
       advice: `To let time pass, await pawl.delay()${strict ? "" : ". To await a result in a handler, pass `strict: true`"}`,

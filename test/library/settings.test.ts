@@ -14,8 +14,8 @@ test("a delay that has passed means now, and a keep of zero means the shortest",
   const job = await pawl.enqueue(plain, 1, { in: -5, keep: { completed: 0, failed: "0s" } });
   assert.equal(await job.result(), 1);
   assert.deepEqual((await pawl.client.jobs.get(job.id)).keep, { completed: "PT1S", failed: "PT1S" });
-  await pawl.advance("6m");
-  await assert.rejects(job.result(), /removed/);
+  await pawl.advance("1h");
+  assert.equal(await job.result(), 1, "a test may skip far ahead before it reads a result");
   for (const options of [{ in: Number.NaN }, { in: -Infinity }, { keep: { completed: -1 } }]) {
     await assert.rejects(pawl.enqueue(plain, 1, options), { code: "invalid" });
   }
