@@ -150,8 +150,7 @@ class Attempt:
         self.key = ""
         #: In a hook, the values of the run's stored steps, as plain JSON. A step without a value may still have taken effect.
         self.steps: dict[str, Any] = {}
-        #: In a hook, the run's signals, by the wait that took each, or else by topic.
-        self.signals: dict[str, ReceivedSignal] = {}
+        self._received_signals: dict[str, ReceivedSignal] = {}
         #: When it times out, on the clock of time.monotonic().
         self.deadline: float = time.monotonic() + sent["timeout_ms"] / 1000
         # How much longer a workflow's timed-out step is awaited.
@@ -198,6 +197,16 @@ class Attempt:
     def is_last_attempt(self, value: bool) -> None:
         # Programs that are older than this property may assign their own.
         vars(self)["is_last_attempt"] = value
+
+    # A property, because programs log and compare vars(attempt).
+    @property
+    def signals(self) -> dict[str, ReceivedSignal]:
+        """In a hook, the run's signals, by the wait that took each, or else by topic."""
+        return self._received_signals
+
+    @signals.setter
+    def signals(self, value: dict[str, ReceivedSignal]) -> None:
+        self._received_signals = value
 
     @property
     def cancelled(self) -> bool:
@@ -353,7 +362,7 @@ class Attempt:
         self.payload = {**(run["payload"] or {}), **self.inputs} if self.inputs else run["payload"]
         self.steps = {step["name"]: json.loads(step["value"] or "null") for step in run["steps"]}
         for signal in run.get("signals", []):
-            self.signals.setdefault(signal["name"], ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null")))
+            self._received_signals.setdefault(signal["name"], ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null")))
 
     def _open_steps(self) -> Steps:
         with self._lock:
