@@ -32,7 +32,7 @@ test("a key with a limit above one doesn't make a call wait for an earlier one's
   await using app = await started();
   const shared = { concurrencyKey: "ann", maxConcurrent: 2 };
   const gate = Promise.withResolvers<{ value: unknown }>();
-  const checked = defineJob("checked", { input: { "~standard": { version: 1, vendor: "test", validate: () => gate.promise } } });
+  const checked = defineJob("checked", { input: { "~standard": { version: 1, validate: () => gate.promise } } });
   const first = app.pawl.enqueue(checked, 1, shared);
   assert.equal((await app.pawl.enqueue(app.follow, 2, shared)).status, "submitted");
   gate.resolve({ value: 1 });

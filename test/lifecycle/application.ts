@@ -37,7 +37,7 @@ export class Application {
   private readonly stepper: testing.Stepper;
 
   private constructor(pawl: testing.TestPawl, stepper: testing.Stepper) {
-    stepper.simulation.cluster.stopsForKeep = true;
+    stepper.simulation["cluster"].stopsForKeep = true;
     this.pawl = pawl;
     this.stepper = stepper;
     Object.assign(stepper.link.options, { warn: (message: string) => this.warnings.push(message) });
