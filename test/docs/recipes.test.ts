@@ -99,13 +99,24 @@ test("a payment that is repeated during a cancellation is refunded only once shi
     const pay = (): Promise<void> => own.recipes.onPayment({ id: "event-1", orderId: order.id });
     const job = await own.pawl.enqueue(own.recipes.checkout, order, { key: order.id });
     await pay();
-    await own.pawl.advance("1s");
+    await own.pawl.advance("5s");
     await own.pawl.cancel(job);
+    assert.equal((await own.pawl.status(job.id)).done, true);
     await assert.rejects(pay(), { code: "conflict" });
     await own.pawl.advance("1m");
     await pay();
-    assert.deepEqual(own.calls, ["invoice 0", last]);
+    assert.deepEqual(own.calls, ["invoice 0", ...(last === "ship 0" ? [] : ["releaseStock 0"]), last]);
   }
+});
+
+test("a paid order that has failed is refunded once it is cancelled permanently", async () => {
+  await using own = await play({ ship: down, isCharged: () => true });
+  await own.pawl.enqueue(own.recipes.checkout, order, { key: order.id });
+  await own.recipes.onPayment({ id: "event-1", orderId: order.id });
+  await own.pawl.advance("1h");
+  await own.pawl.cancel(own.recipes.checkout, order.id, { final: true });
+  await own.pawl.advance();
+  assert.deepEqual(own.calls, ["invoice 0", "releaseStock 1", "refund 1"]);
 });
 
 test("a payment that is confirmed but never read is refunded", async () => {
@@ -119,7 +130,7 @@ test("a payment that is confirmed but never read is refunded", async () => {
     await own.recipes.onPayment({ id: "event-1", orderId: order.id });
     if (moment === "a cancellation") await own.pawl.cancel(job);
     await own.pawl.advance("1m");
-    assert.match(own.calls.join(), /^invoice 0,(releaseStock 1,)?refund \d$/, moment);
+    assert.match(own.calls.join(), /^invoice 0,releaseStock \d,refund \d$/, moment);
   }
 });
 
