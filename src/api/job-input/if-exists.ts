@@ -46,6 +46,7 @@ export function specInMode(body: NewJobBody, mode: CreateMode | undefined, known
   const types = mode.declaresType && !BUILT_IN_TYPES.has(body.job_type) ? declaring(known, body.job_type) : known;
   const spec = jobSpecOf(body, types, nowMs, jobId, { kind: "at", atMs: Math.trunc(nowMs) });
   if (mode.atLatestMs !== undefined && spec.schedule.kind !== "at") throw invalid("at_latest", "applies only to a one-off job");
+  if (mode.keepsSignals === true && spec.schedule.kind !== "at") throw invalid("keep_signals", "applies only to a one-off job");
   return spec;
 }
 
