@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { redriveAdvice } from "../../src/cli/format/steps.ts";
 import type { DeadLetter } from "../../src/client/index.ts";
-import { defineJob, defineWorkflow } from "../../src/library/index.ts";
+import { defineJob, defineWorkflow, stopWork } from "../../src/library/index.ts";
 import { testPawl, type TestPawl } from "../../src/testing/index.ts";
 import { WorkflowPlay, down, now } from "./workflow-play.ts";
 
@@ -250,6 +251,7 @@ test("a final cancellation ends a workflow with its hook even if it has failed, 
     await pawl.advance("1m");
     assert.deepEqual(seen, [{ payment: { topic: "paid", value: 0 }, note: { topic: "note", value: 1 } }, false]);
     assert.deepEqual([play.notes, (await pawl.status(id)).status], [["0 charge"], "cancelled"]);
+    if (isFailed) assert.match((await pawl.client.jobs.why(id)).text, /^It was cancelled after it had failed/);
     await pawl.client.jobs.cancel(id);
     assert.equal((await pawl.enqueue(job, undefined, { key: "k" })).status, "submitted");
   }
@@ -264,4 +266,35 @@ test("a bulk cancel that stops attempts also stops a child that went with its pa
   await play.pawl.client.operations.begin({ action: "cancel", select: {}, all: true, running: "cancel", rate: 1 });
   await play.pawl.advance("1m");
   assert.deepEqual(play.notes, ["4 true"]);
+});
+
+test("a resume warns of a child that the failure has stopped, and starts it over if it is named", async () => {
+  for (const way of ["stopOnFailure", "stopWork", "refund"]) {
+    for (const isNamed of [false, true]) {
+      const shop = warehouse();
+      await using play = await start(
+        (ctx) =>
+          Promise.all([
+            ctx.call("ship", shop.ship, undefined, { retry: { attempts: 2, delay: "4m" } }),
+            ctx.sleep("rest", "5s").then(() => ctx.step("bill", () => shop.isDown && down(), once)),
+          ]).catch(async (error: unknown) => {
+            if (way !== "stopOnFailure") await stopWork(ctx, "stop");
+            if (way === "refund") await ctx.step("refund", () => 1);
+            throw error;
+          }),
+        { others: shop.others, stopOnFailure: way === "stopOnFailure" },
+      );
+      const { pawl, job, id } = play;
+      await pawl.advance("1m");
+      const letter = await letterOf(pawl, job.type);
+      const advice = redriveAdvice(letter, await pawl.client.executions.get(letter.execution_id));
+      assert.match(advice, way === "refund" ? /after bill failed, these also ended: ship, refund;/ : /--retry ship$/, way);
+      shop.isDown = false;
+      const retry = [...(way === "refund" ? ["bill"] : []), ...(isNamed ? ["ship"] : [])];
+      const { warning = "" } = await pawl.client.deadLetters.redrive(id, { steps: "resume", ...(retry.length > 0 && { retry }) });
+      await pawl.advance("1m");
+      const seen = [warning.endsWith("retry: ship"), (await pawl.status(id)).status, shop.done];
+      assert.deepEqual(seen, isNamed ? [false, "completed", ["ship"]] : [true, "failed", []], way);
+    }
+  }
 });

@@ -63,7 +63,8 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
       };
     }
     case "cancelled": {
-      const when = run.startAtMs === undefined ? "before it started" : "after it started, so it may have done part of its work";
+      const unstarted = run.kind === "redrive" ? "after it had failed, so it may have done part of its work" : "before it started";
+      const when = run.startAtMs === undefined ? unstarted : "after it started, so it may have done part of its work";
       const how = run.reason?.startsWith("replaced") === true ? "replaced by a newer run" : "cancelled";
       return { code: "cancelled", text: `It was ${how} ${when}.`, next: shows };
     }

@@ -68,7 +68,8 @@ function resumeAdvice(letter: DeadLetter, { steps = [], failed_step: failed }: S
   if (failed === undefined || at === -1 || (letter.workflow && later.length === 0))
     return `\`${command} --resume\` continues after these steps, and --fresh starts over`;
   const retry = `\`${command} --resume --retry ${plain(typeable([failed.name]))}\` runs that step again with the same key`;
-  const caution =
-    later.length === 0 ? "" : `after ${plain(failed.name)} failed, the run went on to ${later.join(", ")}; check that first. `;
+  // In a workflow, what ended later may have begun earlier.
+  const sequel = `${letter.workflow ? "these also ended:" : "the run went on to"} ${later.join(", ")}`;
+  const caution = later.length === 0 ? "" : `after ${plain(failed.name)} failed, ${sequel}; check that first. `;
   return `${caution}${retry}, and --fresh starts over`;
 }

@@ -20,6 +20,7 @@ import type { ParentLink } from "../tables/ties.ts";
 import { isFailedStep, waitsOf } from "../waits.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
+import { callsStoppedBy } from "./stops.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
@@ -135,6 +136,8 @@ function judgeDescendants(
   const fault = run.stored.findLast(({ name }) => name === failed);
   if (failed !== undefined && fault === undefined) calls.add(failed);
   if (fault && !calls.has(fault.name) && isCancelledCall(fault) && sequelOf(run, fault) === undefined) found.cancelled.push(fault.name);
+  const failures = new Set([...run.retried, ...run.stored.filter((step) => isFailedStep(step) && named.includes(step.name))]);
+  found.cancelled.push(...callsStoppedBy(run.log, run.stored, failures).filter((name) => !found.cancelled.includes(name)));
   for (const name of calls) {
     const child = findChild(state, family.root, name);
     const below = child.letter && judgeDescendants(state, child.letter, [], budget);

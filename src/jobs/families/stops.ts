@@ -10,7 +10,7 @@ import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
 import { waitsOf } from "../waits.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 import { familyOf, findChild } from "./relatives.ts";
-import { isWork } from "./resumes.ts";
+import { isCancelledCall, isWork } from "./resumes.ts";
 
 /** Opens the stop, unless this returns a problem. The caller must write the log afterward. */
 export function openStop(state: State, slot: number, log: StepLog, wait: OpenWait, stops: readonly StoppedCall[]): string | undefined {
@@ -68,6 +68,18 @@ export function stopsCausedBy(log: StepLog, stored: readonly LoggedStep[], failu
   const fault = stored.findIndex((step) => failures.has(step) && step.name === log.extras?.fault?.name);
   const isCaused = (after: number): boolean => failures.has(stored[after - 1] as LoggedStep) || (fault !== -1 && fault < after);
   return new Set([...stored, ...waitsOf(log)].filter((entry, at) => isStop(entry) && isCaused(entry.after ?? at)));
+}
+
+/** The other calls whose children were cancelled because the run failed. A resume that retries these failures gets them as cancelled. */
+export function callsStoppedBy(log: StepLog, stored: readonly LoggedStep[], failures: ReadonlySet<LoggedStep>): string[] {
+  const listed = [...stopsCausedBy(log, stored, failures)].flatMap((stop) =>
+    "value" in stop ? (JSON.parse(stop.value) as StoppedCall[]) : (stop.stops ?? []),
+  );
+  const names = new Set(listed.flatMap(({ kind, name }) => (kind === "call" ? name : [])));
+  const { stopsOnFailure = false, told = stored.length } = log.extras ?? {};
+  return stored
+    .filter((step, at) => isCancelledCall(step) && !failures.has(step) && (names.has(step.name) || (stopsOnFailure && at >= told)))
+    .map(({ name }) => name);
 }
 
 /** The warning of a run that completes without a stop. It cancels its descendants, but an attempt that is running can still succeed. */
