@@ -287,7 +287,7 @@ test("a resume warns of a child that the failure has stopped, and starts it over
       const { pawl, job, id } = play;
       await pawl.advance("1m");
       const letter = await letterOf(pawl, job.type);
-      const advice = redriveAdvice(letter, await pawl.client.executions.get(letter.execution_id));
+      const advice = redriveAdvice(letter, await pawl.client.executions.get(String(letter.execution_id)));
       assert.match(advice, way === "refund" ? /after bill failed, these also ended: ship, refund;/ : /--retry ship$/, way);
       shop.isDown = false;
       const retry = [...(way === "refund" ? ["bill"] : []), ...(isNamed ? ["ship"] : [])];
