@@ -96,20 +96,24 @@ class StopsTest(WorkflowCase):
 
         self.assertIn('call "ship" succeeded after step "refund" began', self.warning_of(self.start(program)))
 
-    def test_a_signal_that_loses_a_race_gives_a_warning_unless_it_is_read_later(self):
-        for is_read in False, True:
+    def test_a_signal_that_loses_a_race_warns_the_run_only_if_it_cannot_have_been_read(self):
+        for use in "cancelled", "ignored", "compared", "read":
 
             async def program(attempt):
                 await attempt.sleep_async("rest", "1m")
                 tasks = [asyncio.create_task(attempt.wait_for_async(name, timeout="1h")) for name in ("approve", "reject")]
                 await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+                if use == "cancelled":
+                    tasks[1].cancel()
                 await attempt.step_async("pay", int)
-                return is_read and bool(await tasks[1])
+                return (await tasks[1]) is None if use == "compared" else use == "read" and bool(await tasks[1])
 
             handle = self.start(program)
             for topic in "reject", "approve":
                 self.pawl.signal(handle, topic)
-            self.assertEqual(self.warning_of(handle), "" if is_read else 'signal "reject" arrived, but was never read')
+            with mock.patch("pawl._workflow.log") as log:
+                self.assertEqual(self.warning_of(handle), 'signal "reject" arrived, but was never read' if use == "cancelled" else "", use)
+            self.assertEqual("lost a race" in str(log.warning.call_args_list), use in ("ignored", "compared"), use)
 
     def test_why_shows_a_renamed_wait(self):
         names = ["renamed", "payment"]

@@ -77,8 +77,12 @@ class Calls:
         races = [each for each in waiters if closure_of(each).get("return_when") == "FIRST_COMPLETED"]
         self.outrun.update(other for other, task in self.listeners.items() if any(each in races for each in callbacks_of(task)))
 
+    def possibly_unread(self) -> list[Label]:
+        """Signals that lost a race, and reached their tasks. A handler can compare one with None without leaving a trace."""
+        return sorted(label for label in self.outrun & self.returned if self._stored[label]["value"])
+
     def left_behind(self) -> Iterator[str]:
-        read = self.returned - self._abandoned - self.outrun
+        read = self.returned - self._abandoned
         for label in sorted(self.after.keys() - read):
             what, outcome = text_of(label), self._stored.get(label, {})
             if label[0] == "signal" and outcome.get("value"):

@@ -537,6 +537,8 @@ class WorkflowSteps(Steps):
         return {"outcome": "snoozed", "seen": len(self._stored), **own, **self._attempt._last_progress}
 
     def warning(self) -> str | None:
+        for label in self._calls.possibly_unread():
+            log.warning("run %s: %s lost a race, and may be unread; use `on` and `timeout`", self._attempt.execution_id, text_of(label))
         return super().warning() or next(self._calls.left_behind(), None)
 
     async def finish(self, error: BaseException | None, blocks: bool) -> dict[str, Any] | None:
