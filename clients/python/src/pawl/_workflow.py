@@ -502,9 +502,11 @@ class WorkflowSteps(Steps):
                     poll_at, interval = time.monotonic() + interval, min(2 * interval, POLL_MAX_SECONDS)
                 is_timed = bool(is_timed or self._ending)
                 timer = asyncio.get_running_loop().call_later(POLL_FIRST_SECONDS, self._changed.set) if is_timed else None
-                await self._changed.wait()
-                if timer is not None:
-                    timer.cancel()
+                try:
+                    await self._changed.wait()
+                finally:
+                    if timer is not None:
+                        timer.cancel()
 
     def _idle_ending(self, root: asyncio.Task[Any]) -> dict[str, Any] | None:
         """How the attempt ends while no step is in flight, or None if the handler may still go on."""
