@@ -70,7 +70,10 @@ async function recover(reader: Reader): Promise<void> {
   await reader.sh("kubectl -n pawl scale statefulset pawl --replicas 3");
   await reader.voters(3);
   await reader.expect("kubectl -n pawl exec pawl-2 -- pawl job ls", /saved/);
+  // Without the hold, one new pod could rejoin while the other old one is still stopping, and the majority would never be lost.
+  await reader.sh("kubectl -n pawl annotate statefulset pawl pawl.dev/hold=true");
   await reader.sh("kubectl -n pawl delete pvc/data-pawl-{0,1} pod/pawl-{0,1}");
+  await reader.sh("kubectl -n pawl annotate statefulset pawl pawl.dev/hold-");
   for (const pod of ["pawl-0", "pawl-1"]) await reader.expect(`kubectl -n pawl logs ${pod} -c prepare`, /has no usable data/);
   await reader.follow("Recover the cluster");
   await reader.voters(3);
