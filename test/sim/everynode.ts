@@ -139,7 +139,8 @@ export class EveryNode {
     if (copy === undefined) return;
     if (type === "execution.started") demand(node?.id === copy.node, "I23", `${jobId} started on ${node?.id}`);
     if (copy.parentId === TIMED) this.timed(copy.node, event, record);
-    else if (type === "job.submitted") this.countOwedBoot(this.machine(copy.node));
+    if (copy.parentId !== BOOTED) return;
+    if (type === "job.submitted") this.countOwedBoot(this.machine(copy.node));
     else if (["execution.queued", "execution.missed", "execution.skipped"].includes(type)) this.machine(copy.node).bootRuns++;
   }
 
