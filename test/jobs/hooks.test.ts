@@ -93,14 +93,15 @@ test("H37a: a run gets the hook that fits its end, if its worker has declared th
   }
 });
 
-test("H44: a confirmed cancellation gets onCancel although the last attempt fails, or else onFailure", () => {
+test("H44: a cancelled workflow gets onCancel although its last attempt fails, and any other job onFailure", () => {
+  const workflow = [...WITH_HOOKS, "scan~workflow"];
   for (const running of ["leave", "cancel"] as const) {
-    for (const types of [WITH_HOOKS, ["scan", "scan~onFailure"]]) {
+    for (const types of [workflow, WITH_HOOKS, ["scan", "scan~workflow", "scan~onFailure"]]) {
       const play = new HookPlay(types);
       const slot = play.scan();
       play.cancel(running);
       play.machine.result(slot, "failed");
-      assert.deepEqual(play.runs, [`${types === WITH_HOOKS ? CANCEL : FAILURE} running`]);
+      assert.deepEqual(play.runs, [`${types === workflow ? CANCEL : FAILURE} running`]);
     }
   }
 });

@@ -35,7 +35,7 @@ export const families: readonly Mutant[] = [
     file: "src/jobs/families/children.ts", find: "state.families.find(ownRoot)", put: "undefined",
   }),
   mutant("H44f", "a cancelled run that fails gets no onCancel", "test/jobs/hooks.test.ts", {
-    file: "src/jobs/apply/executions.ts", find: "isFailure(how) && owesOnCancel(state, slot)", put: "false",
+    file: "src/jobs/apply/executions.ts", find: "how === ending.failed && owesOnCancel(state, slot)", put: "false",
   }),
   mutant("H44f", "a final cancellation frees the id", library, {
     file: "src/jobs/apply/final-cancel.ts", find: "keepsId: true", put: "keepsId: false",

@@ -258,7 +258,7 @@ export function endExecution(
   // A newer run takes over, so this one's failure is no news for dead letters, alerts or dependent jobs (H28d).
   const isSuperseded = live.isReplaced(slot) && how !== ending.completed;
   if (isSuperseded) [how, note] = [ending.cancelled, `replaced; ${note}`];
-  if (isFailure(how) && owesOnCancel(state, slot)) [how, note] = [ending.cancelled, `cancelled; ${note}`];
+  if (how === ending.failed && owesOnCancel(state, slot)) [how, note] = [ending.cancelled, `cancelled; ${note}`];
   if (live.kindOf(slot) !== runKind.plain && !isFailure(how)) note = finalNote(state, slot, note, how === ending.completed);
   const [hook, log] = [hookOf(state, slot, how, note), logOf(state, slot)];
   startInterval(state, job, 1);

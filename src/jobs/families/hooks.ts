@@ -27,7 +27,7 @@ import { liveState } from "../tables/livetable.ts";
 import { needsOf } from "../apply/admission.ts";
 import { rearm } from "../apply/holding.ts";
 import { layRow } from "../apply/newjob.ts";
-import { storedValues } from "../waits.ts";
+import { isWorkflow, storedValues } from "../waits.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { inherit } from "./inheritance.ts";
 import { supports } from "../../base/state-versions.ts";
@@ -75,10 +75,10 @@ function signalsOf({ steps, mailboxes }: State, log: StepLog, key: string): NonN
   ];
 }
 
-/** Whether a caller was told that the run is cancelled, and so counts on its onCancel, even if its last attempt fails. */
+/** Whether a caller was told that the workflow is cancelled, and so counts on its onCancel, even if its last attempt fails. */
 export function owesOnCancel(state: State, slot: number): boolean {
   const { live, jobs } = state;
-  if ((live.abilitiesOf(slot) & abilityBit.onCancel) === 0 || !supports(state, "families")) return false;
+  if ((live.abilitiesOf(slot) & abilityBit.onCancel) === 0 || !isWorkflow(state, slot) || !supports(state, "families")) return false;
   return live.state[slot] === liveState.cancelling || jobs.has(live.job[slot] as number, jobFlags.deleted);
 }
 
