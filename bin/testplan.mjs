@@ -6,14 +6,14 @@ export const CLUSTERS_MAX = 3;
 
 /** The seconds of test/costs.json that each part may use in CI's share. A part that isn't listed always runs whole. */
 export const budgets = {
-  simulator: 600,
-  properties: 200,
-  browser: 200,
-  manual: 250,
-  processes: 500,
-  example: 150,
-  bench: 80,
-  engines: 300,
+  simulator: 500,
+  properties: 150,
+  browser: 170,
+  manual: 300,
+  processes: 450,
+  example: 120,
+  bench: 60,
+  engines: 1400,
 };
 
 /** Draws groups until the budget is spent. Required groups always run, and so do new ones, which have no recorded cost. */

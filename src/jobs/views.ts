@@ -271,6 +271,8 @@ export type JobView = Remembered & Partial<OfferedActions> & {
   readonly countedAs?: CountedStatus;
   /** The job was deleted, but that didn't cancel its last run. */
   readonly hasOutcome?: boolean;
+  /** The job was cancelled permanently, so its id stays taken. */
+  readonly keepsId?: boolean;
   /** Why a finished job's own data is gone. Its spec is then only an outline. */
   readonly removal?: Removal | undefined;
   readonly keptUntilMs?: number | undefined;

@@ -54,7 +54,8 @@ class World {
   /** One execution from its due time to its end. */
   run(jobId: string): void {
     const { machine, records } = this;
-    machine.clockMs += this.below(2 * SECOND);
+    // Two runs in one millisecond would give the job a next time that it has already had.
+    machine.clockMs += 1 + this.below(2 * SECOND);
     machine.fire(jobId, machine.clockMs + SECOND, this.session);
     const [slot = 0] = machine.liveOf(jobId);
     machine.result(slot, this.random() < 0.03 ? "failed" : "completed");
@@ -100,7 +101,7 @@ class World {
 const noRetry = { maxAttempts: 1, backoff: "fixed", initialMs: SECOND, maxMs: SECOND, multiplier: 1, jitter: 0 } as const;
 
 test("the records of a job, by random filters and shares of a turn, are those of a list", async (context) => {
-  for (const seed of seeds(3)) {
+  for (const seed of seeds(3, { failed: [13_200_557] })) {
     context.diagnostic(`seed ${seed}`);
     const world = new World(seed);
     for (let job = 0; job < 8; job++) world.create(`job-${job}`);

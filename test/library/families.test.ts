@@ -134,6 +134,8 @@ test("whatever was done to a failed child, its parent can resume, and repeats th
       if (move === "delete") await jobs.cancel(child);
       if (move === "redrive") await deadLetters.redrive(child, { steps: "resume" });
       await pawl.advance(move === "expire" ? "2h" : "1s");
+      // The test clock doesn't stop for `keep`, whose removal takes a few rounds.
+      for (let round = 0; round < 5; round++) await pawl.advance("1m");
       const isGone = move === "aside" || (type === "packed" && move !== "redrive");
       assert.deepEqual((await letterOf(pawl, "flow")).needs_retry, isGone ? ["it"] : undefined, `${type} ${move}`);
       if (isGone) await assert.rejects(deadLetters.redrive(id, { steps: "resume", force: true }), { field: "retry", message: /repeats/ });
@@ -252,6 +254,7 @@ test("a final cancellation ends a workflow with its hook even if it has failed, 
     assert.deepEqual(seen, [{ payment: { topic: "paid", value: 0 }, note: { topic: "note", value: 1 } }, false]);
     assert.deepEqual([play.notes, (await pawl.status(id)).status], [["0 charge"], "cancelled"]);
     if (isFailed) assert.match((await pawl.client.jobs.why(id)).text, /^It was cancelled after it had failed/);
+    assert.match((await pawl.client.jobs.why(id)).next_step ?? "", /cancelled permanently/);
     await pawl.client.jobs.cancel(id);
     assert.equal((await pawl.enqueue(job, undefined, { key: "k" })).status, "submitted");
   }

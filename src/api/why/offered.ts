@@ -4,7 +4,8 @@ import type { JobView } from "../../jobs/views.ts";
 import { runNow } from "./blockers.ts";
 import type { Cause } from "./facts.ts";
 
-export function offeredStep({ jobId, actions, triggerRepeats, blockers }: JobView, { next, run }: Cause): string {
+export function offeredStep({ jobId, actions, triggerRepeats, blockers, keepsId }: JobView, { next, run }: Cause): string {
+  if (keepsId === true) return `it was cancelled permanently; \`pawl job rm ${jobId}\` frees its ID`;
   if (actions === undefined) return next;
   const canWake = actions.includes("wake");
   if (canWake && run?.status === "retrying" && blockers === undefined) return `${next}; \`pawl job wake ${jobId}\` retries it now`;

@@ -86,6 +86,7 @@ export function showEnded(state: State, ended: Ended, last: HistoryRow | undefin
     ...(keptUntilMs !== undefined && { keptUntilMs }),
     ...(definition.removal && { removal: definition.removal }),
     ...(ended.status === "cancelled" && ended.lastEnding !== undefined && { hasOutcome: true }),
+    ...(ended.keepsId === true && { keepsId: true }),
     execution: last ? showRecord(state, last, definition.jobId) : undefined,
   };
 }
