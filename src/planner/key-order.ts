@@ -29,6 +29,12 @@ export class KeyOrder {
     add(this.inFlight, key, 1);
   }
 
+  /** An item in flight was armed again: its job has changed, or a new one has its row. It too is in no line until the entry is settled. */
+  readAgain(item: number): void {
+    this.settled(item);
+    if (this.lines.keepsOrder(item)) this.proposed(item);
+  }
+
   settled(item: number): void {
     const key = this.keyOfItem.size === 0 ? undefined : this.keyOfItem.get(item);
     if (key === undefined) return;

@@ -117,7 +117,7 @@ export class Planner {
     this.deadlines = new Deadlines(state, items, electedAtMs, random);
     this.inFlight = new Uint8Array(state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
-    this.intake = new Intake(due, (item) => void (this.isProposed(item) || lines.enter(item)));
+    this.intake = new Intake(due, (item) => (this.isProposed(item) ? this.order.readAgain(item) : lines.enter(item)));
   }
 
   /**

@@ -100,7 +100,7 @@ test("H46a, H46b: random jobs start in their key's order, through backlogs, lost
   const { openKeyLinesMax } = limits;
   t.after(() => Object.assign(limits, { openKeyLinesMax }));
   let counted = 0;
-  for (const seed of seeds(sized(8, 60))) {
+  for (const seed of seeds(sized(8, 60), { failed: [1_098_641] })) {
     Object.assign(limits, { openKeyLinesMax: seed % 2 === 0 ? 1 : openKeyLinesMax });
     try {
       counted += play(seed);
