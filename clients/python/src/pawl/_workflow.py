@@ -163,7 +163,7 @@ class WorkflowSteps(Steps):
         received = ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null"))
         if ("signal", name) in self._calls.outrun:
             _on_read[id(received)] = partial(self._calls.outrun.discard, ("signal", name))
-            weakref.finalize(received, _on_read.pop, id(received), None)
+            weakref.finalize(received, partial(_on_read.pop, id(received), None))
         return received
 
     async def call(
