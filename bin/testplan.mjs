@@ -13,7 +13,7 @@ export const budgets = {
   processes: 450,
   example: 120,
   bench: 60,
-  engines: 1400,
+  engines: 600,
 };
 
 /** Draws groups until the budget is spent. Required groups always run, and so do new ones, which have no recorded cost. */

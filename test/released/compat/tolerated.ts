@@ -4,7 +4,10 @@
 /** `at` is a file and line of the release, or the name of a Python test. `now` is part of the failure, so that another one still counts. */
 type Tolerated = readonly [at: string, now: string, why: string];
 
-const tolerated: readonly Tolerated[] = [];
+const tolerated: readonly Tolerated[] = [
+  ["library/package.test.ts:29", "AssertionError", "calls were added, so the package is larger; today's test has its limit"],
+  ["process/roles.test.ts:264", "routes without a row", "a route was added"],
+];
 
 export function isTolerated(failure: string): boolean {
   // A release must pass its own tests without help.
