@@ -131,7 +131,8 @@ async function factsOf({ machine }: Play, world: World): Promise<Map<string, num
     const isDue = isQueued || (job.nextDueAtMs ?? Number.POSITIVE_INFINITY) <= machine.clockMs;
     const hasNoNode = policies.placement.tags.includes("gpu") || world.down.includes(node ?? "");
     const hasRun = job.nextDueAtMs !== undefined || job.runningCount > 0;
-    if (job.spec.paused) return "paused";
+    // A finished job is listed by how it ended, even if it was paused afterward.
+    if (job.spec.paused && !["completed", "failed"].includes(job.status)) return "paused";
     // Only the copies of an every-node job run.
     if (policies.everyNode && node === undefined) return hasNoNode ? "next run" : "";
     if (hasNoNode && isDue && node === undefined) return "due job";
@@ -188,6 +189,13 @@ async function check(world: World): Promise<void> {
 
 test("the headline says what is true and leaves nothing out", async () => {
   await fc.assert(fc.asyncProperty(anyWorld, check), { numRuns: sized(15, 120) });
+});
+
+test("a finished job doesn't count as paused", async () => {
+  const job = { namespace: "shop", queue: "main", needsGpu: false, ends: "failed" } as const;
+  const calm = { down: [], isQueuePaused: false, isPaused: false, hasBadClocks: false, isNextHour: false, visible: undefined };
+  const first = { ...job, kind: "once", later: "pause" } as const;
+  await check({ ...calm, delayMs: 0, jobs: [first, { ...job, kind: "success", later: "" }] });
 });
 
 test("counts cover more jobs than a step scans, and more problems than a frame lists", async () => {

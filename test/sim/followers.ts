@@ -95,8 +95,8 @@ export class Followers {
 
   private made(jobKey: string, event: StoredEvent): void {
     const jobId = this.nameOf(jobKey, event);
-    // If the new job reuses a deleted job's id, forget the deleted job's latest run.
-    if (this.deleted.delete(jobId)) this.newest.delete(jobId);
+    // If the new job reuses a deleted job's id, forget the deleted job's latest run. Deleting a finished job causes no event.
+    if (this.deleted.delete(jobId) || event.type === "job.submitted") this.newest.delete(jobId);
     const { schedule, labels = {} } = this.specOf(jobId) ?? {};
     if (jobId === ALERT) this.isWatched = true;
     // A group's summary can consume a run twice. actions.ts checks it.

@@ -410,7 +410,9 @@ export class Judge {
       const job = live.job[slot] as number;
       const { spec } = classes.value(jobs.class[job] as number);
       const hasSteps = spec.jobType === STEP_TYPE || spec.jobType === FLOW_TYPE;
-      if (spec.delivery === "at_most_once" && !hasSteps) this.onceOnly.add(live.sequence[slot] as number);
+      // A run keeps the definition that it started with, whatever becomes of its job (H12, H28).
+      const isOnce = live.attempt[slot] !== 0 && state.classOfLive(slot).delivery === "at_most_once";
+      if (isOnce && !hasSteps) this.onceOnly.add(live.sequence[slot] as number);
       // What waits while its job is changed is queued from then on.
       const counts = state.version === 1 || state.occupies(slot);
       if (spec.overlap !== "skip" || spec.maxConcurrent !== undefined || live.originOf(slot) !== 0 || !counts) continue;
