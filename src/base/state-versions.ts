@@ -115,6 +115,8 @@ export const introducedIn = {
   /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
   keyOrder: 6,
   ratesByValue: 6,
+  /** A replaced run leaves its job's dead letter alone even if the next run is already queued. */
+  queuedSuccessors: 6,
   /** The overlap policy applies to the times that pass while an earlier one waits for a limit. */
   skipsWhileWaiting: 6,
 } as const;

@@ -22,6 +22,7 @@ const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
   ["a new run waits for a handler that ignores its timeout", "one-off", "wait", "set", "ignore the timeout", "succeed"],
   ["a run that is stopped after its timeout is cancelled", "one-off", "wait", "ignore the timeout", "stop the run", "throw"],
   ["a cancelled run leaves the dead letter", "recurring", "trigger", "throw", "wait", "wait", "throw", "trigger", "stop the run"],
+  ["a replaced run leaves the dead letter", "one-off", "wait", "throw", "wait", "throw", "set", "set", "trigger", "throw"],
   ["a cancelled extra run doesn't free the key", "one-off", "wait", "trigger", "succeed", "stop the run", "enqueue again"],
   ["a summary whose run was stopped wasn't deleted", "summary", "wait", "stop the run"],
   ["an erased job keeps its id, and can be set", "one-off", "erase", "wait", "succeed", "erase", "enqueue again", "set", "succeed"],

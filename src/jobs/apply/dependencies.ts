@@ -42,6 +42,11 @@ export function isOver(state: State, job: number): boolean {
   return !jobs.has(job, jobFlags.follows) || links.isOver(job);
 }
 
+/** Whether no run takes over from the one that is ending. If the next run is queued already, the job has no due time to show for it. */
+export function isLastRun(state: State, job: number): boolean {
+  return isOver(state, job) && (state.jobs.liveCount[job] === 1 || !supports(state, "queuedSuccessors"));
+}
+
 /** Passes an upstream job's outcome to a dependent job. If `end.ordinal` is 0, it only signals that no more outcomes will come. */
 export function hear(state: State, follower: number, job: number, end: End, isNewest: boolean): void {
   const { jobs, links } = state;

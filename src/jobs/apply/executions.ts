@@ -38,7 +38,7 @@ import type { End } from "../spans.ts";
 import { isWarned } from "../warnings.ts";
 import { closePod, openPod } from "./applypods.ts";
 import { spanOf } from "./chains.ts";
-import { hear, isOver } from "./dependencies.ts";
+import { hear, isLastRun, isOver } from "./dependencies.ts";
 import { noteExecution, noteUnrun, isExtraRun } from "./outcomes.ts";
 import { limits } from "../../limits.ts";
 import { assert } from "../../base/errors.ts";
@@ -286,7 +286,7 @@ export function endExecution(
   const { ordinal, sequence } = record;
   const span = jobs.has(job, jobFlags.followed) ? spanOf(state, job, sequence) : unnumbered;
   if (state.links.spans.size > 0) state.links.spans.delete(sequence);
-  if (!isSuperseded || isOver(state, job)) noteExecution(state, job, leaving);
+  if (!isSuperseded || isLastRun(state, job)) noteExecution(state, job, leaving);
   const hasDetails = state.links.keptOf === sequence || live.kindOf(slot) !== runKind.plain;
   if (live.kindOf(slot) !== runKind.plain) closeLog(state, slot);
   if (!isSuperseded && state.ties.has(job, "parent") && record.origin !== origin.trigger) reportChildRun(state, job, log?.root);
