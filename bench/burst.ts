@@ -112,7 +112,7 @@ async function variantFigures(scale: Scale, loading: Loading, extraMs = 0): Prom
   return variantFigures(scale, loading, 2 * extraMs + 5_000);
 }
 
-function dueAfterLoading(scale: Scale, count: number): number {
+export function dueAfterLoading(scale: Scale, count: number): number {
   const marginMs = scale === "full" ? 3_000 + (count / LOADED_PER_SECOND_MIN) * 1000 : 1_000;
   return Math.ceil((Date.now() + marginMs) / 1000) * 1000;
 }
@@ -142,7 +142,7 @@ async function peak(
 }
 
 /** The wall time at which a metric of the leader has this value. */
-async function reached(cluster: BenchCluster, leader: BenchNode, metric: string, wanted: number): Promise<number> {
+export async function reached(cluster: BenchCluster, leader: BenchNode, metric: string, wanted: number): Promise<number> {
   const sinceMs = performance.now();
   for (;;) {
     const value = (await scrape(cluster, leader)).get(metric) ?? 0;

@@ -52,6 +52,16 @@ export function ranOf(pid: number): number {
   return readdirSync(folder).reduce((sum, thread) => sum + Number.parseInt(fileOf(`${folder}/${thread}/schedstat`) ?? "0", 10) / 1e9, 0);
 }
 
+/** Like `ranOf`, for each thread. Linux only. */
+export function threadSecondsOf(pid: number): { readonly id: string; readonly role: Role; readonly seconds: number }[] {
+  const folder = `/proc/${pid}/task`;
+  return readdirSync(folder).flatMap((id) => {
+    const [name, times] = [fileOf(`${folder}/${id}/comm`), fileOf(`${folder}/${id}/schedstat`)];
+    if (name === undefined || times === undefined) return [];
+    return { id, role: roleOf(name.trim(), id === String(pid)), seconds: Number.parseInt(times, 10) / 1e9 };
+  });
+}
+
 /** Like `ranOf`, with the children that have ended. A process that is gone counts 0, because its time has passed to its parent. */
 export function ranWithChildrenOf(pid: number): number {
   const stat = fileOf(`/proc/${pid}/stat`);

@@ -15,6 +15,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 /** Names of the records that are not a benchmark's. */
 export const COMPARISON = "peers";
 export const APPLICATION = "peers-application";
+export const RECORDS = "peers-records";
 export const FLEET = "peers-fleet";
 export const POLLING_FLEET = "peers-fleet-postgres";
 

@@ -1,4 +1,4 @@
-// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|release|check|lint|format|sim|mutants|compat|finished-jobs|chaos|docs|pictures|bench|bench:docs|bench:peers [arguments]`.
+// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|release|check|lint|format|sim|mutants|compat|finished-jobs|chaos|docs|pictures|bench|bench:docs|bench:peers|bench:builds [arguments]`.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, dirname } from "node:path";
@@ -32,6 +32,7 @@ const tasks = {
   bench: () => [node, [join(root, "bench", "main.ts"), ...rest]],
   capacity: () => [node, [join(root, "bench", "capacity.ts"), ...rest]],
   "bench:docs": () => [node, [join(root, "bench", "docs.ts")]],
+  "bench:builds": () => [node, [join(root, "bench", "builds", "main.ts"), ...rest]],
   "bench:peers": () => [node, [join(root, "bench", "peers", "main.ts"), ...rest]],
 };
 

@@ -2,6 +2,7 @@
 // a concurrency of 100 to 300, finished jobs removed.
 
 import type { FleetHandler, PaddedPayload } from "./application/driver.ts";
+import { type CustomerOrder, ORDER_RETRY, type OrderQueue } from "./application/orders.ts";
 import { inBatches, range } from "./batches.ts";
 import { load, versionOf } from "./packages.ts";
 import type { Caller, Peer } from "./peer.ts";
@@ -15,8 +16,8 @@ const CONCURRENCY = 200;
 const NAME = "jobs";
 
 type Connection = { readonly path: string; readonly maxRetriesPerRequest: null };
-type Job = { readonly id: string; readonly data: { readonly dueAtMs?: number } };
-type JobOptions = { readonly delay?: number; readonly removeOnComplete: boolean };
+type Job = { readonly id: string; readonly attemptsMade: number; readonly data: { readonly dueAtMs?: number } };
+type JobOptions = { readonly jobId?: string; readonly delay?: number; readonly removeOnComplete: boolean };
 
 interface Queue {
   add(name: string, data: unknown, opts: JobOptions): Promise<unknown>;
@@ -124,6 +125,23 @@ export function bullmq(): Peer {
       const worker = new Worker(NAME, ({ data }) => run(data as PaddedPayload), options);
       worker.on("error", (error) => process.stderr.write(`bullmq: ${error.message}\n`));
       await worker.waitUntilReady();
+    },
+    orders,
+    retriesQuickly: true,
+  };
+}
+
+async function orders(at: string): Promise<OrderQueue> {
+  const { Queue, Worker } = await load<Bullmq>("bullmq");
+  const queue = new Queue(NAME, { connection: connectionTo(at) });
+  const retry = { attempts: ORDER_RETRY.attempts, backoff: { type: "fixed", delay: ORDER_RETRY.delayMs } };
+  return {
+    enqueue: (order, willFail) => queue.add(NAME, order, { jobId: order.key, removeOnComplete: true, ...(willFail && retry) }),
+    join(slots, run) {
+      const options = { connection: connectionTo(at), concurrency: slots, removeOnComplete: { count: 0 } };
+      const worker = new Worker(NAME, ({ data, attemptsMade }) => run(data as CustomerOrder, attemptsMade + 1), options);
+      worker.on("error", (error) => process.stderr.write(`bullmq: ${error.message}\n`));
+      return worker.waitUntilReady();
     },
   };
 }

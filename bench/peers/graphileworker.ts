@@ -1,6 +1,7 @@
 // Owns: graphile-worker on PostgreSQL, as its page on performance recommends: addJobs in batches, a local queue, completions in batches.
 
 import type { FleetHandler, PaddedPayload } from "./application/driver.ts";
+import type { CustomerOrder, OrderQueue } from "./application/orders.ts";
 import { inBatches, range } from "./batches.ts";
 import { load, versionOf } from "./packages.ts";
 import type { Caller, Peer } from "./peer.ts";
@@ -29,7 +30,7 @@ type Pool = {
   on(event: "connect", listener: (client: { on(event: "error", listener: (error: Error) => void): void }) => void): void;
   end(): Promise<void>;
 };
-type AddJob = (identifier: string, payload: Payload) => Promise<unknown>;
+type AddJob = (identifier: string, payload: unknown, options?: { jobKey: string }) => Promise<unknown>;
 type Utils = { migrate(): Promise<void>; readonly addJob: AddJob; readonly addJobs: AddJobs; release(): Promise<void> };
 
 type GraphileWorker = {
@@ -159,5 +160,22 @@ export function graphileWorker(): Peer {
         taskList: { once: (payload) => handler(payload as PaddedPayload) },
       });
     },
+    orders,
+    retriesQuickly: false,
+  };
+}
+
+async function orders(at: string): Promise<OrderQueue> {
+  const { makeWorkerUtils, run, Logger } = await load<GraphileWorker>("graphile-worker");
+  const logger = new Logger(() => () => undefined);
+  const utils = await makeWorkerUtils({ pgPool: await poolOf(at), logger });
+  return {
+    enqueue: (order) => utils.addJob("once", order, { jobKey: order.key }),
+    join: async (slots, handler) => run({
+      preset: { worker: { ...batching, localQueue: { size: slots }, concurrentJobs: slots, pollInterval: POLL_MS } },
+      pgPool: await poolOf(at, FLEET_POOL),
+      logger,
+      taskList: { once: (payload: unknown) => handler(payload as CustomerOrder, 1) },
+    }),
   };
 }

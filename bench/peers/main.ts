@@ -6,10 +6,11 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { availableParallelism, cpus, loadavg } from "node:os";
 import { join } from "node:path";
+import { orderRows } from "./application/order-rows.ts";
 import { ApplicationComparison, applicationRows, fullApplication, smokeApplication } from "./application/rows.ts";
 import { applicationPeer, pawlSides } from "./application/sides.ts";
 import { Comparison, ownSides, sidesHere } from "./compare.ts";
-import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, loadNow, stolenSince, ticksNow, writeRecord } from "../record.ts";
+import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, RECORDS, loadNow, stolenSince, ticksNow, writeRecord } from "../record.ts";
 import { positive, refuse, taskArguments } from "../taskarguments.ts";
 import { installPackages } from "./packages.ts";
 import { peers } from "./peers.ts";
@@ -23,7 +24,8 @@ const { values, positionals } = taskArguments({
   seconds: { type: "string" }, "warm-up": { type: "string" }, "backlog-seconds": { type: "string" }, rate: { type: "string" },
 });
 const rows = Object.keys(applicationRows);
-const only = [...positionals, ...(values.only ?? [])].flatMap((each) => (each === "application" ? rows : [each]));
+const groups = new Map([["application", rows], ["records", Object.keys(orderRows)]]);
+const only = [...positionals, ...(values.only ?? [])].flatMap((each) => groups.get(each) ?? [each]);
 const APT = ["install", "-y", "--no-install-recommends", ...Object.values(debianPackages)];
 
 function say(text: string): void {
@@ -32,6 +34,7 @@ function say(text: string): void {
 
 function recordOf({ figure, of }: Figure): string {
   if (figure.startsWith("Fleet")) return peerSides.some(({ key, polls }) => key === of && polls === true) ? POLLING_FLEET : FLEET;
+  if (figure.startsWith("Records")) return RECORDS;
   return /^\d/.test(figure) ? COMPARISON : APPLICATION;
 }
 
@@ -54,7 +57,7 @@ const { sides: here, missing } = sidesHere();
 const own = ownSides.map(({ facts }) => facts.name);
 const peerSides = peers.map((make) => applicationPeer(make()));
 const allSides = [...pawlSides(values.build, countOf("concurrency")), ...peerSides];
-const names = [...Object.keys(works), "application", ...rows, ...allSides.map(({ key }) => key), ...own];
+const names = [...Object.keys(works), ...groups.keys(), ...rows, ...allSides.map(({ key }) => key), ...own];
 const unknown = only.find((each) => !names.includes(each));
 if (unknown !== undefined) {
   refuse(`there is no work and no side called "${unknown}" here; there are ${names.map((each) => `"${each}"`).join(", ")}`);
@@ -138,7 +141,7 @@ if (values.json) {
   process.stdout.write(`${tableText(figures, sideNames, own)}\n`);
   process.stdout.write("Below a peer's value: how many times Pawl is ahead of it, with one node and with three; less than x1 is behind.\n");
   process.stdout.write("In rows A to E, each side has one producer process and one worker process, and every job was handled.\n");
-  process.stdout.write(`The fleet, rows A to E and 1 to 4 are medians of ${sizes.rounds} rounds, except for p99 and the first time.\n`);
+  process.stdout.write(`All rows but 5 are medians of ${sizes.rounds} rounds, except for p99 and the first time.\n`);
   process.stdout.write("Lateness is counted from the due time to the call of the handler. Everything shares the machine's cores.\n");
   process.stdout.write(`${Math.round((performance.now() - sinceMs) / 1000)} s, load average after it ${load()}\n`);
 }

@@ -1,6 +1,7 @@
 // Owns: what a peer is: a package that keeps jobs in a store, once as who submits and once as who handles, each in a process of its own.
 
 import type { FleetHandler, Producer } from "./application/driver.ts";
+import type { OrderQueue } from "./application/orders.ts";
 import type { Facts } from "./side.ts";
 import type { StoreKind } from "./stores.ts";
 import type { Tally } from "./tally.ts";
@@ -24,4 +25,7 @@ export type Peer = {
   handle(at: string, tally: Pick<Tally, "note">, forLatency?: boolean): Promise<() => Promise<void>>;
   /** Starts one worker of a fleet, with its own connections. */
   join(at: string, slots: number, run: FleetHandler): Promise<void>;
+  orders(at: string): Promise<OrderQueue>;
+  /** Whether a retry's delay can be set in milliseconds. */
+  readonly retriesQuickly: boolean;
 };

@@ -2,6 +2,7 @@
 // several of them in a process, the next fetch at once while batches come full.
 
 import type { FleetHandler, PaddedPayload } from "./application/driver.ts";
+import type { CustomerOrder, OrderQueue } from "./application/orders.ts";
 import { inBatches, range } from "./batches.ts";
 import { load, versionOf } from "./packages.ts";
 import type { Caller, Peer } from "./peer.ts";
@@ -34,7 +35,7 @@ interface Boss {
   start(): Promise<unknown>;
   stop(options: { graceful: boolean; timeout: number }): Promise<void>;
   createQueue(name: string, options?: { notify: boolean }): Promise<unknown>;
-  send(name: string, data: Payload): Promise<unknown>;
+  send(name: string, data: unknown, options?: { id: string }): Promise<unknown>;
   insert(name: string, jobs: readonly { data: Payload; startAfter?: Date }[], options: { returnId: boolean }): Promise<unknown>;
   work(name: string, options: Work, handler: (jobs: readonly Job[]) => Promise<void>): Promise<unknown>;
   getDb(): { executeSql(sql: string): Promise<{ rows: { count: string }[] }> };
@@ -128,6 +129,22 @@ export function pgBoss(): Peer {
       const boss = await bossOf(at, true, FLEET_POOL);
       const options = { batchSize: slots, localConcurrency: 1, pollingIntervalSeconds: POLL_S, burstWhenBatchFull: true };
       await boss.work("once", options, async (jobs) => void (await Promise.all(jobs.map(({ data }) => run(data as PaddedPayload)))));
+    },
+    orders,
+    retriesQuickly: false,
+  };
+}
+
+async function orders(at: string): Promise<OrderQueue> {
+  const caller = await bossOf(at, false);
+  const polling = { pollingIntervalSeconds: POLL_S, notifyPollingIntervalSeconds: POLL_S, burstWhenBatchFull: true };
+  return {
+    enqueue: (order) => caller.send("once", order, { id: order.key }),
+    async join(slots, run) {
+      const boss = await bossOf(at, true, FLEET_POOL);
+      await boss.work("once", { batchSize: slots, localConcurrency: 1, ...polling }, async (jobs: readonly { data: unknown }[]) => {
+        await Promise.all(jobs.map(({ data }) => run(data as CustomerOrder, 1)));
+      });
     },
   };
 }

@@ -16,7 +16,7 @@ for (const key of ["pawl1", "floor"])
     t.after(() => application.stop());
     await application.connect();
     const figures = [];
-    for (const row of Object.values(applicationRows).filter(({ purpose }) => purpose !== "fleet"))
+    for (const row of Object.values(applicationRows).filter(({ purpose }) => purpose !== "fleet" && purpose !== "orders"))
       figures.push(...(await inTurns([application], row, smokeApplication)));
     for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
     assert.equal(figures[0]?.rounds?.length, smokeApplication.rounds);

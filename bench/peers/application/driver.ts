@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { Tally } from "../tally.ts";
+import type { OrderQueue } from "./orders.ts";
 
 const PAYLOAD_BYTES = 300;
 const FLEET_PAYLOAD_BYTES = 1_000;
@@ -24,6 +25,7 @@ export type Driver = {
   handle(tally: Pick<Tally, "note">): Promise<() => Promise<unknown>>;
   /** Starts one worker of a fleet, with its own connections. It runs until the process ends. */
   join(slots: number, run: FleetHandler): Promise<void>;
+  orders?(): Promise<OrderQueue>;
 };
 
 export type PawlAccess = {

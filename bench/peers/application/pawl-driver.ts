@@ -6,12 +6,13 @@ import { pathToFileURL } from "node:url";
 import type * as Package from "../../../src/index.ts";
 import type * as Library from "../../../src/library/index.ts";
 import { Creator } from "../../creator.ts";
-import type { Driver, FleetHandler, PaddedPayload, PawlAccess } from "./driver.ts";
+import type { Driver, PaddedPayload, PawlAccess } from "./driver.ts";
+import { type CustomerOrder, ORDER_RETRY } from "./orders.ts";
 
 const TYPE = "application";
 const POLL_MS = 20;
-/** A fleet's workers share one process on purpose. */
-const logger = { warn: (message: string): unknown => message.includes("already has a worker") || console.warn(message) };
+/** A fleet's workers share one process on purpose, and orders fail on purpose. */
+const logger = { warn: (message: string): unknown => /already has a worker|the warehouse is busy/.test(message) || console.warn(message) };
 
 export function pawlDriver(access: PawlAccess): Promise<Driver> {
   return access.api === "library" ? libraryDriver(access) : clientDriver(access);
@@ -31,12 +32,24 @@ async function libraryDriver(access: PawlAccess): Promise<Driver> {
       return { enqueue: (payload) => pawl.enqueue(job, payload), enqueueMany: (payloads) => sendBulk(access, payloads) };
     },
     async handle(tally) {
-      return work(concurrency, async ({ dueAtMs }) => tally.note(dueAtMs));
+      return work(concurrency, async ({ dueAtMs }: PaddedPayload) => tally.note(dueAtMs));
     },
     join: async (slots, run) => void (await work(slots, run)),
+    async orders() {
+      const pawl = connect({ servers, token });
+      const retry = { attempts: ORDER_RETRY.attempts, delay: `${ORDER_RETRY.delayMs}ms`, backoff: "fixed" } as const;
+      const [plain, retried] = [defineJob<CustomerOrder>(TYPE), defineJob<CustomerOrder>(TYPE, { retry })];
+      return {
+        enqueue: (order, willFail) => pawl.enqueue(willFail ? retried : plain, order, { key: order.key }),
+        join: (slots, run) => work<CustomerOrder>(slots, (order, { attempt }) => run(order, attempt)),
+      };
+    },
   };
 
-  async function work(slots: number, run: FleetHandler): Promise<() => Promise<unknown>> {
+  async function work<Payload>(
+    slots: number,
+    run: (payload: Payload, context: Library.JobContext) => Promise<unknown>,
+  ): Promise<() => Promise<unknown>> {
     const stop = new AbortController();
     const name = crypto.randomUUID();
     const working = connect({ servers, token, logger }).work([defineJob(TYPE, { run })], { concurrency: slots, name, signal: stop.signal });

@@ -12,6 +12,7 @@ import {
   type Producer,
   type SchedulerAccess,
 } from "./driver.ts";
+import { OrderLoad, type OrderSending, type OrderWorkers } from "./orders.ts";
 import { pawlDriver, sendPlainHttp } from "./pawl-driver.ts";
 
 const BULK_JOBS = 2_000;
@@ -33,6 +34,7 @@ const access = JSON.parse(process.argv[2] ?? "") as SchedulerAccess;
 const driver = "peer" in access ? peerDriver(access.peer, access.at, access.forLatency) : await pawlDriver(access);
 let producer: Producer;
 const producers: Producer[] = [];
+let orders: OrderLoad;
 let stopWorker: () => Promise<unknown>;
 const sent: number[] = [];
 /** When each job's handler was called, by the job's `dueAtMs`. */
@@ -45,6 +47,7 @@ function peerDriver(name: string, at: string, forLatency: boolean): Driver {
     open: () => peer.open(at, forLatency),
     handle: (tally) => peer.handle(at, tally, forLatency),
     join: (slots, run) => peer.join(at, slots, run),
+    orders: () => peer.orders(at),
   };
 }
 
@@ -95,6 +98,12 @@ const commands = {
     };
     for (let count = 0; count < workers; count++) await driver.join(slots, run);
   },
+  async openOrders(workers: OrderWorkers): Promise<void> {
+    if (driver.orders === undefined) throw new Error("this side can't send records");
+    orders = new OrderLoad(await driver.orders());
+    await orders.join(workers);
+  },
+  order: (sending: OrderSending): Promise<number> => orders.send(sending),
   load: (count: number): Promise<void> =>
     inBatches(count, BULK_JOBS, BULK_PARALLEL, (from, to) => producer.enqueueMany(range(from, to, next))),
   takeSent: (): number[] => sent.splice(0),

@@ -3,6 +3,8 @@
 
 import { type Figure, median } from "../works.ts";
 import { FLEET, fleetRow, lightRow } from "./fleet-rows.ts";
+import { ORDER_WORKERS, orderRows } from "./order-rows.ts";
+import type { OrderSending } from "./orders.ts";
 import type { Fleet } from "./program.ts";
 import { type RoundResult, RunningApplication } from "./running.ts";
 import type { ApplicationSide, Purpose } from "./sides.ts";
@@ -47,6 +49,7 @@ export type RowFigure = Omit<Figure, "of">;
 
 export type Row = {
   readonly purpose?: Purpose;
+  readonly orders?: OrderSending;
   round(application: RunningApplication, sizes: ApplicationSizes, previous: RoundResult): Promise<RoundResult>;
   figures(results: readonly RoundResult[], sizes: ApplicationSizes): RowFigure[];
 };
@@ -54,6 +57,7 @@ export type Row = {
 export const applicationRows: Readonly<Record<string, Row>> = {
   fleet: fleetRow,
   light: lightRow,
+  ...orderRows,
   idle: {
     purpose: "latency",
     round: (application, { roundMs }) => application.call({ callers: 1, forMs: roundMs, manner: "idle" }),
@@ -117,6 +121,7 @@ async function warmUp(application: RunningApplication, row: Row, sizes: Applicat
     }
   }
   if (row.purpose === "latency") return application.call({ callers: 1, forMs: warmUpMs });
+  if (row.orders !== undefined) return application.order({ ...row.orders, forMs: warmUpMs });
   const first = await application.call({ callers: CALLERS, forMs: roundMs / 2 });
   return row.round(application, { ...sizes, roundMs: warmUpMs, backlogMs: warmUpMs }, first);
 }
@@ -144,7 +149,10 @@ export class ApplicationComparison {
   async run(sides: readonly ApplicationSide[], name: string, sizes: ApplicationSizes): Promise<Figure[]> {
     const row = applicationRows[name];
     if (row === undefined) throw new Error(`no row is called ${name}`);
-    const able = sides.filter(({ hasHttp, hasFleet }) => (row.purpose === "fleet" ? hasFleet : hasHttp || name !== "http"));
+    const able = sides.filter((side) => {
+      if (row.purpose === "orders") return side.orderRows.includes(name);
+      return row.purpose === "fleet" ? side.hasFleet : side.hasHttp || name !== "http";
+    });
     // A fleet that polls would take processor time from the other sides' turns.
     const groups = Map.groupBy(able, ({ key, polls }) => (row.purpose === "fleet" && polls === true ? key : ""));
     const figures: Figure[] = [];
@@ -158,7 +166,9 @@ export class ApplicationComparison {
       for (const side of sides) {
         const starting = RunningApplication.start(side, purpose);
         this.starting.push(starting);
-        await (await starting).connect(purpose === "fleet" ? sizes.fleet : undefined);
+        const application = await starting;
+        if (purpose === "orders") await application.connectOrders(ORDER_WORKERS);
+        else await application.connect(purpose === "fleet" ? sizes.fleet : undefined);
       }
       return await inTurns(await Promise.all(this.starting), row, sizes);
     } finally {

@@ -6,6 +6,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { memoryOf, ranOf, ranWithChildrenOf } from "../../cpu.ts";
 import type { CallCounts } from "./calls.ts";
 import { machineMs, type SchedulerAccess } from "./driver.ts";
+import type { OrderSending, OrderWorkers } from "./orders.ts";
 import type { Arrivals, Calling, Fleet, ProgramCommands } from "./program.ts";
 import type { ApplicationSide, Purpose, RunningScheduler } from "./sides.ts";
 
@@ -22,6 +23,8 @@ export type RoundResult = {
   readonly cost?: Cost;
   /** Private memory after such a round. */
   readonly memoryMib?: { readonly servers: number; readonly programs: number };
+  /** Processor time, if the round sent orders. */
+  readonly perJobUs?: { readonly servers: number; readonly programs: number };
 };
 
 /** Processor time, and for Pawl the calls. */
@@ -80,7 +83,7 @@ export function delaysOf(sent: readonly number[], handled: ReadonlyMap<number, n
 
 export class RunningApplication {
   readonly name: string;
-  private readonly scheduler: RunningScheduler;
+  readonly scheduler: RunningScheduler;
   private readonly producer: Program;
   private readonly worker: Program;
   private total = 0;
@@ -115,9 +118,34 @@ export class RunningApplication {
     return { ...rates, delaysMs, memoryMib, cost: Object.fromEntries(spent) as Cost };
   }
 
+  /** Orders are sent and handled in the producer's process. */
+  connectOrders(workers: OrderWorkers): Promise<void> {
+    return this.producer.ask("openOrders", workers);
+  }
+
+  /** The processor time includes the scheduler's background work for these jobs. */
+  async order(sending: OrderSending): Promise<RoundResult> {
+    const { serverSeconds, programSeconds } = this;
+    const fromMs = machineMs();
+    const count = await this.producer.ask("order", sending);
+    this.total += count;
+    const rate = perSecond(count, (await this.until("store all completions", () => this.scheduler.isDone(this.total))) - fromMs);
+    await this.settle();
+    const us = (seconds: number): number => (1e6 * seconds) / count;
+    const perJobUs = { servers: us(this.serverSeconds - serverSeconds), programs: us(this.programSeconds - programSeconds) };
+    return { enqueuedPerSecond: rate, handledPerSecond: rate, delaysMs: [], perJobUs };
+  }
+
+  get programSeconds(): number {
+    return this.producer.ranSeconds + this.worker.ranSeconds;
+  }
+
+  get serverSeconds(): number {
+    return this.scheduler.pids().reduce((sum, pid) => sum + ranWithChildrenOf(pid), 0);
+  }
+
   private async cost(): Promise<Cost> {
-    const serverSeconds = this.scheduler.pids().reduce((sum, pid) => sum + ranWithChildrenOf(pid), 0);
-    return { serverSeconds, programSeconds: this.producer.ranSeconds + this.worker.ranSeconds, ...(await this.scheduler.calls?.()) };
+    return { serverSeconds: this.serverSeconds, programSeconds: this.programSeconds, ...(await this.scheduler.calls?.()) };
   }
 
   async call(calling: Calling): Promise<RoundResult> {

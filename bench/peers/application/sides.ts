@@ -12,6 +12,7 @@ import type { Facts } from "../side.ts";
 import { Store } from "../stores.ts";
 import { type CallCounts, callsOf, countingEnv } from "./calls.ts";
 import type { PawlAccess, SchedulerAccess } from "./driver.ts";
+import { orderLoads } from "./order-rows.ts";
 
 const THIS_BUILD = join(import.meta.dirname, "..", "..", "..");
 /**
@@ -22,10 +23,12 @@ const CONCURRENCY = 2_000;
 const FLEET_CONNECTIONS = 1_000;
 
 /** What a scheduler is set up for. A fleet needs low latency and many connections. */
-export type Purpose = "throughput" | "latency" | "fleet";
+export type Purpose = "throughput" | "latency" | "fleet" | "orders";
 
 export type RunningScheduler = {
   readonly access: SchedulerAccess;
+  /** Only Pawl has one. */
+  readonly cluster?: BenchCluster;
   /** The servers' processes. */
   pids(): number[];
   calls?(): Promise<CallCounts>;
@@ -42,6 +45,8 @@ export type ApplicationSide = {
   readonly facts: Facts;
   readonly hasHttp: boolean;
   readonly hasFleet: boolean;
+  /** The names of the rows with records that it can run. */
+  readonly orderRows: readonly string[];
   readonly polls?: boolean;
   start(purpose: Purpose): Promise<RunningScheduler>;
 };
@@ -56,7 +61,7 @@ export function pawlSides(otherBuild?: string, concurrency = CONCURRENCY): Appli
   return [...sides, ...(hasLibrary ? pair("other-pawl", "library", otherBuild) : []), ...pair("other-client", "client", otherBuild)];
 }
 
-function pawlSide(name: string, nodes: 1 | 3, how: Omit<PawlAccess, "servers" | "token">): ApplicationSide {
+export function pawlSide(name: string, nodes: 1 | 3, how: Omit<PawlAccess, "servers" | "token">): ApplicationSide {
   const { facts } = pawl(nodes);
   const remote = `${how.api === "library" ? "the job library" : "createClient and createWorker"}, concurrency ${how.concurrency}`;
   const variant = {
@@ -71,12 +76,14 @@ function pawlSide(name: string, nodes: 1 | 3, how: Omit<PawlAccess, "servers" | 
     facts: { ...facts, ...(name === "pawl" ? { handling: `rows A to E: ${remote}; rows 2 to 4: ${facts.handling}` } : variant) },
     hasHttp: true,
     hasFleet: true,
+    orderRows: how.api === "library" ? Object.keys(orderLoads) : [],
     async start(purpose) {
       const cluster = await BenchCluster.start({ nodes, build: how.build, env: purpose === "fleet" ? countingEnv : {} });
       const members = await cluster.leaderFirst();
       const metric = async (key: string): Promise<number> => (await scrape(cluster, members[0] as BenchNode)).get(key) ?? 0;
       return {
         access: { ...how, servers: members.map(({ api }) => api), token: cluster.token },
+        cluster,
         pids: () => members.map(({ pid }) => pid),
         calls: () => callsOf(cluster),
         isDone: async (total) => (await metric('pawl_executions_total{status="completed"}')) >= total,
@@ -94,6 +101,7 @@ function floorSide(concurrency: number): ApplicationSide {
     facts: { name: "floor", ...about, bulk: "-", handling: `the job library, concurrency ${concurrency}`, ticking: "-" },
     hasHttp: true,
     hasFleet: false,
+    orderRows: [],
     async start() {
       const child = fork(join(import.meta.dirname, "floor.ts"));
       const exited = once(child, "exit");
@@ -119,6 +127,7 @@ export function applicationPeer(peer: Peer): ApplicationSide {
     key: peer.facts.name,
     facts: peer.facts,
     hasHttp: false,
+    orderRows: Object.keys(orderLoads).filter((name) => name !== "retries" || peer.retriesQuickly),
     polls: peer.store !== "redis",
     hasFleet: true,
     async start(purpose) {
