@@ -17,7 +17,7 @@ export const parts = {
     ...under("planner", "claims burst churn operationcopies duecheck"),
     ...under("cluster", "leadership checkpointer logwriter surveys nomajority loweredclock textsearch tablesearch endedsearch"),
     ...under("jobs", "bulk dependencies finished replicas chains"),
-    ...under("library", "children steps"),
+    ...under("library", "children steps large-values"),
     ...under("cli", "init schedule operation importing/imported-jobs"),
     "net/frame.",
     "dashboard/codes.",

@@ -23,6 +23,9 @@ export function checkLimits(): void {
   const plannedBytes = 2 * limits.entryItemsMax * limits.planItemMaxBytes;
   const otherBytes = limits.entryResultsMaxBytes + plannedBytes;
   assert(limits.entryChangesMaxBytes + changeBytes + otherBytes < limits.entryMaxBytes, "the parts of an entry fit into it");
+  assert(2 * limits.largeValueMaxBytes <= limits.entryResultsMaxBytes, "a lot of results fits into an entry with a large one at its end");
+  const hookBytes = 3 * limits.largeValuesMaxBytes + limits.bodyMaxBytes;
+  assert(hookBytes + 2 * limits.copyChunkBytes < limits.frameMaxBytes, "a hook with all of its run's values fits into a chunk of a copy");
   assert(limits.entryItemsMin < limits.entryItemsMax, "entries have room to shrink");
   const leaderlessMs = limits.servedBeatMs + 4 * limits.electionTimeoutMs;
   assert(leaderlessMs < limits.servedGapMs, "an election is no break in the service");

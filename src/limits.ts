@@ -21,6 +21,7 @@ import { retentionLimits } from "./limits/retention.ts";
 import { scheduleLimits } from "./limits/schedules.ts";
 import { secretLimits } from "./limits/secrets.ts";
 import { stepLimits } from "./limits/steps.ts";
+import { valueLimits } from "./limits/values.ts";
 import { whyLimits } from "./limits/why.ts";
 import { sharingLimits } from "./limits/sharing.ts";
 import { workerLimits } from "./limits/workers.ts";
@@ -48,7 +49,7 @@ export const limits = {
   ...messageLimits,
   ...oneRunLimits,
   ...operationLimits,
-  ...progressLimits, ...resultLimits, ...stepLimits, ...adoptionLimits,
+  ...progressLimits, ...resultLimits, ...stepLimits, ...valueLimits, ...adoptionLimits,
   ...restLimits,
   ...retentionLimits,
   ...scheduleLimits,

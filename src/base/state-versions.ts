@@ -119,6 +119,8 @@ export const introducedIn = {
   queuedSuccessors: 6,
   /** The overlap policy applies to the times that pass while an earlier one waits for a limit. */
   skipsWhileWaiting: 6,
+  /** `large_values`, and workers that declare support for it. */
+  largeValues: 6,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -12,7 +12,7 @@ import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { isWorkflow } from "../jobs/waits.ts";
-import { aboutBytes, awaitsUpstream, whyAwaited, type RecordOf } from "../jobs/views/abouts.ts";
+import { StartAbouts, awaitsUpstream, whyAwaited, type RecordOf } from "../jobs/views/abouts.ts";
 import { joinedWarnings, warnedText } from "../jobs/warnings.ts";
 import { formatDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
@@ -120,6 +120,7 @@ export class Assignments {
         attempt: live.attempt[slot] as number,
         keepOutputMs: spec.keepOutputMs || undefined,
         keepsResult: spec.keepsResult === true,
+        hasLargeValues: spec.class.hasLargeValues,
         needsHeartbeats: spec.class.heartbeatMs !== undefined,
       },
     ];
@@ -135,6 +136,7 @@ export class Assignments {
     const slots: number[] = [];
     const definitions: Definition[] = [];
     let bytes = 0;
+    let abouts: StartAbouts | undefined;
     for (const assigned of this.byToken.values()) {
       if (assigned.token <= newest) continue;
       if (slots.length >= limit || bytes >= limits.takeAnswerBytes) break;
@@ -150,9 +152,10 @@ export class Assignments {
         assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
-      bytes += definition.specJson.length + aboutBytes(state, assigned.slot, definition, recordOf);
+      abouts ??= new StartAbouts(state, recordOf);
+      bytes += definition.specJson.length + abouts.bytesOf(assigned.slot, definition);
     }
-    return slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, recordOf);
+    return abouts && startBatch(state, slots, definitions, 0, abouts);
   }
 
   /** Reports attempts that timed out or missed a heartbeat, ignoring tokens above `newest`. It may report late, but never early. */
@@ -192,7 +195,7 @@ export class Assignments {
     if (!isReportDue(assigned, clocks)) return true;
     const startAtMs = this.startOf(assigned, result.durationMs, clocks);
     if (assigned.overrun !== undefined) this.writeTimeout(assigned, assigned.overrun.error, clocks);
-    else if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
+    else if (result.outcome === "completed") this.writeSuccess(assigned, this.enlarged(assigned, result), startAtMs, clocks);
     else if (result.snooze !== undefined) this.write(assigned, resultOutcome.snoozed, startAtMs, JSON.stringify(result.snooze), clocks);
     else this.writeFailure(assigned, result, startAtMs, clocks);
     return true;
@@ -206,6 +209,11 @@ export class Assignments {
   private startOf({ slot }: Assignment, durationMs: number | undefined, { wallMs }: CallClocks): number {
     const assignedAtMs = this.state.live.startedAtMs[slot] as number;
     return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
+  }
+
+  private enlarged({ slot }: Assignment, sent: CallResult): CallResult {
+    if (sent.largeResult === undefined || !this.state.classOfLive(slot).hasLargeValues) return sent;
+    return { ...sent, result: sent.largeResult, omission: undefined };
   }
 
   private writeSuccess(assigned: Assignment, { result, omission, warning: own }: CallResult, startAtMs: number, clocks: CallClocks): void {

@@ -68,6 +68,8 @@ export class AttachedWorkers {
   /** Maps an attempt's fencing token to its worker, until the attempt's result is applied. */
   private readonly ending = new Map<number, AttachedWorker>();
   private readonly withStarts = new Set<AttachedWorker>();
+  /** The sessions whose support for large values is on its way to the log. */
+  private readonly declaring = new Set<number>();
   private toLeader: (readonly [string, WorkerMessage])[] = [];
   private toWorkers: ToWorker[] = [];
 
@@ -95,6 +97,7 @@ export class AttachedWorkers {
       recordOf: (ordinal) => this.behind()?.history.record(ordinal),
       toLeader: (worker, message) => this.say(worker, message),
       submit: (change, bytes, answer) => this.behind()?.replica.submit(change, undefined, bytes, answer),
+      declareLargeValues: (session) => this.declareLargeValues(session),
       reply,
     });
     return this.http;
@@ -161,6 +164,21 @@ export class AttachedWorkers {
     if (one.beats.size > BEATS_MAX) one.beats.delete(one.beats.keys().next().value as number);
     if (leaving) one.session.leave(nowMs, wallMs);
     else one.session.renew(nowMs, wallMs);
+    if (one.hello.offer.largeValues === true) this.declareLargeValues(one.session.number);
+  }
+
+  /** A session may be older than the cluster's upgrade, and an HTTP worker declares a feature only once it has been offered (H47). */
+  private declareLargeValues(session: number): boolean {
+    const replica = this.behind()?.replica;
+    if (replica === undefined || session === 0 || !supports(replica.state, "largeValues")) return false;
+    const offer = replica.state.nodes.withSession(session)?.worker?.offer;
+    if (offer?.largeValues === true) return true;
+    if (offer === undefined || this.declaring.has(session)) return false;
+    this.declaring.add(session);
+    replica.submit({ kind: "store_steps", writes: [], session, declaresLargeValues: true }, undefined, 0, () =>
+      this.declaring.delete(session),
+    );
+    return false;
   }
 
   private gone(one: AttachedWorker, isOver: boolean): void {
@@ -192,6 +210,9 @@ export class AttachedWorkers {
 
   /** Queues a message for the leader. All messages from one event loop turn are sent as a single batch (G4). */
   private say(worker: string, message: WorkerMessage): void {
+    if (message.kind === "attach" && message.offer.largeValues && !supports(this.behind()?.replica.state ?? 0, "largeValues")) {
+      return this.say(worker, { ...message, offer: { ...message.offer, largeValues: undefined } });
+    }
     this.toLeader.push([worker, message]);
     if (this.toLeader.length > 1) return;
     this.system.soon(() => {

@@ -17,6 +17,7 @@ import type { CallingWorker, CallMessage, CallReply, CallVerdict, StepVerdict, T
 import { Assignments, type CallClocks } from "./assignments.ts";
 import { scopeRefusal } from "../dispatch/attaching.ts";
 import type { Answering } from "./leading/proposals.ts";
+import { splitResults } from "../jobs/items.ts";
 
 export type CallingHost = { readonly system: Pick<System, "monotonicMs" | "wallMs">; readonly reply: (reply: CallReply) => void };
 
@@ -26,6 +27,8 @@ export type HttpWorkersIo = {
   readonly recordOf: RecordOf;
   toLeader(worker: string, message: WorkerMessage): void;
   reply(reply: CallReply): void;
+  /** Returns true once the state has the declaration. */
+  declareLargeValues(session: number): boolean;
   submit(change: Change, bytes: number, answer: Answering): void;
 };
 
@@ -57,6 +60,7 @@ const FEATURES = [
   ["keep_open", "callsKeptOpen"],
   ["hooks", "abilities"],
   ["light_types", "lightTypes"],
+  ["large_values", "largeValues"],
 ] as const;
 const INSTALLING = rejection("unavailable", "this member is installing a snapshot; retry, or try another member");
 
@@ -68,6 +72,7 @@ class Caller {
   calledAtMs = NEVER;
   /** Whether the cluster has been told, in this session, that the worker supports steps. */
   isDeclaring = false;
+  hasDeclaredLargeValues = false;
   overrunTypes: readonly string[] = [];
   lightTypes: readonly string[] | undefined;
   /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
@@ -204,6 +209,7 @@ export class HttpWorkers {
     this.bySession.delete(caller.assignments?.session ?? 0);
     this.watching.delete(caller);
     caller.assignments = undefined;
+    caller.hasDeclaredLargeValues = false;
     caller.isDeclaring = false;
     caller.reconcile = undefined;
     caller.sentAtMs = NEVER;
@@ -228,8 +234,9 @@ export class HttpWorkers {
     if (state === undefined || assignments === undefined) return;
     if (checksTimeouts) assignments.enforceTimeouts(caller.newest, caller.overrunTypes, clocks);
     const { session } = assignments;
-    const items = assignments.takeReports();
-    if (items !== undefined) this.io.toLeader(caller.about.node, { kind: "results", session, items });
+    const reports = assignments.takeReports();
+    if (reports !== undefined)
+      for (const items of splitResults(reports)) this.io.toLeader(caller.about.node, { kind: "results", session, items });
     // When a call ends, renew the lease right away, because the worker may not call again for a while.
     const isUrgent = caller.calls.size < before || !hasLease(caller, clocks.nowMs);
     if (clocks.nowMs - caller.sentAtMs >= (isUrgent ? limits.workerBeatsMs : limits.workerBeatMs)) this.beat(caller, session, clocks);
@@ -248,6 +255,7 @@ export class HttpWorkers {
         if (reply instanceof PawlError) caller.isDeclaring = false;
       });
     }
+    if (caller.about.offer.largeValues === true) caller.hasDeclaredLargeValues ||= this.io.declareLargeValues(session);
     for (const call of caller.calls) {
       if (call.steps === undefined || call.session !== session || call.stepsReply !== undefined) continue;
       call.stepsReply = "pending";

@@ -7,6 +7,7 @@ import type { RaftStatus } from "../raft/types.ts";
 import type { System } from "../system.ts";
 import type { Frame } from "./frames.ts";
 import type { AttachedWorkers, FromWorkers, ToWorkers } from "./attachedworkers.ts";
+import { limits } from "../limits.ts";
 
 type ReplicaView = {
   readonly id: string;
@@ -34,7 +35,16 @@ export class WorkerMail {
 
   toLeader(messages: FromWorkers): void {
     const { leader } = this.replica.raft.status();
-    if (leader !== undefined) this.pass(leader, { kind: "workers", messages });
+    if (leader === undefined) return;
+    let [from, bytes] = [0, 0];
+    for (let at = 0; at < messages.length - 1; at++) {
+      const message = messages[at]?.[1];
+      if (message?.kind === "results") bytes += message.items.length;
+      if (bytes < limits.resultsMessageBytes) continue;
+      this.pass(leader, { kind: "workers", messages: messages.slice(from, at + 1) });
+      [from, bytes] = [at + 1, 0];
+    }
+    this.pass(leader, { kind: "workers", messages: from === 0 ? messages : messages.slice(from) });
   }
 
   add(member: string, worker: string, message: LeaderMessage | Refused): void {

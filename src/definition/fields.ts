@@ -155,6 +155,12 @@ export const policyRows = {
     schema: { description: "Don't retry an attempt that timed out" },
     flag: "--give-up-on-timeout", help: "don't retry an attempt that timed out",
   },
+  /** Allows results, steps and signals of up to 256 KiB each. Only workers that support this run the job. */
+  large_values: {
+    key: "hasLargeValues", kind: "boolean", optional: true, since: 6,
+    schema: { description: "Allow results, steps and signals of up to 256 KiB each. Only workers that support this run the job" },
+    flag: "--large-values", help: "allow results, steps and signals of up to 256 KiB each", see: "steps.md#large-values",
+  },
 } as const satisfies FieldRows;
 
 // oxfmt-ignore

@@ -3,6 +3,8 @@
 
 import { stepLimits } from "../limits/steps.ts";
 import type { WaitRequest, WorkflowAtStart, WorkflowSync } from "./workflows.ts";
+import { valueLimits } from "../limits/values.ts";
+import { bothLimits } from "./large-values.ts";
 
 /** A "failure" is a step that threw an error, which the handler caught. Don't reorder this list: stored data depends on the order. */
 export const jobStepKinds = ["step", "failure", "sleep"] as const;
@@ -87,23 +89,39 @@ export function stepNameProblem(name: unknown, what = "a step's name"): string |
   return isValid ? undefined : `${what} must be 1 to ${stepLimits.stepNameMaxBytes} bytes of text without control characters`;
 }
 
+/** Which limits a run has. Those "before" state version 6 are the usual ones, but their stored messages can't name `large_values`. */
+export type RunValueSizes = "before" | "usual" | "large";
+
 /**
  * Returns an error message if storing this step would exceed a limit. The run has already stored `count` steps, and `bytes` is the total
  * size of their values.
  */
-export function stepSizeProblem(name: string, valueBytes: number, count: number, bytes: number): string | undefined {
+export function stepSizeProblem(
+  name: string,
+  valueBytes: number,
+  count: number,
+  bytes: number,
+  sizes: RunValueSizes = "usual",
+): string | undefined {
   const { stepsMax, stepValueMaxBytes, stepsMaxBytes } = stepLimits;
+  const { largeValueMaxBytes, largeValuesMaxBytes } = valueLimits;
   const instead = "store large data elsewhere, and return its id";
   if (count >= stepsMax) return `step "${name}": a run can have ${stepsMax} steps; do more in each step, or enqueue the rest as a new job`;
-  if (valueBytes > stepValueMaxBytes)
-    return `step "${name}" returned ${valueBytes} bytes, but the limit is ${stepValueMaxBytes}; ${instead}`;
-  if (bytes + valueBytes > stepsMaxBytes) return `step "${name}" takes the run's values beyond ${stepsMaxBytes} bytes; ${instead}`;
-  return undefined;
+  if (valueBytes > (sizes === "large" ? largeValueMaxBytes : stepValueMaxBytes)) {
+    const limit = sizes === "before" ? stepValueMaxBytes : bothLimits(stepValueMaxBytes);
+    return `step "${name}" returned ${valueBytes} bytes, but the limit is ${limit}; ${instead}`;
+  }
+  const totalMaxBytes = sizes === "large" ? largeValuesMaxBytes : stepsMaxBytes;
+  if (bytes + valueBytes <= totalMaxBytes) return undefined;
+  return `step "${name}" takes the run's values beyond ${totalMaxBytes} bytes${whichLimit[sizes]}; ${instead}`;
 }
 
-export function signalSizeProblem(json: string): string | undefined {
-  const [bytes, most] = [utf8Length(json), stepLimits.signalMaxBytes];
-  return bytes > most ? `value: ${bytes} bytes as JSON, but the limit is ${most}; store it elsewhere, and send its id` : undefined;
+export const whichLimit = { before: "", usual: ", the limit without large_values", large: ", the limit with large_values" } as const;
+
+export function signalSizeProblem(json: string, hasLargeValues: boolean): string | undefined {
+  const bytes = utf8Length(json);
+  if (bytes <= (hasLargeValues ? valueLimits.largeValueMaxBytes : stepLimits.signalMaxBytes)) return undefined;
+  return `value: ${bytes} bytes as JSON, but the limit is ${bothLimits(stepLimits.signalMaxBytes)}; store it elsewhere, and send its id`;
 }
 
 /** Marks an attempt after which a failure is final. With "unless_step", storing a new step gives the run its retries back. */

@@ -14,7 +14,7 @@
 
 import { supports } from "../base/state-versions.ts";
 import type { Command, HeldAttempt } from "../jobs/command.ts";
-import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
+import { ResultCursor, ResultWriter, resultOutcome, withoutText } from "../jobs/items.ts";
 import { retryBeyondLast } from "../jobs/alertretry.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
@@ -301,6 +301,7 @@ export class LeaderDesk {
     const item = new ResultCursor(items);
     const early = new ResultWriter();
     while (item.next()) {
+      if (item.text.length > limits.resultMaxBytes && this.bytesWaiting() >= limits.resultsWaitingMaxBytes) continue;
       if (item.token > this.state.tokenCounter) {
         early.copy(item, item.startAtMs, item.endAtMs);
         continue;
@@ -317,6 +318,7 @@ export class LeaderDesk {
       if (runs && this.taken[slot] === item.token) continue;
       if (runs) this.taken[slot] = item.token;
       else this.counts.refused.not_newest++;
+      if (item.isLong && !(runs && this.state.classOfLive(slot).hasLargeValues)) [item.outcome, item.text] = withoutText(item.outcome);
       // The attempt may outlive this result, and then has another.
       if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout;
@@ -338,6 +340,10 @@ export class LeaderDesk {
       this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.text);
     }
     if (early.count > 0) this.keepEarly(from, early);
+  }
+
+  private bytesWaiting(): number {
+    return [...this.packed, ...this.early].reduce((sum, { items }) => sum + items.length, 0);
   }
 
   /** No more than can have started meanwhile: the rest is sent again. */

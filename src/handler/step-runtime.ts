@@ -27,6 +27,7 @@ export type StepOptions = {
   readonly executionId: string;
   readonly attempt: number;
   readonly deliverOnce: boolean;
+  readonly hasLargeValues?: boolean | undefined;
   readonly signal: AbortSignal;
   readonly output: OutputSink;
   readonly mask?: ((text: string) => string) | undefined;
@@ -241,7 +242,7 @@ export abstract class StepRuntime {
   }
 
   protected needRoom(name: string, valueBytes: number, count: number): void {
-    const problem = stepSizeProblem(name, valueBytes, count, this.bytes);
+    const problem = stepSizeProblem(name, valueBytes, count, this.bytes, this.options.hasLargeValues ? "large" : "usual");
     if (problem !== undefined) this.giveUp(problem);
     this.bytes += valueBytes;
   }

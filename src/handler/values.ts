@@ -5,9 +5,11 @@ import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
 import { thrownText } from "./thrown.ts";
+import { bothLimits } from "../definition/large-values.ts";
 
 type Success = Extract<RunOutcome, { ok: true }>;
 type Replacer = (key: string, value: unknown) => unknown;
+export type ResultContext = { readonly output: OutputSink; readonly hasLargeValues?: boolean | undefined };
 
 const REASON_MAX_CHARS = 200;
 const OPAQUE_KINDS = /^\[object (Map|Set|WeakMap|WeakSet|Promise|Error|RegExp|ArrayBuffer|Blob|Response|Headers|Generator)\]$/;
@@ -36,17 +38,22 @@ function lostKind(value: unknown, isWhole: boolean): string | undefined {
 }
 
 /** An undefined `value` means there is no result. */
-export function succeededWith(value: unknown, context: { readonly output: OutputSink }, replacer?: Replacer): Success {
+export function succeededWith(value: unknown, context: ResultContext, replacer?: Replacer): Success {
   try {
     const result = JSON.stringify(value, replacer) as string | undefined;
     if (result === undefined) return { ok: true };
     const bytes = Buffer.byteLength(result);
-    if (bytes <= limits.resultMaxBytes) return { ok: true, result };
-    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${limits.resultMaxBytes}`, context);
+    if (bytes <= (context.hasLargeValues ? limits.largeValueMaxBytes : limits.resultMaxBytes)) return { ok: true, result };
+    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${bothLimits(limits.resultMaxBytes)}`, context);
   } catch (error) {
     const why = thrownText(error).slice(0, REASON_MAX_CHARS).toWellFormed();
     return resultOmitted(/BigInt|circular/.test(why) ? "JSON can't represent a BigInt or a circular reference" : why, context);
   }
+}
+
+/** How much of a file or response is read for a result. It is more than a result can have, because whitespace in JSON isn't stored. */
+export function resultSourceMaxBytes({ hasLargeValues }: ResultContext): number {
+  return hasLargeValues ? 4 * limits.largeValueMaxBytes : limits.responseMaxBytes;
 }
 
 /** Dependent jobs learn from this warning that a result existed (`omissionIn`). */

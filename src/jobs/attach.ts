@@ -30,6 +30,8 @@ export type WorkerOffer = {
   readonly bootId?: string | undefined;
   /** Whether the worker can resume a run by skipping the steps that are already stored. Runs with stored steps go only to such workers. */
   readonly steps?: boolean | undefined;
+  /** Jobs with `large_values` go only to such workers. Since state version 6. */
+  readonly largeValues?: boolean | undefined;
   /** Set if the worker runs container jobs as Kubernetes pods. Other workers in the same pool can take over those pods (H31). */
   readonly pool?: string | undefined;
   /** The job types that the worker normally accepts but can't run right now. */

@@ -2,6 +2,9 @@
 // times; a result item says what became of an attempt. Fixed fields, little-endian, no object per item on the way through the log.
 
 import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
+import { bothLimits } from "../definition/large-values.ts";
+import { limits } from "../limits.ts";
+import { warnedText } from "./warnings.ts";
 
 export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10 } as const;
 
@@ -207,6 +210,22 @@ export const resultOutcome = {
 const NAMED = 5;
 /** Bytes of a result item before its text: the error, or the result of an attempt that completed. */
 const RESULT_BYTES = 41;
+/** From version 6 of the state on, the upper half of the outcome's byte has the bits of a text's length beyond 16 (H47). */
+const OUTCOME_AT = 14;
+const OUTCOME_MASK = 15;
+const SHORT_TEXT_MAX_BYTES = 0xffff;
+/** A result and its warning. */
+const LONG_TEXT_MAX_BYTES = limits.largeValueMaxBytes + limits.resultMaxBytes;
+
+function textBytes(view: DataView, at: number): number {
+  return view.getUint16(at + RESULT_BYTES - 2, true) | ((view.getUint8(at + OUTCOME_AT) >> 4) << 16);
+}
+
+/** What is reported in place of a text that is too long. */
+export function withoutText(outcome: number): [outcome: number, text: string] {
+  if (outcome !== resultOutcome.completed && outcome !== resultOutcome.warned) return [outcome, ""];
+  return [resultOutcome.warned, warnedText(`result omitted: the limit in bytes is ${bothLimits(limits.resultMaxBytes)}`)];
+}
 
 export class ResultWriter {
   count = 0;
@@ -221,7 +240,16 @@ export class ResultWriter {
     this.head(sequence, token, outcome, startAtMs, endAtMs, retryAtMs);
     const { out } = this;
     out.u16(0);
-    if (text !== "") out.patchU16(out.length - 2, out.text(text));
+    if (text === "") return;
+    const at = out.length - RESULT_BYTES;
+    const bytes = out.text(text);
+    out.patchU16(at + RESULT_BYTES - 2, bytes);
+    if (bytes <= SHORT_TEXT_MAX_BYTES) return;
+    if (bytes <= LONG_TEXT_MAX_BYTES) return void (out.written(at)[OUTCOME_AT] = outcome | ((bytes >> 16) << 4));
+    out.cut(at);
+    this.count--;
+    const [instead, note] = withoutText(outcome);
+    this.add(sequence, token, instead, startAtMs, endAtMs, retryAtMs, note);
   }
 
   /** A one-shot has completed without a result. */
@@ -262,10 +290,23 @@ export function resultsAreWhole(items: Uint8Array): boolean {
   const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
   let at = 0;
   while (at + RESULT_BYTES <= items.length) {
-    if (view.getUint8(at + 14) > resultOutcome.lost) return false;
-    at += RESULT_BYTES + view.getUint16(at + RESULT_BYTES - 2, true);
+    if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) > resultOutcome.lost) return false;
+    if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) === NAMED && textBytes(view, at) > SHORT_TEXT_MAX_BYTES) return false;
+    at += RESULT_BYTES + textBytes(view, at);
   }
   return at === items.length;
+}
+
+/** Cuts packed result items into pieces that each fit into a message. */
+export function splitResults(items: Uint8Array): Uint8Array[] {
+  if (items.length <= limits.resultsMessageBytes) return [items];
+  const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
+  const pieces: Uint8Array[] = [];
+  for (let from = 0, at = 0; at < items.length; from = at) {
+    while (at < items.length && at - from < limits.resultsMessageBytes) at += RESULT_BYTES + textBytes(view, at);
+    pieces.push(items.subarray(from, at));
+  }
+  return pieces;
 }
 
 /** Such a result says only that the node doesn't hold the attempt. An executor that hands one back also names a time. */
@@ -281,6 +322,8 @@ export class ResultCursor {
   endAtMs = 0;
   retryAtMs = 0;
   text = "";
+  /** Only a job with `large_values` may have such a text in the log. */
+  isLong = false;
   /** Bytes of the job's id, where the item has it. */
   private idLength = 0;
   private readonly items: Uint8Array;
@@ -297,12 +340,13 @@ export class ResultCursor {
     if (at >= view.byteLength) return false;
     this.sequence = view.getUint32(at, true) + view.getUint16(at + 4, true) * 2 ** 32;
     this.token = view.getFloat64(at + 6, true);
-    const code = view.getUint8(at + 14);
+    const code = view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK;
     this.outcome = code === NAMED ? resultOutcome.completed : code;
     this.startAtMs = view.getFloat64(at + 15, true);
     this.endAtMs = view.getFloat64(at + 23, true);
     this.retryAtMs = view.getFloat64(at + 31, true);
-    const length = view.getUint16(at + 39, true);
+    const length = textBytes(view, at);
+    this.isLong = length > SHORT_TEXT_MAX_BYTES;
     this.idLength = code === NAMED ? length : 0;
     this.text = length === this.idLength ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
     this.at = at + 41 + length;

@@ -4,6 +4,8 @@ import type { WaitView } from "./views/attemptviews.ts";
 import { PawlError } from "../base/errors.ts";
 import type { KeyUse } from "./commandtypes.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
+import { limits } from "../limits.ts";
+import { utf8Length } from "../definition/steps.ts";
 
 /** Identifies one request with `if_exists=replace`. */
 export type Receipt = {
@@ -70,4 +72,10 @@ export function parseReceipt(text: string, field: string): Receipt {
   const match = /^(\d{1,15})-(\d{1,15})-(\d{1,15})(?:-(\d{1,10}))?$/.exec(text);
   if (match === null) throw new PawlError("invalid", `${field}: expected the receipt of a request with if_exists=replace`, { field });
   return { afterMs: Number(match[1]), ordinal: Number(match[2]), index: Number(match[3]), branch: Number(match[4] ?? 0) };
+}
+
+/** The size of a result that needs `large_values`, or 0 for any other. */
+export function enlargedBytes(result = ""): number {
+  const bytes = 3 * result.length > limits.resultMaxBytes ? utf8Length(result) : 0;
+  return bytes > limits.resultMaxBytes ? bytes : 0;
 }

@@ -3,7 +3,8 @@
 
 import { supports } from "../base/state-versions.ts";
 import { executionId } from "../base/token.ts";
-import type { LastAttempt, StepFault, StepsAtStart } from "../definition/steps.ts";
+import type { LastAttempt, StepFault, StepsAtStart, RunValueSizes } from "../definition/steps.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { durableMax } from "./capacity.ts";
 import type { State } from "./state.ts";
@@ -14,6 +15,11 @@ import { required, type StepLog } from "./tables/steplogs.ts";
 
 export function logOf({ live, steps }: State, slot: number): StepLog | undefined {
   return live.kindOf(slot) === runKind.plain ? undefined : required(steps.find(live.sequence[slot] as number));
+}
+
+export function valueSizes(state: State, spec: ClassSpec | undefined): RunValueSizes {
+  if (!supports(state, "largeValues")) return "before";
+  return spec?.hasLargeValues === true ? "large" : "usual";
 }
 
 /** The step that failed the run's newest attempt, if one did. */
@@ -95,5 +101,7 @@ export function stepBytesAtStart(state: State, slot: number): number {
   const log = logOf(state, slot);
   if (log === undefined) return 0;
   const names = waitsOf(log).reduce((sum, { topics, stops }) => sum + 1 + ((topics ?? stops)?.length ?? 0), 0);
-  return log.valueBytes + log.pages * limits.stepPageBytes + log.tail.length + names * limits.stepNameMaxBytes;
+  return (
+    log.valueBytes + (log.extras?.escapeBytes ?? 0) + log.pages * limits.stepPageBytes + log.tail.length + names * limits.stepNameMaxBytes
+  );
 }

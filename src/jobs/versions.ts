@@ -19,7 +19,7 @@ import type { Field, FieldValues } from "../definition/table.ts";
 import type { Change, StepChange } from "./views.ts";
 import { isPrivateQueue } from "../definition/queues.ts";
 import { afterEndOf } from "../definition/afterend.ts";
-import type { StepWrite } from "../definition/steps.ts";
+import { signalSizeProblem, type StepWrite } from "../definition/steps.ts";
 import type { StepQuota } from "./tables/groups.ts";
 import { SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 
@@ -148,11 +148,18 @@ function workflowField(change: Parameters<typeof neededBy>[0]): string | undefin
 }
 
 function workflowNeed(change: Parameters<typeof neededBy>[0]): Need | undefined {
+  if (usesLargeValues(change)) return { version: introducedIn.largeValues, field: "large_values" };
   if (change.kind === "store_steps" && change.writes.some(usesStops)) return { version: introducedIn.stoppingWork, field: "stops" };
   const restart = change.kind === "create_many" ? new Bulk(change.batch).mode : change.kind === "trigger" ? change : undefined;
   if (restart?.keepsSignals === true) return { version: introducedIn.carriedSignals, field: "keep_signals" };
   const field = workflowField(change);
   return field === undefined ? undefined : { version: introducedIn.workflows, field };
+}
+
+function usesLargeValues(change: Parameters<typeof neededBy>[0]): boolean {
+  if (change.kind === "signal") return change.start?.class.hasLargeValues === true || signalSizeProblem(change.value, false) !== undefined;
+  if (change.kind !== "store_steps") return false;
+  return change.declaresLargeValues ?? change.writes.some(({ step }) => step?.kind === "call" && step.child?.spec?.class.hasLargeValues);
 }
 
 function usesStops({ step, stopsOnFailure }: StepWrite): boolean {
@@ -257,6 +264,10 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
 export function upgradePending(version: number, change: Parameters<typeof neededBy>[0]): PawlError | undefined {
   const need = version >= maxStateVersion ? undefined : neededBy(change);
   if (need === undefined || need.version <= version) return undefined;
+  // No job has `large_values` yet, so this signal gets the refusal that it always has.
+  const isPlainSignal = change.kind === "signal" && change.start?.class.hasLargeValues !== true;
+  const tooLarge = isPlainSignal ? signalSizeProblem(change.value, false) : undefined;
+  if (tooLarge !== undefined) return new PawlError("too_large", tooLarge, { field: "value" });
   const { field, value } = need;
   const what = value === undefined ? field : `${field}: ${JSON.stringify(value)}`;
   const how = "`pawl cluster status` shows each member's version. Try again a few seconds after the last upgrade";

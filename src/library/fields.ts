@@ -16,7 +16,7 @@ export type WireFields = Readonly<Record<string, unknown>>;
 // oxfmt-ignore
 export const SETTINGS: readonly (keyof JobSettings)[] = [
   "retry", "timeout", "heartbeatTimeout", "priority", "queue", "concurrencyKey", "maxConcurrent", "delivery", "overlap", "misfire", "tags",
-  "labels", "description", "owner", "rate", "burst", "keep",
+  "labels", "description", "owner", "rate", "burst", "keep", "largeValues",
 ];
 export const ONE_OFF_OPTIONS = ["key", "in", "at", "traceparent", ...SETTINGS];
 export const ENQUEUE_OPTIONS = [...ONE_OFF_OPTIONS, "cron", "every", "timezone"];
@@ -91,6 +91,8 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
     max_concurrent: get("maxConcurrent"),
     rate: get("rate"),
     burst: get("burst"),
+    // Older members refuse the field even if it is false.
+    large_values: get("largeValues") === false ? undefined : get("largeValues"),
     delivery: get("delivery"),
     overlap: get("overlap"),
     misfire: get("misfire") && { policy: get("misfire") },

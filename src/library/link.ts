@@ -14,7 +14,7 @@ import { QueueNames } from "./queue-names.ts";
 export const API = "/api/v1";
 const NEW_NAMES = ["if_exists", "at_latest", "declare_type", "restart", "keep_signals", "traceparent", "finished"];
 /** No older request can carry these settings, so one job that has them must not make every call fall back. */
-const NEW_SETTINGS = ["rate", "burst", "queue"];
+const NEW_SETTINGS = ["rate", "burst", "queue", "large_values"];
 
 export type ClusterLinkOptions = CallerOptions & { readonly namespace: string | undefined; readonly warn: (message: string) => void };
 

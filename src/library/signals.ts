@@ -2,7 +2,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
-import { limits } from "../limits.ts";
+import { signalSizeProblem } from "../definition/steps.ts";
 import { checkNames, explainOldServer, invalid } from "./errors.ts";
 import { randomId, referenceOf } from "./ids.ts";
 import { API, jobPath, type ClusterLink } from "./link.ts";
@@ -20,25 +20,23 @@ export type PreparedSignal = { readonly to: Promise<string>; readonly isRun: boo
 export function prepareSignal(link: ClusterLink, [target, ...rest]: readonly unknown[]): PreparedSignal {
   const job = isObject(target) && "options" in target ? (target as JobDefinition) : undefined;
   const [key, topic, given, options = {}] = (job ? rest : [undefined, ...rest]) as [JobKey, unknown, unknown, SignalOptions?];
-  checkNames(options, job ? ["id", "start"] : ["id"]);
+  checkNames(options, job ? ["id", "start", "largeValues"] : ["id", "largeValues"]);
   if (typeof topic !== "string" || topic === "") throw invalid("topic", "expected a text that isn't empty");
-  const own = { topic, value: valueText(given), id: options.id === undefined ? undefined : String(options.id) };
+  const { largeValues = job?.options.largeValues } = options;
+  const own = { topic, value: valueText(given, largeValues === true), id: options.id === undefined ? undefined : String(options.id) };
   const isRun = isObject(target) && !("id" in target) && "executionId" in target;
   const id = job ? undefined : referenceOf(isRun ? String(target["executionId"]) : (target as JobReference)).id;
-  const start = job && "start" in options ? prepareJob(link, job, options.start, { key }) : undefined;
+  const start = job && "start" in options ? prepareJob(link, job, options.start, { key, ...(largeValues && { largeValues }) }) : undefined;
   const body = Promise.resolve(start).then((prepared) => ({ ...own, start: prepared }));
   return { to: job ? idOf(link, job, key) : Promise.resolve(id as string), isRun, body };
 }
 
-function valueText(value: unknown): JsonText | undefined {
+function valueText(value: unknown, hasLargeValues: boolean): JsonText | undefined {
   if (value === undefined) return undefined;
   checkJson(value, "value", true, []);
   const text = JSON.stringify(value);
-  const bytes = new TextEncoder().encode(text).length;
-  if (bytes > limits.signalMaxBytes) {
-    const size = `${bytes} bytes as JSON, but the limit is ${limits.signalMaxBytes}`;
-    throw new PawlError("too_large", `value: ${size}; store it elsewhere, and send its id`, { field: "value" });
-  }
+  const problem = signalSizeProblem(text, hasLargeValues);
+  if (problem !== undefined) throw new PawlError("too_large", problem, { field: "value" });
   return new JsonText(text);
 }
 

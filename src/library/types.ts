@@ -63,6 +63,8 @@ export type JobSettings = {
   readonly description?: string | undefined;
   /** How long to keep the job's data once it has finished, like `{ completed: "1h" }`. Its key stays taken. */
   readonly keep?: KeepSettings | undefined;
+  /** Allows results, steps and signals of up to 256 KiB each, and 4 MiB of each kind in a run. Older workers don't get the job. */
+  readonly largeValues?: boolean | undefined;
   /** Who to contact about the job. Lists and alerts show it. */
   readonly owner?: string | undefined;
 };

@@ -16,8 +16,8 @@ export const workerLimits = {
   workerReconnectMaxMs: 2_000,
   /** The maximum message size in each direction, and how many bytes can queue up for a slow worker before it is disconnected. */
   workerFrameMaxBytes: 4_194_304,
-  memberFrameMaxBytes: 16_777_216,
-  memberWaitingMaxBytes: 16_777_216,
+  memberFrameMaxBytes: 50_331_648,
+  memberWaitingMaxBytes: 50_331_648,
   workerListedMs: 600_000,
   workerTypesMax: 256,
   /** A worker offers one more type for each hook or workflow, so this leaves room for `workerTypesMax` definitions. */

@@ -6,7 +6,7 @@
 // The lane for snapshots is idle instead of waiting while nobody wants it: a refused `send` makes it dial, disuse makes it close.
 //
 // (O1) Frames are taken only while open and are lost with the connection: nothing is ever sent twice.
-// (O2) At most `queueMaxBytes` of the lane wait to be sent; beyond, `send` refuses.
+// (O2) At most `queueMaxBytes` of the lane wait to be sent; beyond, `send` refuses. A larger frame is taken while half of that is free.
 // (O3) A session is left for good at its first failure; whatever it still reports is ignored.
 // (O4) After a `send` that was refused, `drained` is told once when there is room again, over any number of failures in between.
 // (O5) A peer may be found at several addresses. The first one is where it should be; each failure leads to the next, and one that led to
@@ -303,7 +303,7 @@ export class Outbound {
     this.usedAtMs = this.context.system.monotonicMs();
     const pieces = this.identity === undefined ? undefined : encodeFrame(message);
     const bytes = pieces?.reduce((sum, piece) => sum + piece.length, 0) ?? 0;
-    if (pieces === undefined || this.queuedBytes + bytes > this.queueMaxBytes) {
+    if (pieces === undefined || this.queuedBytes + Math.min(bytes, this.queueMaxBytes / 2) > this.queueMaxBytes) {
       this.framesDropped++;
       this.starved = true;
       if (this.onDemand && this.timer === undefined) this.dial();

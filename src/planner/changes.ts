@@ -100,8 +100,8 @@ export function planChange(
   }
   if (change.kind === "pod") return { settle: undefined, command: { kind: "pod", key, text: JSON.stringify(change.write) } };
   if (change.kind === "store_steps") {
-    const writes = withCallsJudged(state, change.writes);
-    return { settle: undefined, command: { kind: "storeSteps", key, session: change.session ?? 0, writes } };
+    const [{ session = 0, declaresLargeValues }, writes] = [change, withCallsJudged(state, change.writes)];
+    return { settle: undefined, command: { kind: "storeSteps", key, session, writes, declaresLargeValues } };
   }
   if (change.kind === "signal") {
     const command = signalCommand(state, change, key, (spec) => createCommand(state, change.jobId, spec, key, nowMs));

@@ -79,16 +79,20 @@ export class LineIndex {
    * Finds or creates a separate line for an execution that uses steps, or whose requirements differ from its job's current ones (L4). Such
    * a line is freed once it is empty.
    */
-  private pinnedLine(slot: number, shared: ShardClass, { jobType, namespace, resources, placement }: ClassSpec): Line {
+  private pinnedLine(slot: number, shared: ShardClass, { jobType, namespace, resources, placement, hasLargeValues }: ClassSpec): Line {
     const { live, jobs } = this.state;
     const [needsSteps, needsRoom] = [live.needsSteps(slot), live.kindOf(slot) === runKind.waiting];
     const abilities = requiredAbilities(this.state, slot);
-    const size = `${resources?.cpuMilli} ${resources?.memoryMib}`;
+    const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues}`;
     const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
     const name = `${jobs.class[live.job[slot] as number]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${abilities} ${size} ${where}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
-    const created = this.make(shared, { ...shared.spec, jobType, namespace, resources, placement, needsSteps, needsRoom, abilities }, true);
+    const created = this.make(
+      shared,
+      { ...shared.spec, jobType, namespace, resources, placement, hasLargeValues, needsSteps, needsRoom, abilities },
+      true,
+    );
     created.isOver = true;
     created.pinnedAs = name;
     this.pinned.set(name, created);
@@ -113,7 +117,7 @@ export function jobOf(state: State, item: number): number {
   return slot === 0 ? item : (state.live.job[slot] as number);
 }
 
-function sameNeeds({ jobType, resources, placement }: ClassSpec, other: ClassSpec): boolean {
+function sameNeeds({ jobType, resources, placement, hasLargeValues }: ClassSpec, other: ClassSpec): boolean {
   const isSameSize = resources?.cpuMilli === other.resources?.cpuMilli && resources?.memoryMib === other.resources?.memoryMib;
-  return jobType === other.jobType && isSameSize && placement === other.placement;
+  return jobType === other.jobType && isSameSize && placement === other.placement && hasLargeValues === other.hasLargeValues;
 }

@@ -104,6 +104,7 @@ export class Pools {
         node.worker?.offer.namespaces,
         node.worker?.takesUnnamed,
         node.worker?.offer.steps,
+        node.worker?.offer.largeValues,
         node.worker?.offer.pool,
       ]);
       const pool = pools.get(name) ?? { id: pools.size, first: node };

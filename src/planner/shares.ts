@@ -167,5 +167,6 @@ function strideOf(priority: number): number {
 function needsKey(needs: LineNeeds): string {
   const { jobType, namespace, placement, resources, needsSteps = false, needsRoom = false, abilities = 0 } = needs;
   const { tags, mode } = placement;
-  return JSON.stringify([jobType, namespace, tags, mode, resources?.cpuMilli, resources?.memoryMib, needsSteps, needsRoom, abilities]);
+  const size = [resources?.cpuMilli, resources?.memoryMib, needs.hasLargeValues];
+  return JSON.stringify([jobType, namespace, tags, mode, size, needsSteps, needsRoom, abilities]);
 }

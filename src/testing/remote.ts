@@ -112,6 +112,7 @@ function remoteAttempt(type: string, context: RunContext): Partial<Record<keyof 
     timeout_ms: context.timeoutMs,
     at_most_once: context.deliverOnce,
     last_attempt: context.lastAttempt,
+    large_values: context.hasLargeValues,
     checkpoint: checkpoint === undefined ? undefined : JSON.parse(checkpoint),
     upstream: context.upstream?.map(presentUpstreamRun),
   };
@@ -120,7 +121,9 @@ function remoteAttempt(type: string, context: RunContext): Partial<Record<keyof 
 function remoteOutcome(ended: SentResult, context: RunContext): RunOutcome {
   if (ended.output !== undefined) context.output.write("log", ended.output);
   if (ended.checkpoint !== undefined) context.save?.(JSON.stringify(ended.checkpoint));
-  const { error, isFinal, retryAfterMs, result, omission, warning = omission, snooze } = resultFrom(ended, 0);
+  const sent = resultFrom(ended, 0);
+  const large = context.hasLargeValues ? sent.largeResult : undefined;
+  const { error, isFinal, retryAfterMs, result = large, warning = large === undefined ? sent.omission : undefined, snooze } = sent;
   if (snooze !== undefined) return { ok: false, error: snooze.reason ?? "snoozed", snooze };
   if (error !== undefined) return isFinal === true ? { ok: false, error, isFinal } : failedWith(error, retryAfterMs);
   return { ok: true, ...(context.keepsResult === true && result !== undefined && { result }), ...(warning !== undefined && { warning }) };

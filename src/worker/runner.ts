@@ -401,6 +401,7 @@ export class Runner {
       ...(details.cpu === undefined ? {} : { cpu: details.cpu }),
       ...(details.keepsResult === undefined ? {} : { keepsResult: details.keepsResult }),
       ...(details.codes === undefined ? {} : { codes: details.codes }),
+      ...(details.hasLargeValues && { hasLargeValues: true }),
       ...(details.isLostIfEvicted && { isLostIfEvicted: true }),
       ...(details.inputs === undefined ? {} : { inputs: details.inputs }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),

@@ -16,8 +16,7 @@ import type { Definition } from "../jobs/definition.ts";
 import { findDefinition } from "../jobs/tables/definitionrows.ts";
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import type { HistoryRow } from "../jobs/history.ts";
-import { aboutBytes, awaitsUpstream, startAbout, whyAwaited } from "../jobs/views/abouts.ts";
-import type { RecordOf } from "../jobs/views/abouts.ts";
+import { awaitsUpstream, StartAbouts, whyAwaited } from "../jobs/views/abouts.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -27,6 +26,7 @@ import { FinishedAttempts, RunningAttempts } from "./attempttable.ts";
 import type { AttemptTable } from "./attempttable.ts";
 import { DetailsWriter } from "./startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
+import { ResultWindow } from "./result-window.ts";
 
 export type SessionMessage =
   /** Asks for a session. `known`: the newest session of its own that the node has applied. */
@@ -102,6 +102,7 @@ export class WorkerSession {
   private arrivals: number[] = [];
   /** What ended in this call and was not sent yet: thousands may wait for their entry meanwhile, which need not be looked through. */
   private fresh: number[] = [];
+  private window: ResultWindow | undefined;
   private leaving = false;
   private reconcile: { readonly term: number; readonly session: number; readonly index: number } | undefined;
 
@@ -227,6 +228,7 @@ export class WorkerSession {
   settled(sequence: number, token: number): void {
     if (!holds(this.finished, sequence, token)) return;
     this.finished.remove(this.finished.find(sequence));
+    if (this.window !== undefined) this.fresh.push(...this.window.release(sequence));
     this.io.forget?.(sequence, token);
   }
 
@@ -302,6 +304,7 @@ export class WorkerSession {
    */
   entryApplied(nowMs: number, toldAtMs = Number.POSITIVE_INFINITY): void {
     if (this.arrivals.length > 0) this.takeArrivals(nowMs, Math.min(this.leaseUntilMs, toldAtMs + limits.leaseNodeMs));
+    else this.sendFresh(nowMs);
     this.answerReconcile();
   }
 
@@ -312,6 +315,7 @@ export class WorkerSession {
     const definitions: (Definition | undefined)[] = [];
     // Wide fan-ins that don't fit into this batch are handed back uncounted, and start a moment later.
     let roomBytes: number = limits.takeAnswerBytes;
+    const abouts = new StartAbouts(this.state, this.recordOf);
     for (const slot of this.arrivals) {
       if (live.session[slot] !== this.session || !this.state.occupies(slot)) continue;
       const sequence = live.sequence[slot] as number;
@@ -330,7 +334,7 @@ export class WorkerSession {
       const isNeeded = isStartable && (needsDetails(this.state.classOfLive(slot)) || live.hasCheckpoint(slot) || this.io.wantsDetails);
       const isNamed = isStartable && this.state.version > 2 && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
       const definition = isNeeded || isNamed ? pinned(this.state, slot) : undefined;
-      const bytes = isNeeded ? aboutBytes(this.state, slot, definition, this.recordOf) : 0;
+      const bytes = isNeeded ? abouts.bytesOf(slot, definition, roomBytes <= 0) : 0;
       if (isStartable && (definition !== undefined || !isNeeded) && (bytes === 0 || roomBytes > 0)) {
         roomBytes -= bytes;
         const row = this.running.put(sequence, token, isNamed ? definition?.jobId : "");
@@ -340,7 +344,7 @@ export class WorkerSession {
       } else this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
     }
     this.arrivals = [];
-    if (startable.length > 0) this.io.start(startBatch(this.state, startable, definitions, notAfterMs, this.recordOf));
+    if (startable.length > 0) this.io.start(startBatch(this.state, startable, definitions, notAfterMs, abouts));
     this.sendFresh(nowMs);
   }
 
@@ -352,7 +356,8 @@ export class WorkerSession {
     if (declines) return this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
     const row = running.put(sequence, token);
     running.void[row] = 0;
-    this.io.start({ ...startBatch(state, [slot], [pinned(state, slot)], notAfterMs, this.recordOf), isAdoption: true });
+    const abouts = new StartAbouts(state, this.recordOf);
+    this.io.start({ ...startBatch(state, [slot], [pinned(state, slot)], notAfterMs, abouts), isAdoption: true });
   }
 
   private readonly recordOf = (ordinal: number): HistoryRow | undefined => this.io.recordOf?.(ordinal);
@@ -420,10 +425,12 @@ export class WorkerSession {
       if (at < 0) continue;
       if (nowMs !== Number.POSITIVE_INFINITY) sentAtMs[at] = nowMs;
       const text = finished.text(at);
+      if (text.length > limits.resultMaxBytes && !(this.window ??= new ResultWindow()).admits(sequence, Buffer.byteLength(text))) continue;
       const [started, ended, retry] = [startAtMs[at] as number, endAtMs[at] as number, retryAtMs[at] as number];
       const jobId = finished.jobId[at] as string;
       if (jobId !== "") writer.addNamed(sequence, token[at] as number, started, ended, jobId);
       else writer.add(sequence, token[at] as number, outcome[at] as number, started, ended, retry, text);
+      if (writer.bytes >= limits.resultsMessageBytes) this.io.toLeader({ kind: "results", session: this.session, items: writer.take() });
     }
     if (writer.count > 0) this.io.toLeader({ kind: "results", session: this.session, items: writer.take() });
   }
@@ -441,7 +448,7 @@ function needsDetails(spec: ClassSpec): boolean {
 
 /** `definitions`: of each slot, where one is needed. */
 export function startBatch(
-  state: State, slots: readonly number[], definitions: readonly (Definition | undefined)[], notAfterMs: number, recordOf: RecordOf,
+  state: State, slots: readonly number[], definitions: readonly (Definition | undefined)[], notAfterMs: number, abouts: StartAbouts,
 ): StartBatch {
   const { live } = state;
   const count = slots.length;
@@ -462,7 +469,6 @@ export function startBatch(
   };
   let past: Uint8Array | undefined;
   const details = new DetailsWriter(count);
-  const recordOnce = once(recordOf);
   for (let i = 0; i < count; i++) {
     const slot = slots[i] as number;
     const spec = state.classOfLive(slot);
@@ -475,18 +481,9 @@ export function startBatch(
     if (live.isOfPast(slot)) (past ??= new Uint8Array(count))[i] = 1;
     batch.timeoutsMs[i] = spec.timeoutMs;
     batch.types[i] = type;
-    details.add(definitions[i], startAbout(state, slot, definitions[i], recordOnce));
+    details.add(definitions[i], abouts.textOf(slot, definitions[i]));
   }
   return { ...batch, past, details: details.take(state.idSpace) };
-}
-
-/** Those who run after one job start together: its end is looked up for the first of them. */
-function once(recordOf: RecordOf): RecordOf {
-  const found = new Map<number, HistoryRow | undefined>();
-  return (ordinal) => {
-    if (!found.has(ordinal)) found.set(ordinal, recordOf(ordinal));
-    return found.get(ordinal);
-  };
 }
 
 /** The definition that the execution was pinned to (H12). */

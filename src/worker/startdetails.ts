@@ -28,6 +28,7 @@ export type StartDetails = {
   readonly heartbeatMs?: number;
   /** What it gives back is kept. */
   readonly keepsResult?: boolean;
+  readonly hasLargeValues?: true;
   readonly outputEncoding?: string;
   /** Its `exit_codes` or `status_codes`: a job has only those that fit its type. */
   readonly codes?: string;
@@ -142,6 +143,7 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number): 
   if (resources?.cpuMilli) details.cpu = resources.cpuMilli / 1_000;
   if (heartbeatMs !== undefined) details.heartbeatMs = heartbeatMs;
   if (spec.keepsResult) details.keepsResult = true;
+  if (spec.class.hasLargeValues) details.hasLargeValues = true;
   if (spec.outputEncoding) details.outputEncoding = spec.outputEncoding;
   if (spec.schedule.kind === "alert") details.everyMs = spec.schedule.everyMs;
   if (about) Object.assign(details, about);

@@ -68,6 +68,7 @@ export class Cluster {
       {
         state: () => this.machine.state,
         recordOf: () => undefined,
+        declareLargeValues: () => false,
         toLeader,
         submit: (change, _, answer) => (this.refusal ? answer(this.refusal) : void this.submitted.push([change, answer])),
         reply: (reply) => void this.verdicts.set(reply.id, reply),

@@ -189,6 +189,7 @@ test("a member that is loading a snapshot doesn't treat a worker's tokens as unk
     {
       state: () => undefined,
       recordOf: () => undefined,
+      declareLargeValues: () => false,
       submit: () => undefined,
       toLeader: () => undefined,
       reply: (reply) => void verdicts.push(reply),

@@ -48,7 +48,7 @@ test("one request reports a whole round and takes the next, and is repeated unti
   const first = await cluster.one();
   assert.deepEqual(resultsOf(first), [
     { outcome: "completed", result: 1 },
-    { outcome: "completed", warning: "result omitted: 5002 bytes as JSON, but the limit is 4096" },
+    { outcome: "completed", warning: "result omitted: 5002 bytes as JSON, but the limit is 4096, or 262144 with large_values" },
     { outcome: "failed", error: "busy", retry_after: "20000ms" },
     { outcome: "failed", error: "gone \ufffd: 404", retry: false },
   ]);

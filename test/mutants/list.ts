@@ -39,6 +39,7 @@ import { working } from "./working.ts";
 import type { Mutant } from "./mutant.ts";
 import { oneRun } from "./onerun.ts";
 import { keyOrder } from "./key-order.ts";
+import { largeValues } from "./large-values.ts";
 import { stopping } from "./stopping.ts";
 import { overruns } from "./overruns.ts";
 import { upserts } from "./upserts.ts";
@@ -70,6 +71,7 @@ export const mutants: readonly Mutant[] = [
   ...overruns,
   ...stopping,
   ...keyOrder,
+  ...largeValues,
   ...bulk,
   ...limiting,
   ...claims,

@@ -53,6 +53,7 @@ export const timelines: readonly string[] = [
   ...lettered("H44", "f"),
   ...lettered("H45", "e"),
   ...lettered("H46", "e"),
+  ...lettered("H47", "e"),
 ];
 
 /** Why there is nothing to put back. */

@@ -119,3 +119,12 @@ test("a receiver that reads nothing makes the sender wait at its bound, while co
   await closeAll(a, b);
   await new Promise((resolve) => middle.close(resolve));
 });
+
+test("H47d: a chunk with one row that is larger than the queue is taken too", async (t) => {
+  const [a, b] = await makePair();
+  t.after(() => closeAll(a, b));
+  await opened(a);
+  const huge = new Uint8Array(3 * limits.largeValuesMaxBytes);
+  assert.deepEqual([a.links.send("b", "snapshot", ["chunk", huge]), a.links.send("b", "snapshot", ["chunk", huge])], [true, false]);
+  await b.watch.until(() => frames(b, "snapshot").length === 1);
+});

@@ -9,6 +9,7 @@ import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
 import { SimFace } from "./face.ts";
 import { SLOTS } from "./node.ts";
 import { demand } from "./oracle.ts";
+import { LARGE_TYPE } from "./large-values.ts";
 import { OVERRUN_TYPE, type OverrunFace } from "./overruns.ts";
 import type { WorkerSimContext } from "./remotes.ts";
 import { StepFace } from "./stepface.ts";
@@ -50,8 +51,9 @@ class HttpWorkerProcess {
     };
     const report = (batch: ResultBatch): void => this.ended(batch);
     if (around.judge.overruns) this.about = { ...this.about, offer: { ...offer, types: [OVERRUN_TYPE] } };
+    if (around.judge.largeValues) this.about = { ...this.about, offer: { ...offer, types: [LARGE_TYPE] } };
     this.face =
-      around.judge.overruns?.face(this.process, report) ??
+      (around.judge.overruns ?? around.judge.largeValues)?.face(this.process, report, node) ??
       this.stepFace() ??
       new SimFace(
         world,
@@ -144,6 +146,8 @@ class HttpWorkerProcess {
   private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): void {
     if (verdict.kind === "refused" && verdict.code === "conflict") this.process.alive = false;
     if (verdict.kind !== "taken") return;
+    const declared = verdict.features?.includes("large_values") && this.around.judge.largeValues?.offerOf(this.about.node);
+    if (declared) this.about = { ...this.about, offer: { ...offer, ...declared } };
     if (this.face instanceof StepFace || this.face instanceof WorkflowFace) this.stepsAnswered(call, verdict);
     const notAfterMs = this.process.monotonicMs(sentAtMs) + (verdict.starts?.notAfterMs ?? Number.POSITIVE_INFINITY);
     if (this.process.monotonicMs(this.around.world.nowMs) > notAfterMs) return;
@@ -166,9 +170,10 @@ class HttpWorkerProcess {
   private ended({ tokens, outcomes, texts, retryAtMs }: ResultBatch): void {
     const token = tokens[0] as number;
     const text = texts?.[0];
+    const large = this.around.judge.largeValues && { largeResult: text?.split("\n").at(-1), omission: "result omitted: too large" };
     const meanings: Readonly<Record<number, Omit<CallResult, "token">>> = {
-      [resultOutcome.completed]: { outcome: "completed" },
-      [resultOutcome.warned]: { outcome: "completed", warning: splitWarned(text ?? "").warning },
+      [resultOutcome.completed]: { outcome: "completed", ...large },
+      [resultOutcome.warned]: { outcome: "completed", warning: splitWarned(text ?? "").warning, ...large },
       [resultOutcome.failed]: { outcome: "failed", error: text },
       [resultOutcome.gaveUp]: { outcome: "failed", error: text, isFinal: true },
       [resultOutcome.timeout]: { outcome: "timeout" },

@@ -34,6 +34,7 @@
 //   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
 //   I35                  backups.ts: only members take backups, and their status is true
 //   I38                  actions.ts: waking adds no run, and a summary sees its items' newest outcomes
+//   I86                  large-values.ts: large results reach the state whole, from workers that have declared support
 //   I40                  overruns.ts: an attempt stays open while its handler overruns its timeout
 //   I36                  life-cycle.ts: a deletion is final, a pause creates no runs, and a one-off job waits for room
 //   I41                  counts.ts: the kept counts equal a scan
@@ -64,6 +65,7 @@ import { Causes } from "./causes.ts";
 import type { ChainJudge } from "./chainjudge.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { Executions } from "./executions.ts";
+import type { LargeValues } from "./large-values.ts";
 import type { Overruns } from "./overruns.ts";
 import type { SimKubernetes } from "./pods.ts";
 import { STEP_TYPE, type StepPrograms } from "./steps.ts";
@@ -144,6 +146,7 @@ export class Judge {
   workflows: Workflows | undefined;
   pods: SimKubernetes | undefined;
   overruns: Overruns | undefined;
+  largeValues: LargeValues | undefined;
   backups: SimBackups | undefined;
   private readonly tokens: Tokens;
   private readonly world: World;
@@ -345,6 +348,7 @@ export class Judge {
     this.pods?.entry();
     this.actions?.entry(reference.replies, events, recordOf);
     this.overruns?.entry();
+    this.largeValues?.entry();
     this.backups?.entry(events);
     this.limitsHold();
   }

@@ -81,14 +81,14 @@ class SimWorker {
     );
     this.birth = 1 + Math.floor(world.random() * 2 ** 40);
     const lostAfterMs = world.pick([15_000, 15_000, 25_000, 60_000]);
-    const { pods, overruns } = around.judge;
+    const { pods, overruns, largeValues } = around.judge;
     const tags = pods ? ["template:default"] : [];
     const types = [...offer.types, ...(around.judge.backups ? [BACKUP_TYPE] : []), ...(around.judge.hooks ? hookedTypes(id) : [])];
     const about = {
       node: id,
       slots: SLOTS,
       tags,
-      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }) },
+      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }), ...largeValues?.offerOf(id) },
       mayOverrun: true,
       lostAfterMs,
       birth: this.birth,
@@ -107,7 +107,7 @@ class SimWorker {
     const report = (batch: Parameters<Attachment["results"]>[0]): void => this.attachment.results(batch);
     this.simFace = pods
       ? new PodFace(world, system, pods, this.attachment)
-      : (overruns?.face(process, report) ??
+      : ((overruns ?? largeValues)?.face(process, report, id) ??
         new SimFace(
           world,
           process,

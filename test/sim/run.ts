@@ -21,6 +21,7 @@ import { Network } from "./network.ts";
 import type { Memberships } from "./memberships.ts";
 import { OFFER, SimNode } from "./node.ts";
 import { Operator } from "./operator.ts";
+import { LargeValues } from "./large-values.ts";
 import { Overruns } from "./overruns.ts";
 import { SimKubernetes } from "./pods.ts";
 import { Readers } from "./readers.ts";
@@ -90,6 +91,8 @@ export type RunOptions = {
   readonly pods?: boolean;
   /** The workers run only handlers that ignore their timeout (overruns.ts). */
   readonly overruns?: boolean;
+  /** The workers run only jobs that return large results (large-values.ts). */
+  readonly largeValues?: boolean;
   readonly trace?: (line: string) => void;
 };
 
@@ -169,6 +172,7 @@ export class Simulation implements Field {
     if (options.actions) this.judge.actions = new Actions(this.judge.reference.state);
     if (options.upserts) this.judge.upserts = new Upserts(this.judge.reference.state);
     if (options.hooks) this.judge.hooks = new Hooks(this.judge.reference.state);
+    if (options.largeValues) this.judge.largeValues = new LargeValues(this);
     if (options.overruns) this.judge.overruns = new Overruns(this);
     if (options.pods) this.judge.pods = new SimKubernetes(this);
     if (options.steps) this.judge.steps = new StepPrograms(this.judge.reference);
@@ -401,6 +405,7 @@ export class Simulation implements Field {
     world.at(300, () => this.tellOffers());
     this.remotes.begin();
     this.judge.oneRun.begin(this.seed, world, this.nodes, () => !this.storming);
+    this.judge.largeValues?.begin(this.nodes);
     this.judge.overruns?.begin(world, this.nodes, () => !this.storming);
     this.judge.hooks?.begin(world, this.nodes, () => !this.storming);
     this.judge.actions?.begin(world, this.nodes, () => !this.storming);

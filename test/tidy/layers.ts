@@ -47,7 +47,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "storage/disk/hold.ts", "testing/remote.ts", "kubernetes", "protocol", ...everywhere,
     "worker/kubernetes/executor.ts", "worker/kubernetes/api.ts", "worker/kubernetes/sweep.ts",
   ],
-  library: ["base", "client", "config", "handler", "protocol", "jobs/access.ts", "definition:types", ...everywhere],
+  library: ["base", "client", "config", "handler", "protocol", "jobs/access.ts", "definition/steps.ts", "definition:types", ...everywhere],
   config: ["base", ...everywhere],
   packed: ["base:types"],
   dashboard: [

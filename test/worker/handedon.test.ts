@@ -47,7 +47,7 @@ test("a command reads its upstream runs and writes its result", async () => {
   assert.deepEqual(await run("true"), { outcome: { ok: true }, log: "", stdout: "" });
   assert.deepEqual((await run('echo 1 > "$PAWL_RESULT"; exit 3')).outcome, { ok: false, error: "exit code 3" });
   const large = await run('head -c 5000 /dev/zero | tr "\\0" x > "$PAWL_RESULT"');
-  assert.deepEqual([large.outcome, large.log], omitted("5002 bytes as JSON, but the limit is 4096"));
+  assert.deepEqual([large.outcome, large.log], omitted("5002 bytes as JSON, but the limit is 4096, or 262144 with large_values"));
   const odd = await run('mkfifo "$PAWL_RESULT"');
   assert.deepEqual([odd.outcome, odd.log], omitted("$PAWL_RESULT is not a regular file"));
   assert.deepEqual(

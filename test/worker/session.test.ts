@@ -26,9 +26,9 @@ class Pair {
   nowMs = 0;
   linked = true;
 
-  constructor() {
+  constructor(slots = 4) {
     const { state } = this.machine;
-    const identity = { node: "n", incarnation: 1, slots: 4, tags: [] };
+    const identity = { node: "n", incarnation: 1, slots, tags: [] };
     this.session = new WorkerSession(identity, state, {
       toLeader: (message) => this.toLeader(message),
       start: (batch) => void this.starts.push(batch),
@@ -99,12 +99,12 @@ class Pair {
     return this.machine.only(jobId);
   }
 
-  report(slot: number, outcome: keyof typeof resultOutcome, endAtMs = NOON, retryAtMs = 0): void {
+  report(slot: number, outcome: keyof typeof resultOutcome, endAtMs = NOON, retryAtMs = 0, texts?: string[]): void {
     const { live } = this.machine.state;
     this.session.results({
       count: 1, sequences: Float64Array.of(live.sequence[slot] as number), tokens: Float64Array.of(live.token[slot] as number),
       outcomes: Uint8Array.of(resultOutcome[outcome]), startAtMs: Float64Array.of(endAtMs), endAtMs: Float64Array.of(endAtMs),
-      retryAtMs: Float64Array.of(retryAtMs), texts: undefined,
+      retryAtMs: Float64Array.of(retryAtMs), texts,
     }, this.nowMs);
   }
 }
@@ -393,4 +393,14 @@ test("H34b: a run whose upstream result the member lacks is handed back with the
     return reason;
   });
   assert.deepEqual(reasons, ["the member hasn't fetched an upstream job's result yet; see `pawl cluster bodies`", ""]);
+});
+
+test("H47c: large results leave a few at a time, each as soon as an earlier one is applied", () => {
+  const pair = new Pair(12);
+  pair.pass(1_000);
+  const slots = Array.from({ length: 12 }, (_, number) => pair.run(`job${number}`, { hasLargeValues: true }));
+  for (const slot of slots) pair.report(slot, "completed", NOON, 0, ["1".repeat(limits.largeValueMaxBytes)]);
+  assert.equal(pair.desk.resultsWaiting, limits.resultsInFlightBytes / limits.largeValueMaxBytes);
+  for (const _ of slots) pair.applyDesk();
+  assert.equal(pair.session.unsettled, 0);
 });

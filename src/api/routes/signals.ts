@@ -20,7 +20,11 @@ import { jobId as jobIdSchema, newJob } from "../schemas.ts";
 
 const fields = {
   topic: Type.String({ description: "What `waitFor` listens on" }),
-  value: Type.Optional(Type.Unknown({ description: `Any JSON of up to ${limits.signalMaxBytes} bytes` })),
+  value: Type.Optional(
+    Type.Unknown({
+      description: `Any JSON of up to ${limits.signalMaxBytes} bytes, or ${limits.largeValueMaxBytes} if the job has large_values`,
+    }),
+  ),
   id: Type.Optional(Type.String({ minLength: 1, maxLength: 256, description: "A later signal with this id is ignored by the same run" })),
 };
 const runSignal = input(fields);
@@ -68,7 +72,8 @@ function signalOf(jobId: string, { topic, value, id }: Static<typeof runSignal>)
   const badTopic = stepNameProblem(topic, "topic:");
   if (badTopic !== undefined) throw new PawlError("invalid", badTopic, { field: "topic" });
   const json = JSON.stringify(value) ?? "";
-  const tooLarge = signalSizeProblem(json);
+  // Apply knows the job, and enforces its own limit.
+  const tooLarge = signalSizeProblem(json, true);
   if (tooLarge !== undefined) throw new PawlError("too_large", tooLarge, { field: "value" });
   return { kind: "signal", jobId, topic, value: json, id };
 }

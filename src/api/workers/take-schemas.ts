@@ -80,7 +80,9 @@ export const takeRequest = input({
   newest: optional(token),
   results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
   running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
-  features: optional(Type.Array(name, { maxItems: 16, description: "With `steps`, the worker gets runs that have stored steps" })),
+  features: optional(
+    Type.Array(name, { maxItems: 16, description: "With `steps` or `large_values`, the worker gets runs that need them" }),
+  ),
   steps: optional(Type.Array(step, { maxItems: limits.takeBatchMax, description: "Finished steps to store, in order" })),
   overrun_types: optional(
     Type.Array(jobType, {
@@ -139,6 +141,7 @@ const attempt = Type.Object({
   heartbeat_timeout_ms: optional(Type.Integer({ minimum: 0 })),
   steps: optional(Type.Array(Type.Object({ name: text, kind: Type.Enum(jobStepKinds), value: text }), { description: "Don't run these" })),
   workflow: optional(workflow),
+  large_values: optional(Type.Boolean({ description: "Its result and steps can have up to 256 KiB each" })),
   step_key: optional(Type.String({ description: "The start of each step's key. Default: execution_id" })),
   ask_first: optional(Type.Boolean({ description: "Ask for room before the first step or sleep" })),
   news: optional(Type.Object({ title: text, text })),

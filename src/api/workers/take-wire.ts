@@ -112,6 +112,7 @@ function workerFrom(node: string, body: TakeBody, caller: Requester): CallingWor
       cpuMilli: Math.round(1_000 * (body.cpu ?? 0)),
       memoryMib: body.memory_mb ?? 0,
       ...(declaresSteps(body) && { steps: true }),
+      ...(body.features?.includes("large_values") && { largeValues: true }),
     },
   };
 }
@@ -148,7 +149,7 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
     throw new PawlError("invalid", `results.${at}.error: a completed attempt has no error`, { field: `results.${at}.error` });
   }
   const [token, durationMs] = [counterOf(sent.token), sent.duration_ms && Math.round(sent.duration_ms)];
-  const { result, omission, warning, error, refusal } = validReport(sent);
+  const { result, omission, largeResult, warning, error, refusal } = validReport(sent);
   if (outcome === "snoozed" && sent.seen !== undefined) {
     const [{ seen, ticket }, { progress, warning: note }] = [sent, validReport({ progress: sent.progress, warning: sent.note })];
     return { token, outcome, durationMs, snooze: { seen, ticket, progress, note, forMs: after === undefined ? undefined : 0 } };
@@ -174,7 +175,8 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
   const askedMs = after === undefined ? undefined : delayMsOf(after, `results.${at}.retry_after`);
   const retryAfterMs = askedMs && Math.min(askedMs, limits.retryAfterMaxMs);
   const why = error && retryAfterMs !== askedMs ? cut(`${error} ${DELAY_CUT}`) : error;
-  return { token, outcome, durationMs, result, omission, warning, error: why, isFinal: sent.retry === false, retryAfterMs };
+  const own = { token, outcome, durationMs, result, omission, warning, error: why, isFinal: sent.retry === false, retryAfterMs };
+  return largeResult === undefined ? own : { ...own, largeResult };
 }
 
 function delayMsOf(text: string, field: string): number {
@@ -235,6 +237,7 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt 
   if (checkpoint !== undefined) sent.checkpoint = JSON.parse(checkpoint);
   if (details.steps) Object.assign(sent, sentStart(details.steps));
   if (details.lastAttempt) sent.last_attempt = details.lastAttempt;
+  if (details.hasLargeValues) sent.large_values = true;
   if (inputs) sent.inputs = inputs;
   if (upstream) sent.upstream = upstream.map(presentUpstreamRun);
   if (heartbeatMs !== undefined) sent.heartbeat_timeout_ms = heartbeatMs;

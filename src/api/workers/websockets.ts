@@ -184,7 +184,13 @@ export class WorkerSockets {
       conn.isAttached = true;
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
-      const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, ...(conn.hasSteps && { steps: true }) };
+      const offer = {
+        ...hello.offer,
+        ...parseOffer(conn.offer),
+        bootId: conn.bootId,
+        ...(conn.hasSteps && { steps: true }),
+        ...(conn.supports("largeValues") && { largeValues: true }),
+      };
       return this.tell({ kind: "hello", connection, hello: { ...hello, offer, mayOverrun: conn.supports("overrunningHandlers") } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");

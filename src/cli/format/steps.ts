@@ -6,6 +6,7 @@ import type { Context } from "../context.ts";
 import { roughDuration } from "../durations.ts";
 import { counted, plain, statusText } from "../output.ts";
 import { withRetryFlags } from "./error-messages.ts";
+import { isStepTooLarge, STEP_TOO_LARGE } from "../../definition/large-values.ts";
 
 const VALUE_CHARS = 60;
 const states: Readonly<Record<ExecutionStep["kind"], string>> = { step: "completed", failure: "failed", sleep: "slept" };
@@ -51,6 +52,7 @@ function shortened(text: string): string {
 
 export function redriveAdvice(letter: DeadLetter, run: StepLog): string {
   const { needs_force: reason, needs_retry: calls, redrive_warning: warning } = letter;
+  if (isStepTooLarge(letter.error)) return plain(withRetryFlags(warning ?? STEP_TOO_LARGE));
   const told = warning === undefined || (reason !== undefined && calls === undefined) ? [] : [plain(withRetryFlags(warning))];
   const advice = [...told, ...(calls === undefined ? [resumeAdvice(letter, run)] : [])].join(". ");
   if (reason === undefined) return advice;

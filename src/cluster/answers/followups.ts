@@ -31,6 +31,7 @@ import { FailureGroups, keptFailures } from "./stats/failure-groups.ts";
 import type { KeptCounts } from "./stats/job-types.ts";
 import { letterText } from "../../jobs/views/searchtext.ts";
 import { hookedJobId } from "../../base/abilities.ts";
+import { isStepTooLarge } from "../../definition/large-values.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -171,7 +172,7 @@ export class FollowUps {
       ...(steps !== undefined && steps.count > 0 && { steps: steps.count }),
       ...(steps?.failed !== undefined && { failedStep: steps.failed }),
       ...(steps?.isWorkflow && { isWorkflow: true }),
-      ...((steps?.isWorkflow ?? row.parent ?? hookedJobId(jobId)) && this.advice(jobId, row)),
+      ...((steps?.isWorkflow ?? row.parent ?? hookedJobId(jobId) ?? isStepTooLarge(row.error)) && this.advice(jobId, row)),
       ...(isPayloadChanged(spec, row) && { isPayloadChanged: true }),
       jobId,
       executionId: sequence === 0 ? "" : executionId(this.state.idSpace, sequence),

@@ -98,10 +98,16 @@ export class JobList {
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {
     if (filter.jobIds !== undefined) return this.named(read, filter.jobIds, filter, limit, cursor);
     const items: JobView[] = [];
+    let hookChars = 0;
+    const add = (view: JobView): void => {
+      items.push(view);
+      // A hook's payload has its run's values, which can be megabytes.
+      if (view.jobId.includes("~")) hookChars += JSON.stringify(view.spec.payload ?? null).length;
+    };
     const next = await this.walk(read, filter, cursor, {
-      active: (job) => void items.push(this.show(job)),
-      ended: (view) => void items.push(view),
-      room: () => limit - items.length,
+      active: (job) => add(this.show(job)),
+      ended: add,
+      room: () => (hookChars < limits.listedHooksMaxChars ? limit - items.length : 0),
     });
     return next === undefined ? { items } : { items, cursor: next };
   }

@@ -195,13 +195,13 @@ export function needsOf(state: State, slot: number): ClassSpec {
 
 /** Whether a node may run the job and has a free slot and enough resources. */
 export function hasRoom(node: NodeRow, spec: ClassSpec): boolean {
-  if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec)) return false;
+  if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec) || lacksLargeValues(node, spec)) return false;
   return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, spec) && hasResources(node, spec);
 }
 
 /** Whether a node is eligible for a class of jobs, regardless of its load. */
 export function mayRun(node: NodeRow, spec: ClassSpec): boolean {
-  if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec)) return false;
+  if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec) || lacksLargeValues(node, spec)) return false;
   return placeable(node, spec.placement) && acceptsJob(node, spec);
 }
 
@@ -227,6 +227,11 @@ export function hasWithdrawn({ offer }: NodeRow, { jobType }: Pick<ClassSpec, "j
  */
 function supportsSteps({ worker }: Pick<NodeRow, "worker">): boolean {
   return worker === undefined || worker.offer.steps === true;
+}
+
+/** A worker that hasn't declared support would omit the job's result, or fail its step (H47). */
+export function lacksLargeValues({ worker }: NodeRow, { hasLargeValues }: ClassSpec): boolean {
+  return hasLargeValues === true && worker !== undefined && worker.offer.largeValues !== true;
 }
 
 export function acceptsJob(

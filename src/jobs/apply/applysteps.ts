@@ -17,6 +17,7 @@ import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
 import { addStep, countSnooze, endRun, isUnwanted, type StepProblem } from "./step-attempts.ts";
 import { isWorkflow } from "../waits.ts";
 import { failStray, storeForWorkflow, suspendWorkflow } from "./workflows.ts";
+import { supports } from "../../base/state-versions.ts";
 
 type Refusal = Omit<RefusedJob, "at">;
 
@@ -25,11 +26,12 @@ const NO_ROOM: Refusal = { code: "capacity", message: "the run must wait for roo
 
 export function applyStoreSteps(state: State, body: ByteReader, index: number): Reply {
   const node = state.nodes.withSession(body.u32());
-  if (node?.worker !== undefined && node.worker.offer.steps !== true) {
-    node.worker = { ...node.worker, offer: { ...node.worker.offer, steps: true } };
+  const writes = JSON.parse(body.string()) as StepWrite[];
+  const declared = supports(state, "largeValues") && body.left > 0 ? "largeValues" : "steps";
+  if (node?.worker !== undefined && node.worker.offer[declared] !== true) {
+    node.worker = { ...node.worker, offer: { ...node.worker.offer, [declared]: true } };
     node.offer = node.worker.offer;
   }
-  const writes = JSON.parse(body.string()) as StepWrite[];
   const refusals: RefusedJob[] = [];
   const news: StepNews[] = [];
   let bytesLeft: number = limits.workflowNewsMaxBytes;

@@ -2,13 +2,13 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
-import { utf8Length } from "../../definition/steps.ts";
+import { utf8Length, signalSizeProblem, whichLimit, type RunValueSizes } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import type { SignalOrder } from "../commandtypes.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { logOf } from "../steps.ts";
+import { logOf, valueSizes } from "../steps.ts";
 import { findDeadLetter, putDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
@@ -21,6 +21,8 @@ import { signalOutcome, waitOn } from "./mail.ts";
 import { isUnwanted } from "./step-attempts.ts";
 import { keepTimeline, openLog } from "./steplife.ts";
 import { endTimers, endWait, makeDue } from "./waits.ts";
+import { escapeBytes } from "../../definition/large-values.ts";
+import { parseClass } from "../../definition/stored.ts";
 
 const DIGEST_CHARS = 24;
 
@@ -32,18 +34,21 @@ export function applySignal(state: State, body: ByteReader, index: number): Repl
   const { jobId, namespace, startAtMs } = order;
   let job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
-  const found = ended ? specOf(decodeDefinition(ended.definition)).namespace : job === 0 ? undefined : state.spaceOf(job).name;
+  const endedSpec = ended && specOf(decodeDefinition(ended.definition));
+  const found = endedSpec ? endedSpec.namespace : job === 0 ? undefined : state.spaceOf(job).name;
   // The sender's permissions were checked for another job.
   if (found !== undefined && found !== namespace) return stale;
   if (found === undefined) {
     if (startAtMs === undefined) return namespace === "" ? refused("not_found", "no such job") : stale;
     const added = { jobId, nextDueMs: startAtMs, ...definitionIn(body) };
-    const problem = roomProblem(state, namespace, undefined, order) ?? additionProblem(state, added, 0);
+    const sizes = valueSizes(state, parseClass(added.fields.classText));
+    const problem = roomProblem(state, sizes, undefined, order) ?? additionProblem(state, added, 0);
     if (problem !== undefined) return problem;
     addJob(state, added, index, (own) => void (job = own));
   }
   const recipient = recipientOf(state, job, order);
-  const problem = "kind" in recipient ? recipient : deliver(state, recipient, order);
+  const spec = "slot" in recipient ? state.classOfLive(recipient.slot) : job === 0 ? endedSpec?.class : state.classOf(job).spec;
+  const problem = "kind" in recipient ? recipient : deliver(state, recipient, order, valueSizes(state, spec));
   if (problem !== undefined) return problem;
   if (order.hold !== undefined) setHold(state, job, order.hold);
   return { kind: "done", status: found === undefined ? "submitted" : "signalled", jobId, sequence: undefined, index };
@@ -83,7 +88,7 @@ function runOf(state: State, job: number, sequence: number | undefined): number 
   return 0;
 }
 
-function deliver(state: State, recipient: Recipient, order: SignalOrder): Reply | undefined {
+function deliver(state: State, recipient: Recipient, order: SignalOrder, sizes: RunValueSizes): Reply | undefined {
   const { mailboxes, steps, ties, live } = state;
   const { jobId, namespace } = order;
   const before =
@@ -91,8 +96,9 @@ function deliver(state: State, recipient: Recipient, order: SignalOrder): Reply 
   const key = "job" in recipient ? ties.of(recipient.job).mailbox : before?.extras?.mailbox;
   const mailbox = key === undefined ? mailboxes.create(namespace, state.appliedIndex) : mailboxes.find(key);
   if (order.id !== undefined && mailbox.ids.includes(shortDigest(order.id))) return undefined;
-  const problem = roomProblem(state, namespace, mailbox, order);
+  const problem = roomProblem(state, sizes, mailbox, order);
   if (problem !== undefined) return problem;
+  if (sizes === "large") mailbox.bytes += escapeBytes(order.value);
   if ("job" in recipient) {
     if (key === undefined) ties.change(recipient.job, { mailbox: mailbox.key });
     return void receive(state, mailbox, undefined, order);
@@ -114,11 +120,19 @@ function logOfLetter({ steps }: State, letter: DeadLetterRow): StepLog | undefin
   return letter.steps && required(steps.find(letter.sequence));
 }
 
-function roomProblem(state: State, namespace: string, mailbox: Mailbox | undefined, { value }: SignalOrder): Reply | undefined {
+function roomProblem(
+  state: State,
+  sizes: RunValueSizes,
+  mailbox: Mailbox | undefined,
+  { namespace, value }: SignalOrder,
+): Reply | undefined {
+  const tooLarge = sizes === "before" ? undefined : signalSizeProblem(value, sizes === "large");
+  if (tooLarge !== undefined) return { kind: "refused", code: "too_large", message: tooLarge, field: "value" };
   const { count = 0, bytes = 0 } = mailbox ?? {};
   const full = (message: string): Reply => ({ kind: "refused", code: "capacity", message, field: "signal" });
   if (count >= limits.signalsMax) return full(`a run can receive ${limits.signalsMax} signals; send further ones to a new job`);
-  if (bytes + utf8Length(value) > limits.signalsMaxBytes) return full(`a run can receive ${limits.signalsMaxBytes} bytes of signals`);
+  const [maxBytes, escaped] = sizes === "large" ? [limits.largeValuesMaxBytes, escapeBytes(value)] : [limits.signalsMaxBytes, 0];
+  if (bytes + utf8Length(value) + escaped > maxBytes) return full(`a run can receive ${maxBytes} bytes of signals${whichLimit[sizes]}`);
   const quota = state.groups.spaces.get(namespace)?.stepQuota?.stepBytes ?? Number.POSITIVE_INFINITY;
   const isFull = value !== "" && state.steps.usageOf(namespace).bytes >= quota;
   return isFull ? refused("capacity", `${namespace} has reached its limit of ${quota} bytes of step values and signals`) : undefined;

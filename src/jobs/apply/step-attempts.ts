@@ -11,6 +11,8 @@ import { waitsOf } from "../waits.ts";
 import { endExecution, ending } from "./executions.ts";
 import { countFailure } from "./failing.ts";
 import { changeKind, openLog } from "./steplife.ts";
+import { escapeBytes } from "../../definition/large-values.ts";
+import { valueSizes } from "../steps.ts";
 
 /** A write that fails its run. */
 export type StepProblem = Pick<RefusedJob, "code" | "message">;
@@ -21,13 +23,23 @@ export function addStep(state: State, slot: number, log: StepLog, step: LoggedSt
   const badName = stepNameProblem(step.name);
   if (badName === undefined && steps.has(log, step)) return undefined;
   const [count, bytes] = [stepCount(log) + waitsOf(log).length, log.valueBytes - (log.extras?.receivedBytes ?? 0)];
-  const problem = badName ?? stepSizeProblem(step.name, utf8Length(step.value), count, bytes);
+  const sizes = valueSizes(state, state.classOfLive(slot));
+  const escaped = sizes === "large" ? escapedSoFar(state, log) + escapeBytes(step.value) : 0;
+  const problem = badName ?? stepSizeProblem(step.name, utf8Length(step.value), count, bytes + escaped, sizes);
   if (problem !== undefined) return { code: badName === undefined ? "too_large" : "invalid", message: problem };
+  if (sizes === "large") log.extras = { ...log.extras, escapeBytes: escaped };
   steps.append(log, step);
   log.forgiven = step.attempt - 1 - live.lossesOf(slot) - log.snoozes;
   live.forgiveLostNodes(slot);
   changeKind(state, slot, runKind.durable, log);
   return undefined;
+}
+
+/** A resumed run may have steps from before its job had `large_values`. */
+function escapedSoFar({ steps }: State, log: StepLog): number {
+  return (
+    log.extras?.escapeBytes ?? steps.stepsOf(log).reduce((sum, { kind, value }) => sum + (kind === "step" ? escapeBytes(value) : 0), 0)
+  );
 }
 
 export function isUnwanted({ live, jobs }: State, slot: number): boolean {

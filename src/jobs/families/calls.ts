@@ -18,7 +18,7 @@ import { childId, waitsOf } from "../waits.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { redrive } from "../apply/applyfailures.ts";
 import { addAbout } from "../apply/chains.ts";
-import { adoptChild } from "./children.ts";
+import { adoptChild, resultBytesIn } from "./children.ts";
 import { makeExecution, origin } from "../apply/executions.ts";
 import { addStartedJob } from "./hooks.ts";
 import { isTaken, quotaProblem, roomFor, tableIsFull, typeProblem } from "../apply/newjob.ts";
@@ -52,7 +52,8 @@ export function openCall(state: State, slot: number, log: StepLog, wait: OpenWai
     branches: [],
     late: [],
   };
-  const family = log.extras?.hasFamily === true ? (families.find(log.root) as Family) : fresh;
+  const family: Family = log.extras?.hasFamily === true ? (families.find(log.root) as Family) : fresh;
+  if (state.classOfLive(slot).hasLargeValues) family.resultBytes ??= resultBytesIn(state, log);
   const jobId = childId(state, log.root, name);
   const isOverdue = deadlineMs !== undefined && deadlineMs <= clockMs && waitsOf(log).some((each) => each.name === name && each.blocked);
   const late = families.takeLate(family, name);

@@ -17,6 +17,12 @@ import { endTimers, endWait, makeDue } from "../apply/waits.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { OpenWait, StepLog } from "../tables/steplogs.ts";
 import { endStopIfQuiet, stopDescendants } from "./stops.ts";
+import { escapeBytes } from "../../definition/large-values.ts";
+import { enlargedBytes } from "../results.ts";
+import { limits } from "../../limits.ts";
+import { utf8Length } from "../../definition/steps.ts";
+
+const BEYOND_CHILDREN = `a run gets ${limits.largeValuesMaxBytes} bytes of children's results with large_values; read this one by its id`;
 
 /** Makes a job the child of this family. */
 export function adoptChild(state: State, family: Family, job: number, parent: ParentLink, deadlineMs?: number): void {
@@ -47,7 +53,8 @@ export function reportChild(state: State, job: number, { status, ...details }: O
   const { root, name } = ties.of(job).parent as ParentLink;
   ties.change(job, { parent: undefined, deadlineMs: undefined });
   const family = families.find(root) as Family;
-  const outcome = JSON.stringify({ status, job_id: childId(state, root, name), ...details } satisfies CallOutcome);
+  const omission = takesResult(state, family, details.result) ? undefined : { result: undefined, result_omitted: BEYOND_CHILDREN };
+  const outcome = JSON.stringify({ status, job_id: childId(state, root, name), ...details, ...omission } satisfies CallOutcome);
   const isWanted = status === "completed" && (family.sequence !== 0 || family.hook !== undefined);
   if (below !== undefined && callWait(state, family, name) !== undefined) families.write({ ...below, report: { name, outcome } });
   else if (!endCall(state, family, name, outcome) && isWanted) families.addLate(family, name, outcome);
@@ -56,6 +63,21 @@ export function reportChild(state: State, job: number, { status, ...details }: O
     own.children = own.children.filter((each) => each !== job);
     own.doomed &&= own.doomed.filter((each) => each !== job);
   });
+}
+
+/** Counts a child's result, unless the parent has no room for it (H47). The caller must write the family afterward. */
+function takesResult(state: State, family: Family, result: string | undefined): boolean {
+  if (result === undefined || !supports(state, "largeValues")) return true;
+  if (family.resultBytes === undefined && enlargedBytes(result) === 0) return true;
+  family.resultBytes ??= resultBytesIn(state, state.steps.find(family.sequence));
+  const bytes = family.resultBytes + utf8Length(result) + escapeBytes(result);
+  if (bytes > limits.largeValuesMaxBytes) return false;
+  family.resultBytes = bytes;
+  return true;
+}
+
+export function resultBytesIn({ steps }: State, log: StepLog | undefined): number {
+  return (log ? steps.stepsOf(log) : []).reduce((sum, { kind, value }) => sum + (kind === "call" ? utf8Length(value) : 0), 0);
 }
 
 function callWait({ steps }: State, { sequence }: Family, name: string): { log: StepLog; wait: OpenWait } | undefined {

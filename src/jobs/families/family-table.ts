@@ -24,6 +24,8 @@ export type Family = {
   named?: readonly string[] | undefined;
   /** How the workflow was cancelled. Its own parent hears that once the descendants have ended. Since state version 6. */
   report?: { readonly name: string; readonly outcome: string } | undefined;
+  /** The size of its children's results, once the parent has `large_values` or a result has needed it (H47). */
+  resultBytes?: number | undefined;
   /** The job of the onCancel that waits for the descendants. */
   hook?: number | undefined;
   /** Set while a stop waits for the descendants, with the jobs of the onFailure hooks that wait too. Since state version 6. */

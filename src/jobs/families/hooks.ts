@@ -33,6 +33,9 @@ import { inherit } from "./inheritance.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { SignalOutcome } from "../../definition/workflows.ts";
 import type { StepLog } from "../tables/steplogs.ts";
+import { escapeBytes } from "../../definition/large-values.ts";
+import { limits } from "../../limits.ts";
+import { utf8Length } from "../../definition/steps.ts";
 
 export type Hook = { readonly jobId: string; readonly spec: JobSpec };
 
@@ -69,10 +72,14 @@ export function hookOf(state: State, slot: number, ending: number, error: string
 function signalsOf({ steps, mailboxes }: State, log: StepLog, key: string): NonNullable<HookPayload["signals"]> {
   const mailbox = mailboxes.find(key);
   const taken = steps.stepsOf(log).filter(({ kind, value }) => kind === "signal" && value !== "");
-  return [
+  const all = [
     ...taken.map(({ name, value }) => ({ name, ...(JSON.parse(value) as SignalOutcome) })),
     ...mailbox.unread.map((signal) => ({ name: signal.topic, topic: signal.topic, value: mailboxes.valueOf(mailbox, signal) })),
   ];
+  if (mailbox.bytes <= limits.signalsMaxBytes) return all;
+  // Only signals that a restart has carried over can exceed this, and the hook must fit into a frame (H47).
+  let bytes = 0;
+  return all.filter(({ value }) => (bytes += utf8Length(value) + escapeBytes(value)) <= limits.largeValuesMaxBytes);
 }
 
 /** Whether a caller was told that the workflow is cancelled, and so counts on its onCancel, even if its last attempt fails. */

@@ -21,6 +21,7 @@ import { isFailedStep, waitsOf } from "../waits.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";
+import { isStepTooLarge, STEP_TOO_LARGE } from "../../definition/large-values.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
@@ -193,6 +194,7 @@ export function redriveWarning(state: State, jobId: string, letter: DeadLetterRo
     lost.length + cancelled.length > 0 && startOverAdvice(jobId, [...lost, ...cancelled]),
     redriven && repeatText(redriven),
     outdatedHook(state, jobId, letter),
+    isStepTooLarge(letter.error) && STEP_TOO_LARGE,
   ];
   return sentences.filter(Boolean).join(". ") || undefined;
 }

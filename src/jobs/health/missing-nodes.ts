@@ -1,7 +1,7 @@
 // Groups the due runs that no node can take by what is missing, so that one forgotten job doesn't hide the loss of other workers.
 
 import { healthLimits } from "../../limits/health.ts";
-import { acceptsJob, matchesTags, mayRun } from "../apply/admission.ts";
+import { acceptsJob, matchesTags, mayRun, lacksLargeValues } from "../apply/admission.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import type { NodeRow } from "../tables/nodes.ts";
@@ -29,8 +29,8 @@ export class MissingNodes {
   add(job: number, count: number): void {
     const { state, byNeeds } = this;
     if (!state.jobs.pool.has(job)) return;
-    const { jobType, placement, everyNode } = state.classOf(job).spec;
-    const needs = `${state.spaceOf(job).name} ${jobType} ${everyNode} ${placement.mode} ${placement.tags.join()}`;
+    const { jobType, placement, everyNode, hasLargeValues } = state.classOf(job).spec;
+    const needs = `${state.spaceOf(job).name} ${jobType} ${everyNode} ${hasLargeValues} ${placement.mode} ${placement.tags.join()}`;
     const group = byNeeds.get(needs) ?? this.groupOf(job);
     byNeeds.set(needs, group);
     group.count += count;
@@ -66,6 +66,7 @@ export class MissingNodes {
     const { tags, mode } = spec.placement;
     const accepting = this.up.filter((node) => acceptsJob(node, spec));
     if (accepting.length === 0) return `the type ${spec.jobType}`;
+    if (accepting.every((node) => lacksLargeValues(node, spec))) return `large_values for the type ${spec.jobType}`;
     if (accepting.some((node) => matchesTags(node, spec.placement))) return `a suitable node for the type ${spec.jobType}`;
     return tags.length === 1 ? `the tag ${tags[0]}` : `${mode} of the tags ${tags.toSorted().join(", ")}`;
   }

@@ -67,6 +67,8 @@ export type LogExtras = {
   stopsOnFailure?: true;
   /** The mailbox that a restart has passed from this run to the next. */
   passedMailbox?: string;
+  /** With `large_values`: what escaping adds to the values of its own steps (H47). */
+  escapeBytes?: number;
   /** The calls that the attempt with this token has stopped. */
   stopped?: { readonly token: number; readonly labels: readonly string[] } | undefined;
 };

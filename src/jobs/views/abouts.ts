@@ -21,6 +21,9 @@ import { filedDetails, removalOf, unlessMissing, whyRemoved } from "./bodies.ts"
 import { findDefinition } from "../tables/definitionrows.ts";
 import type { Removal } from "../bodies.ts";
 import { findEnded } from "../tables/endedrows.ts";
+import { limits } from "../../limits.ts";
+import { utf8Length } from "../../definition/steps.ts";
+import { enlargedBytes } from "../results.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -90,19 +93,44 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative, lastAttempt });
 }
 
-/**
- * A definition up to this size can list only a few upstream jobs. Their results add up to at most the size of two payloads, so aboutBytes()
- * doesn't measure them.
- */
-const WIDE_SPEC_BYTES = 2_048;
+/** A dependent's context up to this size doesn't count toward the size of a batch. */
+const SMALL_ABOUT_CHARS = 8_192;
 
-/** The size of startAbout()'s JSON, which can reach megabytes. Returns 0 unless the job has many upstream jobs, or the run has steps. */
-export function aboutBytes(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): number {
-  // A hook has its run's steps in its payload.
-  if (state.hooks.has(state.live.job[slot] as number)) return (definition?.specJson.length ?? 0) + stepBytesAtStart(state, slot);
-  const isWide = definition !== undefined && definition.specJson.length > WIDE_SPEC_BYTES && isUntimed(definition.specJson);
-  return isWide ? startAbout(state, slot, definition, recordOf).length : stepBytesAtStart(state, slot);
+/** The contexts of one batch of starts. A context that was built to be measured isn't built again. */
+export class StartAbouts {
+  private readonly state: State;
+  private readonly recordOf: RecordOf;
+  private records: Map<number, HistoryRow | undefined> | undefined;
+  private measured: Map<number, string> | undefined;
+
+  constructor(state: State, recordOf: RecordOf) {
+    this.state = state;
+    // Jobs that run after one job start together, so its record is looked up only for the first of them.
+    this.recordOf = (ordinal) => {
+      const records = (this.records ??= new Map<number, HistoryRow | undefined>());
+      if (!records.has(ordinal)) records.set(ordinal, recordOf(ordinal));
+      return records.get(ordinal);
+    };
+  }
+
+  /** About the size of a context, which can reach megabytes, or 0 for a small one. Once the batch `isFull`, no more results are read. */
+  bytesOf(slot: number, definition: Definition | undefined, isFull = false): number {
+    const { state } = this;
+    // A hook has its run's steps in its payload.
+    if (state.hooks.has(state.live.job[slot] as number)) return (definition?.specJson.length ?? 0) + stepBytesAtStart(state, slot);
+    if (definition === undefined || !isUntimed(definition.specJson)) return stepBytesAtStart(state, slot);
+    if (isFull) return Number.POSITIVE_INFINITY;
+    const text = this.textOf(slot, definition);
+    (this.measured ??= new Map()).set(slot, text);
+    return text.length > SMALL_ABOUT_CHARS ? utf8Length(text) : 0;
+  }
+
+  textOf(slot: number, definition: Definition | undefined): string {
+    return this.measured?.get(slot) ?? startAbout(this.state, slot, definition, this.recordOf);
+  }
 }
+
+const BEYOND_UPSTREAM = `a run gets ${limits.largeValuesMaxBytes} bytes of upstream results with large_values; read this one by its id`;
 
 /** Must match `origin` in apply/executions.ts. */
 const TRIGGER = 1;
@@ -117,6 +145,7 @@ function upstreamRuns(
 ): UpstreamRun[] {
   const { schedule } = specOf(definition);
   const upstreams: readonly UpstreamSpec[] = schedule.kind === "after" ? schedule.upstreams : [];
+  let largeBytes = 0;
   return after.flatMap(([ordinal, ending], at) => {
     const { jobId } = upstreams[at] ?? {};
     if (jobId === undefined) return [];
@@ -124,8 +153,12 @@ function upstreamRuns(
     const sequence = record?.sequence ?? 0;
     const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence) };
     const run = { jobId, status: endings[ending % KEPT] as string, ...id };
+    if (largeBytes > limits.upstreamReadMaxBytes && ending >= KEPT) return [{ ...run, resultOmitted: BEYOND_UPSTREAM }];
     const { result, resultOmitted: removed } =
       (sequence === 0 || ending < KEPT ? undefined : resultOf(state, sequence, jobId, isNeeded)) ?? {};
+    const bytes = enlargedBytes(result);
+    largeBytes += bytes;
+    if (bytes > 0 && largeBytes > limits.largeValuesMaxBytes) return [{ ...run, resultOmitted: BEYOND_UPSTREAM }];
     if (result !== undefined) return [{ ...run, result }];
     if (run.status !== "completed") return [withErrors && record?.note ? { ...run, error: state.erasures.shown(record).note } : run];
     if (removed !== undefined) return [{ ...run, resultOmitted: removed }];

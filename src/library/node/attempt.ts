@@ -121,6 +121,7 @@ export class TakenRun {
         ({ jobId, executionId: id ?? undefined, status, result: JSON.stringify(result), resultOmitted, error })),
       // Only the cluster knows whether the job keeps its result.
       keepsResult: true,
+      hasLargeValues: taken.large_values,
       output: { write: (_, text) => this.write(String(text)) },
       stepHost: () => this.stepHost(),
       heartbeat: () => void (this.hasHeartbeat = true),

@@ -77,6 +77,7 @@ export class TakeSession {
   private hasBacklog = false;
   private offersKeepOpen = false;
   private offersGroups = false;
+  private offersLargeValues = false;
   private secondDueAtMs = 0;
   private readonly trickle = new Trickle();
   private ticking: Timer | undefined;
@@ -229,7 +230,8 @@ export class TakeSession {
   private post(fields: object, waitMs: number, stop: AbortController): Promise<TakeAnswer | PawlError> {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort());
     const path = `${API}/workers/${this.settings.name}/take`;
-    const newer = (this.offersSteps ? '"features":["steps"],' : "") + (this.mayOverrun ? this.overrunField : "");
+    const features = this.offersLargeValues ? '"features":["steps","large_values"],' : '"features":["steps"],';
+    const newer = (this.offersSteps ? features : "") + (this.mayOverrun ? this.overrunField : "");
     this.lightTypes?.expire(this.system.monotonicMs());
     const types = this.lightTypes?.types.filter((type) => Object.hasOwn(this.settings.handlers, type)) ?? [];
     const light = types.length === 0 ? "" : `"light_types":${JSON.stringify(types)},`;
@@ -313,6 +315,7 @@ export class TakeSession {
     if (takesProgress && !this.sendsProgress) for (const attempt of this.attempts.values()) attempt.resendProgress();
     this.sendsProgress = takesProgress;
     this.offersSteps ||= answer.features?.includes("steps") === true;
+    this.offersLargeValues ||= answer.features?.includes("large_values") === true;
     this.hasWorkflows = answer.features?.includes("workflows") ?? this.hasWorkflows;
     this.offersKeepOpen = answer.features?.includes("keep_open") === true;
     this.offersGroups = answer.features?.includes("light_types") === true;

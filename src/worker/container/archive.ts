@@ -57,7 +57,7 @@ function padding(size: number): number {
 }
 
 /** Returns the archive's first file, or undefined if there is none. The rest of the archive may be cut off. */
-export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
+export function firstFileIn(archive: Buffer, maxBytes: number = limits.responseMaxBytes): ArchivedFile | undefined {
   let longSize: string | undefined;
   for (let at = 0; at + BLOCK <= archive.length;) {
     const field = (name: keyof typeof fields): string => {
@@ -70,7 +70,7 @@ export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
     const content = at + BLOCK;
     if (!EXTENDED_TYPES.has(type)) {
       if (field("name") === "") return undefined;
-      return { written: textAt(archive, content, type, Number(longSize ?? size)), changed: `${number("time")} ${size}` };
+      return { written: textAt(archive, content, type, Number(longSize ?? size), maxBytes), changed: `${number("time")} ${size}` };
     }
     // A size of 8 GiB or more doesn't fit the size field, so it comes in an extended header.
     longSize = /\d+ size=(\d+)\n/.exec(archive.toString("latin1", content, content + size))?.[1] ?? longSize;
@@ -80,9 +80,9 @@ export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
 }
 
 /** Checks the entry's type and size before reading it (A1). */
-function textAt(archive: Buffer, at: number, type: string, size: number): WrittenText {
+function textAt(archive: Buffer, at: number, type: string, size: number, maxBytes: number): WrittenText {
   if (type !== FILE) return { problem: "is not a regular file" };
-  if (!(size <= limits.responseMaxBytes)) return { problem: `is too large (${size} bytes)` };
+  if (!(size <= maxBytes)) return { problem: `is too large (${size} bytes)` };
   if (at + size > archive.length) return { problem: "is truncated" };
   return { text: archive.toString("utf8", at, at + size) };
 }

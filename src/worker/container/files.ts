@@ -4,7 +4,7 @@
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
-import { resultOmitted } from "../../handler/values.ts";
+import { resultOmitted, resultSourceMaxBytes } from "../../handler/values.ts";
 import type { RunFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../exit-codes.ts";
@@ -73,17 +73,20 @@ export class ContainerFiles {
 
   private async withResult(outcome: RunOutcome): Promise<RunOutcome> {
     try {
-      const found = await this.read(RESULT);
+      const found = await this.read(RESULT, resultSourceMaxBytes(this.context));
       return found === undefined ? outcome : resultIn(found.written, this.context);
     } catch (error) {
       return resultOmitted(`$PAWL_RESULT cannot be read: ${reasonOf(error)}`, this.context);
     }
   }
 
-  private async read(path: string): Promise<ArchivedFile | undefined> {
+  private async read(path: string, fileMaxBytes: number = limits.responseMaxBytes): Promise<ArchivedFile | undefined> {
     try {
-      const maxBytes = 2 * limits.responseMaxBytes; // allows for tar overhead
-      return firstFileIn(await this.engine.beginningOf(`/containers/${this.container}/archive`, { query: { path } }, maxBytes));
+      const maxBytes = 2 * fileMaxBytes; // allows for tar overhead
+      return firstFileIn(
+        await this.engine.beginningOf(`/containers/${this.container}/archive`, { query: { path } }, maxBytes),
+        fileMaxBytes,
+      );
     } catch (error) {
       if (error instanceof EngineError && error.status === 404) return undefined;
       throw error;

@@ -16,7 +16,7 @@ import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import { UPGRADE_DROPPED, type AttachRefusal, type WorkerFrame } from "./messages.ts";
 import { OFFER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
-import { encodeWorkerFrame } from "./wire.ts";
+import { encodeWorkerFrames } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
 import { orElse } from "../../base/values.ts";
 
@@ -213,7 +213,7 @@ export class MemberConnection {
   }
 
   send(frame: WorkerFrame): void {
-    if (this.isOpen) this.socket?.send(encodeWorkerFrame(frame));
+    if (this.isOpen) for (const bytes of encodeWorkerFrames(frame)) this.socket?.send(bytes);
   }
 
   /** The member responds with a pong unless the connection closes first. */

@@ -4,7 +4,7 @@
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
-import { ResultCursor, ResultWriter, resultsAreWhole } from "../../jobs/items.ts";
+import { ResultCursor, ResultWriter, resultsAreWhole, splitResults } from "../../jobs/items.ts";
 import { limits } from "../../limits.ts";
 import { outputStreams } from "../executor.ts";
 import { readReplay, REPLAYED, replayFlag, writeReplay } from "../output/replays.ts";
@@ -54,6 +54,13 @@ export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
     out.raw(frame.data);
   } else if (frame.kind !== "bye") out.string(JSON.stringify(frame));
   return out.take();
+}
+
+/** Many large results become several frames. */
+export function encodeWorkerFrames(frame: WorkerFrame): Uint8Array[] {
+  const whole = encodeWorkerFrame(frame);
+  if (frame.kind !== "results" || whole.length <= limits.resultsMessageBytes) return [whole];
+  return splitResults(whole.subarray(1)).map((items) => Buffer.concat([whole.subarray(0, 1), items]));
 }
 
 export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {

@@ -8,13 +8,13 @@ import type { WrittenText } from "../output/job-files.ts";
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 
 /** Returns the file's text or why it was rejected. Throws system errors such as ENOENT. */
-export function readJobFile(file: string, owner: number | undefined): WrittenText {
+export function readJobFile(file: string, owner: number | undefined, maxBytes: number = limits.responseMaxBytes): WrittenText {
   const fd = fs.openSync(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
     const stat = fs.fstatSync(fd);
     if (owner !== undefined && (stat.uid !== owner || stat.nlink !== 1)) return { problem: "doesn't belong to the command" };
     if (!stat.isFile()) return { problem: "is not a regular file" };
-    if (stat.size > limits.responseMaxBytes) return { problem: `is too large (${stat.size} bytes)` };
+    if (stat.size > maxBytes) return { problem: `is too large (${stat.size} bytes)` };
     return { text: fs.readFileSync(fd, "utf8") };
   } finally {
     fs.closeSync(fd);

@@ -20,7 +20,7 @@ from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
 from ._step_errors import StepError
-from ._steps import Answered, Steps, StepStore, awaiting_upgrade, run_now, stored_steps, unreached_warning
+from ._steps import LARGE_VALUE_MAX_BYTES, OR_LARGE, Answered, Steps, StepStore, awaiting_upgrade, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
 VALUE_MAX_BYTES = 4096
@@ -425,11 +425,11 @@ class Attempt:
         extra: dict[str, Any] = {} if self._warning is None else {"warning": self._warning}
         if result is not None:
             try:
-                if (size := len(to_json(result))) <= VALUE_MAX_BYTES:
+                if (size := len(to_json(result))) <= (LARGE_VALUE_MAX_BYTES if self._sent.get("large_values") else VALUE_MAX_BYTES):
                     extra["result"] = result
                 else:
-                    self.log(f"The result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}.")
-                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}"
+                    self.log(f"The result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}, {OR_LARGE}.")
+                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}, {OR_LARGE}"
                     if self._warning is not None:
                         extra["warning"] += f"; {self._warning}"
             except (TypeError, ValueError, RecursionError) as error:
@@ -495,11 +495,11 @@ def _well_formed(text: str) -> str:
     return _SURROGATE.sub("\ufffd", text)
 
 
-def storable_copy(value: object, what: str, max_bytes: int = VALUE_MAX_BYTES) -> Any:
+def storable_copy(value: object, what: str, max_bytes: int = VALUE_MAX_BYTES, which_limit: str = "") -> Any:
     """Raises ValueError for what Pawl would refuse. Returns a copy, because the caller may go on changing its value."""
     text = to_json(value)
     if len(text) > max_bytes:
-        raise ValueError(f"the {what} has {len(text)} bytes, and the limit is {max_bytes}")
+        raise ValueError(f"the {what} has {len(text)} bytes, and the limit is {max_bytes}{which_limit}")
     copy = json.loads(text)
     _check_storable(copy, what)
     return copy

@@ -22,7 +22,7 @@ FINISHED = ("completed", "failed", "cancelled", "missed", "skipped", "unknown")
 FALLBACK_SECONDS = 10.0
 _NEW_NAMES = ("if_exists", "declare_type", "at_latest", "restart", "keep_signals", "finished", "traceparent")
 # No older request can carry these settings, so one job that has them must not make every call fall back.
-_NEW_SETTINGS = ("rate", "burst", "queue")
+_NEW_SETTINGS = ("rate", "burst", "queue", "large_values")
 
 
 def _needs_upgrade(error: PawlError) -> bool:

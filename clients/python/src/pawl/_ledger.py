@@ -33,7 +33,7 @@ class Ledger:
     def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int, slots: int) -> None:
         self.newest = 0
         self.is_leaving = False
-        self.offers_steps = self.has_workflows = False
+        self.offers_steps = self.offers_large_values = self.has_workflows = False
         #: The job types whose handlers Pawl waits for after a timeout.
         self.overrun_types: list[str] = []
         self._async_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]
@@ -104,6 +104,7 @@ class Ledger:
                     attempt._repeat_progress()
             self._is_progress_accepted = "progress" in features
             self.offers_steps = self.offers_steps or "steps" in features
+            self.offers_large_values = self.offers_large_values or "large_values" in features
             self.has_workflows = "workflows" in features if features else self.has_workflows
             # With prefetch, the attempts of a group could wait for each other while other workers are idle.
             self._takes_groups = "light_types" in features and self._slots == self._concurrency

@@ -34,6 +34,7 @@ from ._runner import is_inside_handler, log
 from ._schedules import Schedule, ScheduleChanges, build_schedules, send_schedules
 from ._setting_warnings import SettingWarnings
 from ._settings import FilePath, find_devs, find_servers
+from ._steps import LARGE_VALUE_MAX_BYTES, OR_LARGE
 from ._values import encode
 from ._worker import Worker
 from .types import NewJob
@@ -249,14 +250,18 @@ class Pawl:
 
     @overload
     def signal(
-        self, job: JobDefinition[P, Any], key: Key, topic: str, /, value: object = ..., *, id: Key | None = None, start: P = ...
+        self, job: JobDefinition[P, Any], key: Key, topic: str, /, value: object = ..., *, id: Key | None = None, start: P = ...,
+        large_values: bool = False,
     ) -> str: ...
     @overload
-    def signal(self, job: str | JobHandle[Any], topic: str, /, value: object = ..., *, id: Key | None = None) -> str: ...
+    def signal(
+        self, job: str | JobHandle[Any], topic: str, /, value: object = ..., *, id: Key | None = None, large_values: bool = False
+    ) -> str: ...
     def signal(self, job: Any, /, *rest: Any, **options: Any) -> str:
         """Signals a one-off job, by its key or its id, and returns that id. The signal is kept until a `wait_for` reads it.
 
         The run ignores a later signal with the same `id`. If there is no such job, `start` is the payload to create it with.
+        A value above 64 KiB needs `large_values`, in the definition or here.
         """
         job_id, signal = self._signal(job, rest, options)
         self._lanes.run(job_id, partial(self._changes.signal, job_id, signal))
@@ -344,9 +349,12 @@ class Pawl:
         return self.id_of(job, key) if key is not None or isinstance(job, JobDefinition) else _reference(job, None)[0]
 
     def _signal(self, job: Any, rest: Sequence[Any], options: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
-        def by_key(key: Key, topic: str, /, value: object = UNSET, *, id: Key | None = None, start: object = UNSET) -> Any:
-            created = {} if start is UNSET else {"start": self._build(job, start, {"key": key})}
-            return self.id_of(job, key), {**_signal_fields(topic, value, id=id), **created}
+        def by_key(
+            key: Key, topic: str, /, value: object = UNSET, *, id: Key | None = None, start: object = UNSET, large_values: bool = False,
+        ) -> Any:
+            is_large = large_values or job._fields.get("large_values", False)
+            created = {} if start is UNSET else {"start": self._build(job, start, {"key": key, "large_values": is_large or None})}
+            return self.id_of(job, key), {**_signal_fields(topic, value, id=id, large_values=is_large), **created}
 
         if isinstance(job, JobDefinition):
             return cast("tuple[str, dict[str, Any]]", by_key(*rest, **options))
@@ -467,11 +475,12 @@ class Pawl:
             _check_same_list(job, label)
 
 
-def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None) -> dict[str, Any]:
+def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None, large_values: bool = False) -> dict[str, Any]:
     if not isinstance(topic, str) or not topic:
         raise invalid("topic", f"must be text that isn't empty; got {topic!r}")
+    max_bytes, which = (LARGE_VALUE_MAX_BYTES, " with large_values") if large_values else (SIGNAL_MAX_BYTES, f", {OR_LARGE}")
     try:
-        written = UNSET if value is UNSET else storable_copy(encode(value, "value"), "signal", SIGNAL_MAX_BYTES)
+        written = UNSET if value is UNSET else storable_copy(encode(value, "value"), "signal", max_bytes, which)
     except (ValueError, RecursionError) as error:
         raise invalid("value", str(error)) from None
     return _given(topic=topic, value=written, id=UNSET if id is None else str(id))

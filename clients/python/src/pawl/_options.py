@@ -18,7 +18,7 @@ from ._job import Duration, duration, instant, to_timedelta
 
 SETTINGS = (
     "retry", "timeout", "heartbeat_timeout", "priority", "queue", "concurrency_key", "max_concurrent", "delivery", "overlap", "misfire",
-    "tags", "labels", "description", "owner", "rate", "burst", "keep",
+    "tags", "labels", "description", "owner", "rate", "burst", "keep", "large_values",
 )
 ONE_OFF_OPTIONS = ("key", "in_", "at", "traceparent", *SETTINGS)
 ENQUEUE_OPTIONS = (*ONE_OFF_OPTIONS, "cron", "every", "timezone")

@@ -150,7 +150,8 @@ class Session:
             most = min(REPORTS_MAX, most * 2)
 
     def _fields(self) -> dict[str, Any]:
-        features = {"features": ["steps"]} if self._ledger.offers_steps else {}
+        declared = ["steps", "large_values"] if self._ledger.offers_large_values else ["steps"]
+        features = {"features": declared} if self._ledger.offers_steps else {}
         if self._ledger.overrun_types:
             features["overrun_types"] = self._ledger.overrun_types
         if light_types := self._ledger.light_types:

@@ -233,6 +233,7 @@ class _NewJobOptional(TypedDict, total=False):
     rate: str
     burst: int
     give_up_on_timeout: bool
+    large_values: bool
     owner: str
     output_encoding: str
     exit_codes: str
@@ -346,6 +347,7 @@ class JobChange(TypedDict, total=False):
     rate: Optional[str]
     burst: Optional[int]
     give_up_on_timeout: Optional[bool]
+    large_values: Optional[bool]
     owner: Optional[str]
     output_encoding: Optional[str]
     exit_codes: Optional[str]
@@ -496,6 +498,7 @@ class _JobOptional(TypedDict, total=False):
     rate: str
     burst: int
     give_up_on_timeout: bool
+    large_values: bool
     owner: str
     output_encoding: str
     exit_codes: str
@@ -571,6 +574,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     rate: str
     burst: int
     give_up_on_timeout: bool
+    large_values: bool
     owner: str
     output_encoding: str
     exit_codes: str
@@ -1401,6 +1405,7 @@ class _TakenAttemptOptional(TypedDict, total=False):
     heartbeat_timeout_ms: int
     steps: list[TakenAttemptStepsItem]
     workflow: TakenAttemptWorkflow
+    large_values: bool
     step_key: str
     ask_first: bool
     news: TakenAttemptNews

@@ -6,10 +6,11 @@
 // - All checks share the time budget of a single read (slices.ts), so they can't crowd out other reads.
 
 import { hashText } from "../../../base/checksum.ts";
-import type { AwaitedJob, IndexedOutcome, ResultsQuery } from "../../../jobs/results.ts";
+import { enlargedBytes, type AwaitedJob, type IndexedOutcome, type ResultsQuery } from "../../../jobs/results.ts";
 import type { System, Timer } from "../../../system.ts";
 import type { Slices } from "../slices.ts";
 import { OutcomeFinder, type OutcomeSearch, type OutcomeSources } from "./outcome.ts";
+import { limits } from "../../../limits.ts";
 
 type Wait = {
   readonly query: ResultsQuery;
@@ -22,6 +23,8 @@ type Wait = {
   checking: number;
   /** Set once a job has news or the request times out. The response is sent when the current checks have finished. */
   isDue: boolean;
+  /** The size of the large results that were found. Once the response is full, the caller has to ask again for the other jobs. */
+  largeBytes: number;
 };
 
 type Watch = {
@@ -58,7 +61,16 @@ export class ResultWaits {
   wait(query: ResultsQuery, reader = 0): Promise<IndexedOutcome[]> {
     const { state } = this.sources;
     return new Promise((resolve, reject) => {
-      const wait: Wait = { query, watches: [], outcomes: new Map(), resolve, reject, checking: 0, isDue: query.waitMs === 0 };
+      const wait: Wait = {
+        query,
+        watches: [],
+        outcomes: new Map(),
+        resolve,
+        reject,
+        checking: 0,
+        largeBytes: 0,
+        isDue: query.waitMs === 0,
+      };
       this.waits.set(query.waitId, wait);
       state.onRunChange ??= (job) => this.changed(state.jobs.idHash[job] as number);
       if (!wait.isDue) wait.timer = this.system.after(query.waitMs, () => this.timeOut(wait));
@@ -128,6 +140,7 @@ export class ResultWaits {
       const isNews = outcome.done || (job.seen !== undefined && outcome.seen !== undefined && outcome.seen !== job.seen);
       if (isNews || !wait.query.onlyNews) wait.outcomes.set(index, { ...outcome, index, jobId: job.jobId });
       wait.isDue ||= isNews;
+      wait.largeBytes += enlargedBytes(outcome.result);
     } catch (error) {
       return this.remove(wait).reject(error);
     }
@@ -138,7 +151,8 @@ export class ResultWaits {
   }
 
   private respondIfDue(wait: Wait): void {
-    if (wait.isDue && wait.checking === 0) this.remove(wait).resolve([...wait.outcomes.values()].sort((a, b) => a.index - b.index));
+    if (wait.isDue && (wait.checking === 0 || wait.largeBytes >= limits.largeValuesMaxBytes))
+      this.remove(wait).resolve([...wait.outcomes.values()].sort((a, b) => a.index - b.index));
   }
 
   private remove(wait: Wait): Wait {

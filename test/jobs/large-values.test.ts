@@ -1,0 +1,42 @@
+// The formats and version checks behind `large_values` (H47).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { stepSizeProblem } from "../../src/definition/steps.ts";
+import { ResultCursor, ResultWriter, resultOutcome, resultsAreWhole, splitResults } from "../../src/jobs/items.ts";
+import { valueSizes } from "../../src/jobs/steps.ts";
+import { upgradePending } from "../../src/jobs/versions.ts";
+import type { Change } from "../../src/jobs/views.ts";
+import { limits } from "../../src/limits.ts";
+import { Machine, NOON, at, spec } from "./machine.ts";
+
+test("results of any length are cut into whole messages, and one beyond the limit becomes a warning", () => {
+  const writer = new ResultWriter();
+  const lengths = [0, 65_535, 65_536, 131_073, ...Array.from({ length: 20 }, () => limits.largeValueMaxBytes), 1];
+  for (const length of [2 ** 21, ...lengths]) writer.add(1, 1, resultOutcome.completed, 0, 0, 0, "x".repeat(length));
+  const read: unknown[] = [];
+  for (const piece of splitResults(writer.take())) {
+    assert.ok(resultsAreWhole(piece) && piece.length < 2 * limits.resultsMessageBytes);
+    for (const item = new ResultCursor(piece); item.next();)
+      read.push(item.outcome === resultOutcome.completed ? item.text.length : item.text);
+  }
+  assert.deepEqual(read, ["result omitted: the limit in bytes is 4096, or 262144 with large_values\n", ...lengths]);
+});
+
+test("state version 5 takes nothing of it, and stores the errors that it always has", () => {
+  const large = spec(at(NOON), { hasLargeValues: true });
+  const step = { kind: "call", name: "c", value: "", durationMs: 0, child: { spec: large } } as const;
+  const signal = { kind: "signal", jobId: "a", topic: "t", value: "1" } as const;
+  const changes: Change[] = [
+    { kind: "create", jobId: "a", spec: large },
+    { kind: "store_steps", writes: [{ sequence: 1, token: 1, step }] },
+    { kind: "store_steps", writes: [], session: 1, declaresLargeValues: true },
+    { ...signal, start: large },
+  ];
+  for (const change of changes) assert.equal(upgradePending(5, change)?.field, "large_values");
+  assert.equal(upgradePending(5, { ...signal, value: "1".repeat(65_537) })?.code, "too_large");
+  const sizes = valueSizes(Object.assign(new Machine().state, { version: 5 }), large.class);
+  const advice = "store large data elsewhere, and return its id";
+  assert.equal(stepSizeProblem("s", 65_537, 0, 0, sizes), `step "s" returned 65537 bytes, but the limit is 65536; ${advice}`);
+  assert.equal(stepSizeProblem("s", 1, 0, 2 ** 20, sizes), `step "s" takes the run's values beyond 1048576 bytes; ${advice}`);
+});

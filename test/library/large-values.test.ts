@@ -1,0 +1,103 @@
+// `largeValues` (H47): its limits, and what stays bounded beyond them.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { redriveAdvice } from "../../src/cli/format/steps.ts";
+import { defineJob } from "../../src/library/index.ts";
+import { limits } from "../../src/limits.ts";
+import { testPawl } from "../../src/testing/index.ts";
+import { WorkflowPlay, now, type Program } from "./workflow-play.ts";
+
+const { enqueue, finish, start } = WorkflowPlay;
+const MAX = limits.largeValueMaxBytes;
+const largeValues = true;
+/** It has this size as JSON. */
+const text = (bytes: number): string => "x".repeat(bytes - 2);
+const page = defineJob("page", { largeValues, run: (bytes: number) => text(bytes) });
+const times = (count: number, bytes: number): number[] => Array.from({ length: count }, () => bytes);
+
+test("a result can have 256 KiB only with the setting, on members and on workers", async () => {
+  for (const jobs of [[page], []]) {
+    await using pawl = await testPawl({ jobs, now, strict: true });
+    if (jobs.length === 0) void pawl.work([page]);
+    const sizes = [4_097, 65_535, 65_536, ...times(30, MAX)];
+    const kept = await Promise.all(sizes.map((bytes) => pawl.enqueue(page, bytes)));
+    const omitted = [await pawl.enqueue(page, MAX + 1), await pawl.enqueue(page, 4_097, { largeValues: false })];
+    await pawl.advance();
+    for (const [at, { id }] of kept.entries()) assert.ok((await pawl.status(id))?.result === text(sizes[at] as number), `result ${at}`);
+    for (const { id } of omitted) assert.match(String((await pawl.status(id))?.resultOmitted), /is 4096, or 262144 with large_values/);
+  }
+});
+
+test("steps can have 4 MiB with their escapes, and the hook gets them all", async () => {
+  for (const [value, fitting] of [
+    [text(MAX - 2), 16],
+    ['"'.repeat(MAX / 2 - 2), 8],
+  ] as const) {
+    let seen: unknown[] = [];
+    const endless: Program = async ({ step }) => {
+      for (let round = 0; ; round++) await step(`s${round}`, () => value);
+    };
+    const { run } = await finish(endless, { largeValues, onFailure: (_, { steps }) => void (seen = Object.values(steps)) });
+    assert.match(String(run.error), new RegExp(`"s${fitting}" takes the run's values beyond 4194304 bytes, the limit with large_values`));
+    assert.equal(seen.filter((each) => each === value).length, fitting);
+  }
+});
+
+test("a step that is too large names the setting, and nothing advises a resume", async () => {
+  await using play = await start(async ({ step }, { note }) => {
+    await step("first", () => note("first"));
+    return step("ask", () => text(70_000));
+  });
+  const { pawl, id } = play;
+  const letter = (await pawl.client.deadLetters.page({})).items[0];
+  assert.ok(letter !== undefined);
+  assert.match(letter.error, /returned 70000 bytes, but the limit is 65536, or 262144 with large_values/);
+  assert.match(String(letter.redrive_warning), /A redrive repeats that work/);
+  assert.doesNotMatch(redriveAdvice(letter, await play.run()), /--resume/);
+  assert.match((await pawl.client.jobs.why(id)).text, /A redrive repeats that work/);
+});
+
+test("signals can have 256 KiB each and 4 MiB in all, but only for such a job", async () => {
+  const reader: Program = async ({ waitFor }) => (await waitFor("a", { timeout: "1h" }))?.value;
+  await using play = await enqueue(reader, { largeValues });
+  const { pawl, job, id } = play;
+  const tooLarge = { code: "too_large", field: "value", message: /large_values/ };
+  await assert.rejects(pawl.signal(job, "k", "a", text(MAX + 1)), tooLarge);
+  await assert.rejects(pawl.signal(id, "a", text(MAX)), tooLarge);
+  await pawl.signal(id, "a", text(MAX), { largeValues });
+  for (const bytes of times(14, MAX)) await pawl.signal(job, "k", "a", text(bytes));
+  await assert.rejects(pawl.signal(job, "k", "a", text(MAX - 4)), { code: "capacity", message: /4194304 bytes.*large_values/ });
+  await pawl.signal(job, "new", "a", text(MAX), { start: undefined });
+  await pawl.enqueue(job, undefined, { key: "plain", largeValues: false });
+  await assert.rejects(pawl.signal(job, "plain", "a", text(65_537)), tooLarge);
+  await pawl.advance();
+  for (const key of ["k", "new"]) assert.ok((await pawl.status(await pawl.idOf(job, key)))?.result === text(MAX));
+});
+
+test("a parent gets 4 MiB of its children's results, with or without the setting", async () => {
+  const calling =
+    (count: number): Program =>
+    async ({ call }) =>
+      (await Promise.all(times(count, MAX - 2).map((bytes, at) => call(`c${at}`, page, bytes)))).join("").length;
+  for (const own of [true, false]) {
+    const options = { largeValues: own, others: [page] };
+    assert.equal((await finish(calling(16), options)).run.result, 16 * (MAX - 4));
+    assert.match(String((await finish(calling(17), options)).run.error), /4194304 bytes of children's results with large_values/);
+  }
+});
+
+test("a summary gets 4 MiB of large results and the small ones, and can read the rest by id", async () => {
+  const summary = defineJob("summary", {
+    run: (_: void, { upstream = [] }) =>
+      upstream.filter(({ resultOmitted }) => resultOmitted?.includes("large_values")).map(({ jobId }) => jobId),
+  });
+  await using pawl = await testPawl({ jobs: [page, summary], now });
+  // oxlint-disable-next-line unicorn/no-thenable -- it names the summary
+  await pawl.enqueueMany(page, [...times(20, MAX), 4_096], { key: "all", then: summary });
+  await pawl.advance("1m");
+  const [run] = await pawl.runs(summary);
+  const omitted = (await pawl.status(String(run?.job_id)))?.result as string[];
+  assert.equal(omitted.length, 4);
+  for (const id of omitted) assert.ok((await pawl.status(id))?.result === text(MAX));
+});
