@@ -3,6 +3,7 @@
 
 import { parentPort } from "node:worker_threads";
 import { assert, PawlError } from "./base/errors.ts";
+import { buffersToMove } from "./cluster/call-replies.ts";
 import { Host } from "./cluster/host.ts";
 import { CertificateTerms } from "./cluster/members/certificateexpiry.ts";
 import { ClusterKey, fingerprintOf } from "./cluster/members/clusterkey.ts";
@@ -83,7 +84,8 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
 }
 
 async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): Promise<void> {
-  const post = (message: CoreToFace): void => port.postMessage(message);
+  const post = (message: CoreToFace): void =>
+    port.postMessage(message, message.kind === "changed" ? buffersToMove(message.replies) : undefined);
   const log =
     (level: "info" | "warn") =>
     (fields: object, message: string): void =>

@@ -26,7 +26,8 @@ const jobFields: OpaqueFields = { payload: opaque, checkpoint: opaque, items: { 
 
 /** A problem of depth has no path. */
 type Problem = { readonly path?: string; readonly text: string };
-type Tally = { keys: number; hasLargeInteger: boolean };
+/** `keys` are those that the limit counts. */
+type Tally = { keys: number; opaqueKeys: number; hasLargeInteger: boolean };
 
 /** The value of a JSON body; undefined for an empty one. Throws invalid, naming the field where there is one. */
 export function parseBody(body: Uint8Array, isSecret = false, fields?: OpaqueFields): unknown {
@@ -43,9 +44,10 @@ export function parseBody(body: Uint8Array, isSecret = false, fields?: OpaqueFie
 /** As parseBody, for a text. `what` is its name when it is refused. */
 export function parseText(text: string, what: string, fields = jobFields): unknown {
   let value = parse(text, what);
-  if (checkValue(value, what, fields).hasLargeInteger) checkValue((value = parseExactly(text, what)), what, fields);
+  const { keys, opaqueKeys, hasLargeInteger } = checkValue(value, what, fields);
+  if (hasLargeInteger) checkValue((value = parseExactly(text, what)), what, fields);
   // One handler's result must not get a worker's whole call refused.
-  if (fields === jobFields || fields === opaque) refuseRepeatedKeys(text, value);
+  if (fields === jobFields || fields === opaque) refuseRepeatedKeys(text, keys + opaqueKeys);
   return value;
 }
 
@@ -86,7 +88,7 @@ function withoutMark(text: string): string {
 
 /** Throws for what JSON allows but nobody downstream could keep unchanged. */
 export function checkValue(value: unknown, what: string, fields = jobFields): Tally {
-  const tally = { keys: 0, hasLargeInteger: false };
+  const tally = { keys: 0, opaqueKeys: 0, hasLargeInteger: false };
   const problem = problemIn(value, fields, 0, tally);
   if (problem !== undefined) throw errorOf(problem, what);
   if (tally.keys > limits.jsonMaxKeys) throw new PawlError("invalid", `${what} has more than ${limits.jsonMaxKeys} keys`);
@@ -110,7 +112,8 @@ function problemIn(value: unknown, fields: OpaqueFields | undefined, depth: numb
   }
   const object = value as Record<string, unknown>;
   for (const name in object) {
-    if (!isOpaque && !name.isWellFormed()) return here("has a name with an unpaired Unicode surrogate");
+    if (isOpaque) tally.opaqueKeys++;
+    else if (!name.isWellFormed()) return here("has a name with an unpaired Unicode surrogate");
     const problem = isOpaque ? problemIn(object[name], fields, depth + 1, tally) : fieldProblem(object, name, fields, depth + 1, tally);
     if (problem !== undefined) return under(name, problem);
   }

@@ -11,7 +11,7 @@ import { carriesPayload, DEFAULT_QUEUE, isTimed, keyIn, usualQueue, withFittingT
 import type { BootSpec, ClassSpec, JobPatch, JobSpec, ScheduleSpec, WhenSpec } from "../definition/spec.ts";
 import { policyFields, propertyFields, valuesOf } from "../definition/table.ts";
 import type { FieldValues } from "../definition/table.ts";
-import { usualOverlap } from "../definition/stored.ts";
+import { measuredJson, usualOverlap } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
 import { isEncoding } from "../worker/output/encoding.ts";
 import { changedNeeds, containerNeeds } from "./job-input/container-resources.ts";
@@ -238,28 +238,14 @@ function requireType(jobType: string, known: Known): void {
   throw refused("job_type", `unknown job type ${JSON.stringify(jobType)} (available: ${types.join(", ")})${hint}`, "unprocessable");
 }
 
+/** The most bytes that one unit of a string takes in UTF-8. */
+const UNIT_BYTES = 3;
+
 function payloadOf(payload: unknown): unknown {
-  if (roomLeft(payload, limits.payloadMaxBytes) >= 0) return payload;
-  const bytes = Buffer.byteLength(JSON.stringify(payload));
+  const json = payload === null ? "" : measuredJson(payload);
+  const bytes = json.length * UNIT_BYTES > limits.payloadMaxBytes ? Buffer.byteLength(json) : 0;
   if (bytes > limits.payloadMaxBytes) throw refused("payload", `is ${bytes} bytes; the limit is ${limits.payloadMaxBytes}`, "too_large");
   return payload;
-}
-
-/** What a character takes in JSON at most, as \u0000 does, and what a number, a word or the marks around a field do. */
-const CHAR_BYTES = 6;
-const PLAIN_BYTES = 32;
-
-/** How much of a room a value surely leaves as JSON; less than nothing when it may not fit. Cheap, as most payloads are small. */
-function roomLeft(value: unknown, room: number): number {
-  if (typeof value === "string") return room - CHAR_BYTES * value.length - PLAIN_BYTES;
-  let left = room - PLAIN_BYTES;
-  if (typeof value !== "object" || value === null) return left;
-  const fields = value as Readonly<Record<string, unknown>>;
-  for (const name in fields) {
-    left = roomLeft(fields[name], left - CHAR_BYTES * name.length);
-    if (left < 0) return left;
-  }
-  return left;
 }
 
 type Timed = { readonly schedule_time?: string | null | undefined; readonly schedule?: ScheduleBody | undefined };

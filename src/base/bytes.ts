@@ -47,8 +47,12 @@ export function smallBytes(length: number): Uint8Array<ArrayBuffer> {
  * marks that the sooner for it: after 64 MiB of such buffers, which was every two seconds while a list of jobs was loaded, a tenth of the
  * processor time. Whoever still has a view finds it empty.
  */
-export function release({ buffer, length }: Uint8Array): void {
-  if (length > RELEASED_MIN_BYTES && length * 1.25 >= buffer.byteLength && buffer instanceof ArrayBuffer) buffer.transfer(0);
+export function release(bytes: Uint8Array): void {
+  if (isReleasable(bytes)) bytes.buffer.transfer(0);
+}
+
+export function isReleasable(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
+  return bytes.length > RELEASED_MIN_BYTES && bytes.length * 1.25 >= bytes.buffer.byteLength && bytes.buffer instanceof ArrayBuffer;
 }
 
 /** A growing buffer. `take()` hands out what was written and lets it go, `copy()` keeps the buffer for the next. */
@@ -125,7 +129,7 @@ export class ByteWriter {
   text(value: string): number {
     const at = this.length;
     if (value.length <= SHORT_TEXT_CHARS && this.shortText(value)) return value.length;
-    if (value.length > PLACED_TEXT_CHARS) this.raw(utf8.encode(value));
+    if (value.length > PLACED_TEXT_CHARS && at + value.length * UTF8_MAX_BYTES > this.buffer.length) this.raw(utf8.encode(value));
     else {
       this.room(value.length * UTF8_MAX_BYTES);
       this.length = at + utf8.encodeInto(value, this.buffer.subarray(at)).written;
@@ -186,12 +190,21 @@ export class ByteWriter {
     this.length = length;
   }
 
+  /** Like `copy()`, but the result is valid only until the next write. */
+  lend(): Uint8Array<ArrayBuffer> {
+    if (this.length > this.keptBytes) return this.take();
+    const out = this.written(0);
+    this.length = 0;
+    return out;
+  }
+
   /** A copy of the bytes written so far (smallBytes), for a writer that is used over and over; a large buffer is let go. */
   copy(): Uint8Array<ArrayBuffer> {
     if (this.length > this.keptBytes) return this.take();
+    // An array that is made from another isn't zeroed first.
+    if (this.length > SLAB_PART_MAX_BYTES) return new Uint8Array(this.lend());
     const out = smallBytes(this.length);
-    out.set(this.buffer.subarray(0, this.length));
-    this.length = 0;
+    out.set(this.lend());
     return out;
   }
 }
@@ -282,6 +295,19 @@ export function utf8Bytes(value: string): Uint8Array {
 
 export function utf8Text(value: Uint8Array): string {
   return text.decode(value);
+}
+
+/** The result has a buffer of its own, which isn't zeroed first. */
+export function joinBytes(first: Uint8Array, second: Uint8Array): Uint8Array<ArrayBuffer> {
+  const joined = new Uint8Array(Buffer.allocUnsafeSlow(first.length + second.length).buffer);
+  joined.set(first);
+  joined.set(second, first.length);
+  return joined;
+}
+
+/** Searches without decoding. It is quickest if the first character is rare. */
+export function hasText({ buffer, byteOffset, length }: Uint8Array, part: string): boolean {
+  return Buffer.from(buffer, byteOffset, length).includes(part);
 }
 
 /** As utf8Text, with U+FFFD for what is no UTF-8: for texts that another node wrote. */

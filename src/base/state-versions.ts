@@ -104,6 +104,8 @@ export const introducedIn = {
 
   /** An upgrade records since when the receipts of outbox rows are shared. */
   sharedKeysSince: 6,
+  /** A member forwards a new job's payload as text. */
+  payloadTexts: 6,
   /** Bulk actions, redrives and `keep` take a job's relatives into account. */
   families: 6,
   /** A workflow can stop what it began, and its waits are checked against its code. */

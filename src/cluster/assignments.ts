@@ -3,7 +3,7 @@
 
 import { supports } from "../base/state-versions.ts";
 import { executionId } from "../base/token.ts";
-import { specFrom } from "../definition/stored.ts";
+import { settingsFrom } from "../definition/stored.ts";
 import type { HeldAttempt } from "../jobs/attach.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
@@ -112,7 +112,7 @@ export class Assignments {
     const definition = slot === undefined ? undefined : pinned(this.state, slot);
     if (slot === undefined || definition === undefined) return [];
     const { live, idSpace } = this.state;
-    const spec = specFrom(definition.specJson);
+    const spec = settingsFrom(definition.specJson);
     return [
       {
         token,

@@ -5,14 +5,20 @@ import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import type { CallReply } from "../worker/remote/calls.ts";
 import type { StartBatch } from "../worker/types.ts";
 
-export type PackedReplies = { readonly text: string; readonly bytes: Uint8Array } | undefined;
+export type PackedReplies = { readonly text: string; readonly bytes: Uint8Array<ArrayBuffer> } | undefined;
 
-const scratch = new ByteWriter();
+const MOVED_MIN_BYTES = 16 * 1024;
+const scratch = new ByteWriter(4096, 512 * 1024);
 
 export function packReplies(replies: readonly CallReply[]): PackedReplies {
   if (replies.length === 0) return undefined;
   const plain = replies.map((reply) => (reply.kind === "taken" && reply.starts ? { ...reply, starts: packStarts(reply.starts) } : reply));
-  return { text: JSON.stringify(plain), bytes: scratch.take() };
+  return { text: JSON.stringify(plain), bytes: new Uint8Array(scratch.lend()) };
+}
+
+/** Moving a small buffer to another thread costs more than copying it. */
+export function buffersToMove(packed: PackedReplies): ArrayBuffer[] | undefined {
+  return packed !== undefined && packed.bytes.length >= MOVED_MIN_BYTES ? [packed.bytes.buffer] : undefined;
 }
 
 export function unpackReplies(packed: PackedReplies): CallReply[] {

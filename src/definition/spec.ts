@@ -133,6 +133,8 @@ export type JobSpec = Values<typeof propertyRows> & {
   readonly payload: unknown;
 };
 
+export type SpecSettings = Omit<JobSpec, "payload">;
+
 /** A partial change: fields absent stay as they are; `class` is merged field by field. An empty value removes an optional field. */
 export type JobPatch = Partial<Values<Changeable<typeof propertyRows>>> & {
   readonly schedule?: WhenSpec | undefined;

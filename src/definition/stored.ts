@@ -2,10 +2,11 @@
 // (interning). Every member must produce identical bytes, so the field order and the omitted defaults must never change
 // (test/definition/released.test.ts).
 
-import { utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { ByteWriter, utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { isCarried, payloadSpan, type PayloadSpan } from "./payload-span.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
 import type { AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec } from "./spec.ts";
-import type { DaysSpec, EverySpec, JobSpec, RetrySpec, RuleSpec, WhenSpec } from "./spec.ts";
+import type { DaysSpec, EverySpec, JobSpec, RetrySpec, RuleSpec, SpecSettings, WhenSpec } from "./spec.ts";
 import { isOmitted, policyFields, propertyFields, valuesOf, type Field, type FieldValues } from "./table.ts";
 import { memoized } from "../base/kept.ts";
 
@@ -29,32 +30,93 @@ type StoredSchedule =
 
 type Stored = StoredSchedule & FieldValues & { readonly type: string; readonly class?: Partial<ClassSpec> };
 
-export function specBytes(spec: JobSpec): Uint8Array {
-  return utf8Bytes(specText(spec));
+export function specBytes(spec: JobSpec, json: string = payloadJson(spec.payload)): Uint8Array {
+  return utf8Bytes(specTextWith(spec, json));
+}
+
+/** The payload that was measured last. Its spec is usually written next. */
+let measured: { readonly payload: unknown; readonly json: string } | undefined;
+
+/** Returns the payload's JSON, and saves `payloadJson` from writing it again. */
+export function measuredJson(payload: unknown): string {
+  measured = { payload, json: JSON.stringify(payload) };
+  return measured.json;
+}
+
+/** Call this before code that may change a payload. */
+export function forgetMeasuredJson(): void {
+  measured = undefined;
+}
+
+export function payloadJson(payload: unknown): string {
+  const json = measured !== undefined && measured.payload === payload ? measured.json : JSON.stringify(payload ?? null);
+  measured = undefined;
+  return json;
 }
 
 export function specText(spec: JobSpec): string {
-  const { schedule, class: shared, payload } = spec;
+  return specTextWith(spec, payloadJson(spec.payload));
+}
+
+/** `json` is the payload's. */
+function specTextWith(spec: SpecSettings, json: string): string {
+  const { schedule, class: shared } = spec;
   const stored: Record<string, unknown> = storedSchedule(schedule);
   stored["type"] = shared.jobType;
   const overrides = cachedOverrides(shared, schedule);
   if (overrides !== undefined) stored["class"] = overrides;
-  if (payload !== null && payload !== undefined) stored["payload"] = payload;
+  const properties = json === "null" ? stored : {};
   for (const field of propertyFields) {
     const value = (spec as FieldValues)[field.key];
-    if (!isOmitted(field, value)) stored[field.key] = value;
+    if (!isOmitted(field, value)) properties[field.key] = value;
   }
-  return JSON.stringify(stored);
+  if (properties === stored) return JSON.stringify(stored);
+  const tail = JSON.stringify(properties);
+  return `${JSON.stringify(stored).slice(0, -1)},"payload":${json}${tail === "{}" ? "" : ","}${tail.slice(1)}`;
 }
 
 export function specFrom(bytes: Uint8Array): JobSpec {
-  const stored = JSON.parse(utf8Text(bytes)) as Stored;
+  return parseSpec(utf8Text(bytes));
+}
+
+function parseSpec(text: string): JobSpec {
+  const stored = JSON.parse(text) as Stored;
   const schedule = scheduleFrom(stored);
   const payload = stored["payload"] ?? null;
   const shared = { ...defaultClass, jobType: stored.type, overlap: usualOverlap(schedule), hasPayload: carriesPayload(payload) };
   const spec: Record<string, unknown> = { ...defaultSpec, schedule, class: Object.assign(shared, stored.class), payload };
   for (const key in stored) if (propertyKeys.has(key)) spec[key] = stored[key];
   return spec as JobSpec;
+}
+
+const scratch = new ByteWriter();
+const ONE_OFF = '{"at":';
+/** The one-off jobs of one type mostly differ only in their times and payloads. */
+const oneOffSettings = memoized(128, (rest) => parseSpec(`${ONE_OFF}0${rest}`));
+
+/** Like `specFrom`, but it doesn't read the payload. */
+export function settingsFrom(bytes: Uint8Array): SpecSettings {
+  const span = payloadSpan(bytes);
+  const text = utf8Text(span === undefined ? bytes : withStandIn(bytes, span));
+  if (!text.startsWith(ONE_OFF)) return parseSpec(text);
+  const end = text.indexOf(",");
+  return { ...oneOffSettings(text.slice(end)), schedule: { kind: "at", atMs: Number(text.slice(ONE_OFF.length, end)) } };
+}
+
+/** Keeps of the payload only whether there is one to carry. */
+function withStandIn(bytes: Uint8Array, span: PayloadSpan): Uint8Array {
+  scratch.part(bytes, 0, span.from);
+  scratch.text(isCarried(bytes, span) ? "1" : "null");
+  scratch.part(bytes, span.to, bytes.length - span.to);
+  return scratch.lend();
+}
+
+const NULL_JSON = utf8Bytes("null");
+
+/** Returns a view of the payload's JSON. */
+export function payloadJsonIn(bytes: Uint8Array): Uint8Array {
+  const span = payloadSpan(bytes);
+  return span === undefined ? NULL_JSON : bytes.subarray(span.from, span.to);
 }
 
 const UNTIMED = [utf8Bytes('{"after"'), utf8Bytes('{"alert"')];
@@ -227,17 +289,3 @@ export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefin
 
 /** An interned schedule: either an interval without its anchor time, or a complete schedule of another kind. */
 export type SharedSchedule = Omit<EverySpec, "anchorMs"> | CronSpec | DaysSpec | AnySpec;
-
-type TypeAndNamespace = { readonly type: string; readonly namespace?: string | undefined };
-
-/** These match only top-level fields: no other object opens before the type, and none closes after the namespace. */
-const OWN_TYPE = /^\{[^{]*?,"type":"([^"\\]*)"/;
-const OWN_NAMESPACE = /^,"namespace":"([^"\\]*)"[^}]*\}$/;
-
-/** Parses the JSON only if it must, because that would take most of a search's time. */
-export function typeAndNamespace(json: string): TypeAndNamespace {
-  const type = OWN_TYPE.exec(json)?.[1];
-  const at = json.indexOf('namespace":');
-  const namespace = at < 0 ? "default" : OWN_NAMESPACE.exec(json.slice(at - ',"'.length))?.[1];
-  return type === undefined || namespace === undefined ? (JSON.parse(json) as TypeAndNamespace) : { type, namespace };
-}

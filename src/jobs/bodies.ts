@@ -3,7 +3,7 @@
 
 import { hashText } from "../base/checksum.ts";
 import { memoized } from "../base/kept.ts";
-import { DEFAULT_QUEUE, type JobSpec } from "../definition/spec.ts";
+import { DEFAULT_QUEUE, type SpecSettings } from "../definition/spec.ts";
 
 /** A place is a segment's number times this, plus an index within that segment. Segments are numbered from 1, so 0 is no place. */
 export const SEGMENT_PLACES = 2 ** 20;
@@ -60,14 +60,14 @@ const namespaceTerm = memoized(TERMS_KEPT, (name) => termOf("namespace", name));
 const typeTerm = memoized(TERMS_KEPT, (name) => termOf("type", name));
 
 /** The terms that a job's row can confirm. The default queue has none, because nearly every job would have it. */
-export function rowTerms({ namespace, class: { jobType, queue = DEFAULT_QUEUE } }: JobSpec): number[] {
+export function rowTerms({ namespace, class: { jobType, queue = DEFAULT_QUEUE } }: SpecSettings): number[] {
   const terms = [namespaceTerm(namespace), typeTerm(jobType)];
   if (queue !== DEFAULT_QUEUE) terms.push(termOf("queue", queue));
   return terms;
 }
 
 /** The terms that only a job's whole definition can confirm. */
-export function traitTerms({ labels, owner }: JobSpec): number[] {
+export function traitTerms({ labels, owner }: SpecSettings): number[] {
   const terms = owner === undefined ? [] : [termOf("owner", owner)];
   for (const [key, value] of Object.entries(labels)) terms.push(termOf("label", key), termOf("label", `${key}=${value}`));
   return terms;

@@ -7,11 +7,11 @@
 // Form 2, from state version 4 on, ends with its mode: u8 bits (1: replace, else keep; 2: declares types; 4: hold; 8: restart;
 // 32: keeps signals), f64 at_latest or -1.
 
-import { ByteReader, ByteWriter } from "../base/bytes.ts";
+import { ByteReader, ByteWriter, joinBytes } from "../base/bytes.ts";
 import { hashBytes } from "../base/checksum.ts";
 import { assert, PawlError } from "../base/errors.ts";
-import { classText, scheduleText, specFrom, specText } from "../definition/stored.ts";
-import type { JobSpec, WhenSpec } from "../definition/spec.ts";
+import { classText, scheduleText, settingsFrom, specFrom, specText } from "../definition/stored.ts";
+import type { JobSpec, SpecSettings, WhenSpec } from "../definition/spec.ts";
 
 const FORMAT = 1;
 const MODE_FORMAT = 2;
@@ -51,7 +51,7 @@ export class BulkWriter {
   private readonly classes = new Texts();
   private readonly fixed = new ByteWriter(16_384);
   private readonly bodies = new ByteWriter(262_144);
-  private readonly out = new ByteWriter(262_144);
+  private readonly out = new ByteWriter(16_384);
   count = 0;
 
   /** Begins anew, whatever became of the batch before. */
@@ -94,8 +94,7 @@ export class BulkWriter {
     for (const text of this.schedules.texts) out.string(text);
     for (const text of this.classes.texts) out.string(text);
     out.raw(this.fixed.written(0));
-    out.raw(this.bodies.written(0));
-    const batch = out.written(0).slice();
+    const batch = joinBytes(out.written(0), this.bodies.written(0));
     this.begin();
     return batch;
   }
@@ -137,8 +136,7 @@ export function mayReplace(mode: CreateMode | undefined): boolean {
 /** Returns a copy of the batch that carries the mode. */
 export function withMode(batch: Uint8Array, mode: CreateMode): Uint8Array<ArrayBuffer> {
   const { ifExists, atLatestMs = -1, declaresType, hold, restart, keepsSignals } = mode;
-  const copy = new Uint8Array(batch.length + MODE_BYTES);
-  copy.set(batch);
+  const copy = joinBytes(batch, new Uint8Array(MODE_BYTES));
   copy[0] = MODE_FORMAT;
   copy[batch.length] = MODE_BITS[ifExists] | (declaresType ? 2 : 0) | (hold ? 4 : 0) | (restart ? 8 : 0) | (keepsSignals ? 32 : 0);
   new DataView(copy.buffer).setFloat64(batch.length + 1, atLatestMs, true);
@@ -248,6 +246,10 @@ export class Bulk {
 
   spec(i: number): JobSpec {
     return specFrom(this.specJson(i));
+  }
+
+  settings(i: number): SpecSettings {
+    return settingsFrom(this.specJson(i));
   }
 
   specJson(i: number): Uint8Array {

@@ -3,8 +3,8 @@
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { endings } from "./history.ts";
-import type { JobSpec } from "../definition/spec.ts";
-import { specFrom } from "../definition/stored.ts";
+import type { JobSpec, SpecSettings } from "../definition/spec.ts";
+import { settingsFrom, specFrom } from "../definition/stored.ts";
 import { decodePlaced, encodePlaced, outlineSpec, PLACED_FORMAT } from "./endedrow.ts";
 import type { EndedFacts, Outline } from "./endedrow.ts";
 
@@ -54,6 +54,10 @@ export function decodeDefinition(value: Uint8Array): Definition {
 
 export function specOf(definition: Definition): JobSpec {
   return specFrom(definition.specJson);
+}
+
+export function settingsOf(definition: Definition): SpecSettings {
+  return settingsFrom(definition.specJson);
 }
 
 /** A job that left the table. If it has an `outline`, `definition` is made from that; readers get the whole one from views/bodies.ts. */

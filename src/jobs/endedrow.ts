@@ -2,7 +2,7 @@
 // distances. The row holds either the job's whole definition or an outline, which is all that apply needs of a job whose body is in a file.
 
 import { ByteReader, ByteWriter, utf8Bytes, utf8Text } from "../base/bytes.ts";
-import type { JobSpec } from "../definition/spec.ts";
+import type { SpecSettings } from "../definition/spec.ts";
 import type { Removal } from "./bodies.ts";
 import { endings } from "./history.ts";
 import { GROUP_LABEL } from "../base/derived-ids.ts";
@@ -177,7 +177,7 @@ type Origin = Pick<Outline, "uid" | "createdAtMs"> & Partial<Pick<Outline, "resu
 
 export function outlineOf(
   { uid, createdAtMs, resultsAfter }: Origin,
-  spec: JobSpec,
+  spec: SpecSettings,
   body: number,
   detailsOf: number,
   version: number,

@@ -1,16 +1,16 @@
 // How long a finished job keeps its body, and what is left of it afterward (H35). Apply computes both, so they belong to the state version.
 
 import { SECOND_MS } from "../base/duration.ts";
-import type { JobSpec } from "../definition/spec.ts";
+import type { SpecSettings } from "../definition/spec.ts";
 import { specBytes, specFrom } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
-import { lastEndingOf, specOf, type Definition, type EndedFacts } from "./definition.ts";
+import { lastEndingOf, settingsOf, type Definition, type EndedFacts } from "./definition.ts";
 import { outlineOf, outlineSpec } from "./endedrow.ts";
 import type { State } from "./state.ts";
 import { isFailure } from "./tables/jobtable.ts";
 
 /** Returns undefined if the body stays for as long as the history. The time is always in the future. */
-export function keptUntil({ groups, clockMs }: State, spec: JobSpec, facts: EndedFacts): number | undefined {
+export function keptUntil({ groups, clockMs }: State, spec: SpecSettings, facts: EndedFacts): number | undefined {
   const which = isFailure(lastEndingOf(facts)) ? "failedMs" : "completedMs";
   const askedMs = spec.keep?.[which] || groups.spaces.get(spec.namespace)?.keep?.[which];
   if (!askedMs) return undefined;
@@ -24,7 +24,7 @@ export function keptUntil({ groups, clockMs }: State, spec: JobSpec, facts: Ende
 /** The definition with only its outline and its schedule, which says what kind of job it was. */
 export function withoutBody(definition: Definition, version: number): Definition {
   const { uid, createdAtMs, jobId } = definition;
-  const spec = specOf(definition);
+  const spec = settingsOf(definition);
   const outline = specFrom(outlineSpec(outlineOf(definition, spec, 0, 0, version)));
   return { uid, createdAtMs, jobId, specJson: specBytes({ ...outline, schedule: spec.schedule }) };
 }

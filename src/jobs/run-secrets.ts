@@ -1,6 +1,6 @@
 // Finds the encrypted secrets that an attempt needs.
 
-import { utf8Text } from "../base/bytes.ts";
+import { hasText, utf8Text } from "../base/bytes.ts";
 import { specFrom } from "../definition/stored.ts";
 import type { Definition } from "./definition.ts";
 import type { State } from "./state.ts";
@@ -10,7 +10,7 @@ export type StoredSecret = { readonly revision: number; readonly atMs: number; r
 
 /** The current rows of the secrets that a payload references, by name. Unknown names are left out. */
 export function secretRowsFor(state: State, { specJson }: Definition): [string, StoredSecret][] | undefined {
-  if (state.secrets === 0 || !utf8Text(specJson).includes('"$secret"')) return undefined;
+  if (state.secrets === 0 || !hasText(specJson, '$secret"')) return undefined;
   const { namespace, payload } = specFrom(specJson);
   return secretNamesIn(payload).flatMap((name): [string, StoredSecret][] => {
     const stored = state.cold.get(coldKeys.secret(namespace, name));

@@ -15,7 +15,7 @@ import type { Capacity } from "./capacity.ts";
 import { checkFormat, SCALARS_FORMAT, SETTINGS_FORMAT } from "./scalars.ts";
 import type { ColdRows } from "./tables/cold.ts";
 import { coldKeys } from "./tables/cold.ts";
-import { specOf } from "./definition.ts";
+import { settingsOf } from "./definition.ts";
 import { findDefinition } from "./tables/definitionrows.ts";
 import type { Block } from "./tables/definitionrows.ts";
 import { supports } from "../base/state-versions.ts";
@@ -295,7 +295,7 @@ export class State {
     const { spec } = this.classOf(job);
     if (version === jobs.revision[job]) return jobs.has(job, jobFlags.follows) ? withPatience(this, slot, spec) : spec;
     const definition = findDefinition(this, job, version);
-    return definition ? specOf(definition).class : spec;
+    return definition ? settingsOf(definition).class : spec;
   }
 
   /** Rows, the history of cold rows, and scalars: which of them differ, when two replicas do, shows in the text. */
@@ -371,6 +371,7 @@ export class State {
     this.tokenCounter = input.f64();
     this.lastSequence = input.f64();
     this.links.unnotedSequence = this.lastSequence;
+    this.links.lastAboutSequence = this.lastSequence;
     this.lastOrdinal = input.f64();
     this.keyGeneration = input.u32();
     this.keysInGeneration = input.u32();

@@ -69,7 +69,8 @@ type ManageAsked =
   | { readonly kind: "manage_step"; readonly step: ApplyStep; readonly change: StepChange | undefined };
 
 type Asked =
-  | { readonly kind: "create"; readonly jobId: string; readonly spec: JobSpec }
+  /** `payloadJson` stands in for the spec's payload (payload-text.ts). */
+  | { readonly kind: "create"; readonly jobId: string; readonly spec: JobSpec; readonly payloadJson?: string }
   /** As "create", but a job with this id is deleted in the same step, and the new one keeps what people arranged for it. */
   | { readonly kind: "replace"; readonly jobId: string; readonly spec: JobSpec }
   /** New jobs in the form of bulk.ts. Its bytes are changed on the way: they are the core's from then on. */

@@ -9,7 +9,7 @@ import { findJob } from "../jobs/apply/applychanges.ts";
 import { Bulk, mayReplace } from "../jobs/bulk.ts";
 import type { Actor, AuditTold } from "../jobs/command.ts";
 import { untimedIn, parseClass } from "../definition/stored.ts";
-import { decodeDefinition, specOf } from "../jobs/definition.ts";
+import { decodeDefinition, settingsOf, specOf } from "../jobs/definition.ts";
 import { ownerOf } from "../definition/queues.ts";
 import { DEFAULT_QUEUE, type ClassSpec, type JobPatch, type JobSpec, type WhenSpec } from "../definition/spec.ts";
 import { OWN } from "../jobs/tables/groups.ts";
@@ -310,7 +310,7 @@ class Authorizer {
     const { live, idSpace } = this.state;
     const slot = live.find(parseExecutionId(idSpace, id) ?? 0);
     if (slot === 0) return undefined;
-    const { namespace } = specOf(definitionOf(this.state, live.job[slot] as number));
+    const { namespace } = settingsOf(definitionOf(this.state, live.job[slot] as number));
     // Reporting progress doesn't require read access.
     const isVisible = this.rights.may(permission === "executions:report" ? permission : "executions:read", namespace);
     if (!isVisible && !this.rights.may("executions:read", namespace)) throw new PawlError("not_found", "no such execution");

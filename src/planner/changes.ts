@@ -55,7 +55,7 @@ export type Plannable = Exclude<Change, { kind: "lower_clock" }>;
 export function planChange(
   state: State, book: ScheduleBook, change: Plannable, key: KeyUse | undefined, nowMs: number, servedSinceMs: Served = nowMs,
 ): PlannedChange {
-  if (change.kind === "create") return { settle: undefined, command: createCommand(state, change.jobId, change.spec, key, nowMs) };
+  if (change.kind === "create") return { settle: undefined, command: createCommand(state, change, key, nowMs) };
   if (change.kind === "create_many") {
     const bulk = new Bulk(change.batch);
     fillDueTimes(state, bulk, nowMs);
@@ -104,7 +104,7 @@ export function planChange(
     return { settle: undefined, command: { kind: "storeSteps", key, session, writes, declaresLargeValues } };
   }
   if (change.kind === "signal") {
-    const command = signalCommand(state, change, key, (spec) => createCommand(state, change.jobId, spec, key, nowMs));
+    const command = signalCommand(state, change, key, (spec) => createCommand(state, { jobId: change.jobId, spec }, key, nowMs));
     return { settle: undefined, command };
   }
   if (change.kind === "cancel_execution" || change.kind === "wake") {
@@ -167,7 +167,7 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
     case "wake_job":
       return { kind: "wakeJob", key, ref, jobId: change.jobId, only: change.only ?? "" };
     case "replace":
-      return { ...createCommand(state, change.jobId, change.spec, key, nowMs), kind: "replace", ref };
+      return { ...createCommand(state, change, key, nowMs), kind: "replace", ref };
     case "mute":
       return { kind: "mute", key, ref, untilMs: change.untilMs };
     case "trigger":
@@ -203,11 +203,12 @@ function respecified(state: State, ref: JobRef, paused: boolean): Uint8Array {
   return spec ? specBytes({ ...spec, paused }) : new Uint8Array(0);
 }
 
+type Creation = Pick<Extract<Change, { kind: "create" }>, "jobId" | "spec" | "payloadJson">;
 type CreateCommand = Extract<Command, { kind: "create" }>;
 
-function createCommand(state: State, jobId: string, spec: JobSpec, key: KeyUse | undefined, nowMs: number): CreateCommand {
+function createCommand(state: State, { jobId, spec, payloadJson }: Creation, key: KeyUse | undefined, nowMs: number): CreateCommand {
   const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), nowMs, hashText(jobId));
-  return { kind: "create", key, jobId, nextDueMs, ...fieldsOf(spec) };
+  return { kind: "create", key, jobId, nextDueMs, ...fieldsOf(spec, payloadJson) };
 }
 
 /** First due times are filled into the batch itself; a batch that was not taken up gets later ones the next time. */
@@ -227,11 +228,11 @@ function fillDueTimes(state: State, bulk: Bulk, nowMs: number): void {
 function planReplacements(state: State, book: ScheduleBook, bulk: Bulk, nowMs: number, servedSinceMs: Served): Uint8Array | undefined {
   const out = new ByteWriter();
   for (let i = 0; i < bulk.count; i++) {
-    const spec = bulk.spec(i);
+    const spec = bulk.settings(i);
     const target = findTarget(state, bulk.jobId(i), spec);
     if (target === undefined || isKept(state, target, bulk.mode)) continue;
     if (target.lastAtMs >= nowMs) bulk.setDueMs(i, firstDue(withDays(state, spec.schedule), target.lastAtMs, bulk.idHash(i)));
-    if (out.length >= limits.copiesSettledMaxBytes || !changesRecurring(state, target, spec)) continue;
+    if (out.length >= limits.copiesSettledMaxBytes || !changesRecurring(state, target, bulk.specJson(i))) continue;
     const items = settleItems(state, book, target.job, nowMs, servedSinceMs, bulk.specJson(i));
     if (items !== undefined) out.raw(items);
   }
@@ -249,9 +250,9 @@ function sharedDue(shared: SharedSchedule, nowMs: number): SharedDue {
   return () => dueMs;
 }
 
-function fieldsOf(spec: JobSpec): DefinitionFields {
+function fieldsOf(spec: JobSpec, payloadJson?: string): DefinitionFields {
   return {
-    specJson: specBytes(spec),
+    specJson: specBytes(spec, payloadJson),
     scheduleText: scheduleText(spec.schedule),
     classText: classText(spec.class),
     oneShot: spec.schedule.kind === "at",

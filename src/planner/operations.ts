@@ -4,7 +4,7 @@ import { supports } from "../base/state-versions.ts";
 import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
-import { specOf } from "../jobs/definition.ts";
+import { settingsOf } from "../jobs/definition.ts";
 import { JobRangeWriter, decodeRanges } from "../jobs/operationitems.ts";
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
@@ -103,7 +103,7 @@ export class ResumedDue {
 
   private alone(job: number, lastMs: number): number {
     if (this.state.jobs.has(job, jobFlags.follows)) return 0;
-    const { schedule } = specOf(definitionOf(this.state, job));
+    const { schedule } = settingsOf(definitionOf(this.state, job));
     if (schedule.kind !== "at") return firstDue(schedule, Math.max(this.nowMs, lastMs), this.state.jobs.idHash[job]);
     const dueMs = firstDue(schedule, this.nowMs);
     return dueMs > lastMs ? dueMs : 0;

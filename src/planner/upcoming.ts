@@ -6,7 +6,7 @@ import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { isTimed, type ScheduleSpec } from "../definition/spec.ts";
 import { CopyTimes, isPending } from "../jobs/apply/copyskips.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
-import { specOf } from "../jobs/definition.ts";
+import { settingsOf } from "../jobs/definition.ts";
 import type { SkipChange, SkipOrder, SkipView, SkipWindow, Skipping } from "../jobs/onerun.ts";
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
@@ -142,7 +142,7 @@ export function skipCommand(
 
 function resolveSkip(state: State, job: number, change: SkipChange & { readonly principal: string }, nowMs: number): SkipOrder {
   const { jobId, window, reason = "", principal: by } = change;
-  const { schedule } = specOf(definitionOf(state, job));
+  const { schedule } = settingsOf(definitionOf(state, job));
   if (schedule.kind === "boot") return { refusal: `${jobId} runs at boot, so it has no upcoming run to skip; pause it instead` };
   if (!isTimed(schedule)) {
     const instead = schedule.kind === "after" ? "skip the first job of its chain, or pause it" : "mute or pause it";
@@ -178,7 +178,7 @@ function inWindow({ fromMs, toMs }: SkipWindow, atMs: number | undefined): boole
 export function skippingOf(state: State, job: number): Skipping | undefined {
   if (!state.skips.has(job)) return undefined;
   const { clockMs } = state;
-  const { schedule } = specOf(definitionOf(state, job));
+  const { schedule } = settingsOf(definitionOf(state, job));
   const upcoming = isTimed(schedule) ? upcomingOf(state, job, schedule) : undefined;
   const rows = upcoming?.skips(clockMs) ?? [];
   if (upcoming === undefined || rows.length === 0) return undefined;

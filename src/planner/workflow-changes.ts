@@ -6,7 +6,7 @@ import type { StepWrite } from "../definition/steps.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Tending } from "../jobs/families/descendants.ts";
 import type { Command, DefinitionFields, KeyUse } from "../jobs/command.ts";
-import { decodeDefinition, specOf } from "../jobs/definition.ts";
+import { decodeDefinition, settingsOf } from "../jobs/definition.ts";
 import type { State } from "../jobs/state.ts";
 import { findEnded } from "../jobs/tables/endedrows.ts";
 import type { SignalChange } from "../jobs/views/runchanges.ts";
@@ -21,7 +21,7 @@ export function signalCommand(
 ): Command {
   const job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
-  const found = ended ? specOf(decodeDefinition(ended.definition)).namespace : job === 0 ? undefined : state.spaceOf(job).name;
+  const found = ended ? settingsOf(decodeDefinition(ended.definition)).namespace : job === 0 ? undefined : state.spaceOf(job).name;
   const sequence = executionId === undefined ? undefined : (parseExecutionId(state.idSpace, executionId) ?? 0);
   const fields = found === undefined && start !== undefined ? create(start) : undefined;
   const namespace = found ?? start?.namespace ?? "";

@@ -15,6 +15,7 @@ import type { BackupOptions, BackupStream } from "../base/backup-address.ts";
 import { PawlError } from "../base/errors.ts";
 import { CoreWatch } from "../cluster/figures/corewatch.ts";
 import { unpackReplies } from "../cluster/call-replies.ts";
+import { withPayloadText } from "../jobs/payload-text.ts";
 import { limits } from "../limits.ts";
 import { received } from "../cluster/port.ts";
 import type { ChangeRequest, CoreToFace, FaceToCore } from "../cluster/port.ts";
@@ -338,7 +339,7 @@ export class CoreLink {
 
   private change(change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
     if (this.ended || this.stopping) return Promise.reject(new PawlError("unavailable", "this node is stopping; try another node"));
-    return this.send({ ...change, by: actorOf(origin, this.self) }, keyOf(origin));
+    return this.send({ ...withPayloadText(change), by: actorOf(origin, this.self) }, keyOf(origin));
   }
 
   /** How far an attempt of this node has got. Nobody asked for it, so that nobody's rights count; a node that stops says it too. */

@@ -4,6 +4,7 @@
 
 import path from "node:path";
 import { pathToFileURL } from "node:url";
+import { forgetMeasuredJson } from "../definition/stored.ts";
 import type { Briefing, FailedRun, Late } from "./alerts/context.ts";
 import type { Executor } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
@@ -70,6 +71,7 @@ export function handlerExecutor(type: string, run: Handler): Executor {
 
 export function pluginExecutor(plugin: Plugin): Executor {
   const validate = (payload: unknown): void => {
+    if (plugin.validate !== undefined) forgetMeasuredJson();
     try {
       plugin.validate?.(payload);
     } catch (error) {

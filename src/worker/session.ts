@@ -24,7 +24,7 @@ import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 import { FinishedAttempts, RunningAttempts } from "./attempttable.ts";
 import type { AttemptTable } from "./attempttable.ts";
-import { DetailsWriter } from "./startdetails.ts";
+import { DetailsWriter, expectedDetailBytes } from "./startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
 import { ResultWindow } from "./result-window.ts";
 
@@ -468,7 +468,7 @@ export function startBatch(
     typeNames: [] as string[],
   };
   let past: Uint8Array | undefined;
-  const details = new DetailsWriter(count);
+  const details = new DetailsWriter(count, expectedDetailBytes(definitions));
   for (let i = 0; i < count; i++) {
     const slot = slots[i] as number;
     const spec = state.classOfLive(slot);

@@ -6,7 +6,7 @@ import { executionId } from "../base/token.ts";
 import type { LastAttempt, StepsAtStart } from "../definition/steps.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
-import { specFrom } from "../definition/stored.ts";
+import { payloadJsonIn, settingsFrom, specFrom } from "../definition/stored.ts";
 import type { Alternative, PodTakeover } from "../jobs/pods.ts";
 import type { RunLogFields } from "./executor.ts";
 import { inputsOfRun } from "../definition/inputs.ts";
@@ -59,12 +59,20 @@ export type StartDetails = {
   readonly traceparent?: string | undefined;
 };
 
+/** The lengths, and a short `about`. */
+const START_EXTRA_BYTES = 48;
+
+export function expectedDetailBytes(definitions: readonly (Definition | undefined)[]): number {
+  return definitions.reduce((sum, each) => (each ? sum + each.jobId.length + each.specJson.length + START_EXTRA_BYTES : sum), 0);
+}
+
 export class DetailsWriter {
   private readonly ends: Uint32Array;
-  private readonly out = new ByteWriter(4096);
+  private readonly out: ByteWriter;
   private count = 0;
 
-  constructor(starts: number) {
+  constructor(starts: number, expectedBytes?: number) {
+    this.out = new ByteWriter(expectedBytes);
     this.ends = new Uint32Array(starts);
   }
 
@@ -107,7 +115,7 @@ export function withOpenSecrets(
     const about = input.left === 0 ? undefined : (JSON.parse(input.string()) as Besides);
     if (jobId === undefined || specJson === undefined || about?.secrets === undefined) out.raw(columns.bytes.subarray(from, end));
     else {
-      const { namespace } = specFrom(specJson);
+      const { namespace } = settingsFrom(specJson);
       const opened = Object.entries(about.secrets).flatMap(([name, sealed]) => {
         const value = open(namespace, name, sealed);
         return value === undefined ? [] : [[name, value] as const];
@@ -125,14 +133,17 @@ type HandlerFields = "steps" | "lastAttempt";
 type PodFields = "isPod" | "takeover" | "alternative";
 type Besides = Pick<StartDetails, "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | HandlerFields | PodFields>;
 
-/** Undefined where there are none. */
-export function detailsOf(columns: DetailColumns, i: number, sequence: number): StartDetails | undefined {
+/** Undefined where there are none. With "json", the payload is the bytes of its JSON. */
+export function detailsOf(columns: DetailColumns, i: number, sequence: number, form?: "json"): StartDetails | undefined {
   if (!hasDetails(columns, i)) return undefined;
   const input = new ByteReader(columns.bytes, i === 0 ? 0 : columns.ends[i - 1]);
   const jobId = input.string();
-  const spec = specFrom(input.bytes());
+  const specJson = input.bytes();
+  const parsed = form === "json" ? undefined : specFrom(specJson);
+  const spec = parsed ?? settingsFrom(specJson);
+  const payload = parsed ? parsed.payload : payloadJsonIn(specJson);
   const about = input.at < (columns.ends[i] as number) ? (JSON.parse(input.string()) as Besides) : undefined;
-  const { payload, namespace, labels, traceparent, class: { delivery, resources, heartbeatMs } } = spec;
+  const { namespace, labels, traceparent, class: { delivery, resources, heartbeatMs } } = spec;
   const deliverOnce = delivery === "at_most_once";
   const details: { -readonly [Key in keyof StartDetails]: StartDetails[Key] } = {
     jobId, executionId: executionId(columns.idSpace, sequence), payload, deliverOnce, namespace, labels, traceparent,

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
-import { encodeAbout } from "../../src/jobs/about.ts";
 import { sharedRows } from "../../src/jobs/apply/applyerasures.ts";
 import { BulkWriter, Bulk } from "../../src/jobs/bulk.ts";
 import type { ErasurePlan } from "../../src/jobs/erasure-commands.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
+import { addAbout } from "../../src/jobs/apply/chains.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { BLOCK_JOBS } from "../../src/jobs/tables/definitionrows.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
@@ -148,7 +148,7 @@ for (const version of [4, 5]) {
       machine.create(jobId, play.specOf({ schedule: hourly }), machine.clockMs);
       machine.fire(jobId, machine.clockMs + HOUR, jobId === "a" ? 1 : 0);
       const key = coldKeys.about(machine.state.lastSequence);
-      machine.state.cold.put(key, encodeAbout({ atMs: machine.clockMs, inputs: { user: SECRET } }));
+      addAbout(machine.state, machine.only(jobId), { atMs: machine.clockMs, inputs: { user: SECRET } });
       return key;
     });
     machine.result(machine.only("a"), "completed", 0, JSON.stringify(SECRET));

@@ -216,17 +216,17 @@ describe("every kind of damage is found", () => {
   });
 });
 
-describe("the log", () => {
-  async function logged(sizes?: LogSizes): Promise<{ log: RaftLog; store: SimStore; crashable: Crashable }> {
-    const crashable = new Crashable(1);
-    const log = await openLog(crashable.disk, sizes);
-    for (let number = 1; number <= 9; number++) {
-      log.write(logWrite(hard(1, "a"), range(number * 3 - 2, number * 3, 1)), () => undefined);
-      crashable.settle();
-    }
-    return { log, store: crashable.storage.store("log-1"), crashable };
+async function logged(sizes?: LogSizes): Promise<{ log: RaftLog; store: SimStore; crashable: Crashable }> {
+  const crashable = new Crashable(1);
+  const log = await openLog(crashable.disk, sizes);
+  for (let number = 1; number <= 9; number++) {
+    log.write(logWrite(hard(1, "a"), range(number * 3 - 2, number * 3, 1)), () => undefined);
+    crashable.settle();
   }
+  return { log, store: crashable.storage.store("log-1"), crashable };
+}
 
+describe("the log", () => {
   function round(scrub: LogScrub): void {
     for (let steps = 0; steps < 100; steps++) if (scrub.step(100)) return;
     throw new Error("the round finds no end");
@@ -248,6 +248,17 @@ describe("the log", () => {
     }
     assert.ok(log.firstWrite > 10 && scrub.rounds > 5);
     round(scrub);
+  });
+
+  test("a round ends although the log grows faster than it is read", async () => {
+    const { log, crashable } = await logged();
+    const scrub = new LogScrub(log);
+    for (let writes = 0; writes < 40; writes++) {
+      log.write(logWrite(hard(1, "a", log.lastIndex), [entry(log.lastIndex + 1, 1)]), () => undefined);
+      crashable.settle();
+      if (writes % 2 === 0) scrub.step(1);
+    }
+    assert.equal(scrub.rounds, 1);
   });
 
   test("a flipped value, a flipped key, a lost and an exchanged write are found", async () => {

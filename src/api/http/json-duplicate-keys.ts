@@ -13,9 +13,9 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const SHOWN_CHARS = 80;
 
-/** `value` is the result of parsing `text`. */
-export function refuseRepeatedKeys(text: string, value: unknown): void {
-  if (keysAtMost(text) <= keysIn(value)) return;
+/** `parsedKeys` is how many keys were left after parsing `text`. */
+export function refuseRepeatedKeys(text: string, parsedKeys: number): void {
+  if (keysAtMost(text) <= parsedKeys) return;
   const open: Container[] = [];
   for (const { 0: token, 1: quoted, 2: colon, index } of text.matchAll(TOKEN)) {
     const inner = open.at(-1) as Container;
@@ -49,13 +49,5 @@ function keysAtMost(text: string): number {
     if (text.charCodeAt(at - 1) > QUOTE) continue;
     if (text.charCodeAt(at - 2) !== BACKSLASH || text.charCodeAt(at - 3) === BACKSLASH) count++;
   }
-  return count;
-}
-
-function keysIn(value: unknown): number {
-  if (typeof value !== "object" || value === null) return 0;
-  let count = 0;
-  if (Array.isArray(value)) for (const item of value) count += keysIn(item);
-  else for (const name in value) count += 1 + keysIn((value as Readonly<Record<string, unknown>>)[name]);
   return count;
 }

@@ -12,9 +12,9 @@ import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import type { Call } from "../registry.ts";
 import { validReport, type ValidReport } from "./reports.ts";
-import type { TakeBody, TakeReply } from "./take-schemas.ts";
+import type { TakeBody } from "./take-schemas.ts";
 import { screenSteps } from "./take-steps.ts";
-import { callFrom, counterOf, replyFrom, showsProgress } from "./take-wire.ts";
+import { callFrom, counterOf, replyFrom, replyJson, showsProgress } from "./take-wire.ts";
 
 export type TakeParts = {
   readonly backend: Pick<Backend, "workers" | "workerCalls" | "query" | "heartbeat">;
@@ -54,7 +54,7 @@ export class TakeCalls {
     );
   }
 
-  async take(httpCall: Call<TakeBody, unknown>): Promise<TakeReply> {
+  async take(httpCall: Call<TakeBody, unknown>): Promise<Buffer> {
     const screened = screenSteps(httpCall.body);
     const call = callFrom(httpCall.param("name"), screened.body, httpCall.caller);
     if (this.isClosing) throw new PawlError("unavailable", STOPPING);
@@ -67,7 +67,7 @@ export class TakeCalls {
       const verdict = await this.ask(request, { kind: "call", id: request.id, call });
       assert(verdict.kind === "taken", "a call is taken or refused");
       if (this.sinks.size > 0) for (const { token } of call.results) this.sinks.delete(token);
-      return screened.complete(replyFrom(screened.body, verdict, this.parts.system.wallMs()));
+      return replyJson(screened.complete(replyFrom(screened.body, verdict, this.parts.system.wallMs())));
     } finally {
       this.openCount--;
     }

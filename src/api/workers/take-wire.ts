@@ -1,6 +1,8 @@
 // Converts between an HTTP worker's JSON and the core's message types.
 
 import { hash } from "node:crypto";
+import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import type { InputValues } from "../../definition/inputs.ts";
 import { PawlError, assert } from "../../base/errors.ts";
 import { formatInstant, parseDuration, parseInstant } from "../../base/time.ts";
 import { parseToken, tokenText } from "../../base/token.ts";
@@ -31,6 +33,7 @@ const BUILT_IN = ["http", "shell", "container", "email"];
 /** An HTTP worker has no Pawl version, so `pawl node ls` shows this instead. */
 const VERSION = "http";
 const SHARD = 0;
+const PAYLOAD_KEY = ',"payload":';
 const DURATIONS_KEPT = 64;
 const DELAY_MAX_CHARS = 32;
 const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
@@ -200,8 +203,36 @@ export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "t
   };
 }
 
+function filledPayload(json: Uint8Array, inputs: InputValues | undefined, template: Template | undefined): Uint8Array {
+  if ((inputs ?? template) === undefined) return json;
+  const stored: unknown = JSON.parse(utf8Text(json));
+  const payload = hasFields(stored) ? payloadWith(stored, inputs) : stored;
+  return utf8Bytes(JSON.stringify((template === undefined ? payload : template.fill(payload)) ?? null));
+}
+
+/** Serializes a reply from `replyFrom`, whose payloads are JSON already. */
+export function replyJson(reply: TakeReply): Buffer {
+  const payloads = reply.attempts.map(({ payload }) => payload as Uint8Array);
+  const texts = ['{"attempts":['];
+  for (const attempt of reply.attempts) {
+    const json = JSON.stringify({ ...attempt, payload: 0 });
+    // Only strings come before it, and their quotes are escaped.
+    const at = json.indexOf(PAYLOAD_KEY) + PAYLOAD_KEY.length;
+    texts[texts.length - 1] += `${texts.length > 1 ? "," : ""}${json.slice(0, at)}`;
+    texts.push(json.slice(at + 1));
+  }
+  texts[texts.length - 1] += `],${JSON.stringify({ ...reply, attempts: undefined }).slice(1)}`;
+  const out = Buffer.allocUnsafe(texts.reduce((sum, text, i) => sum + Buffer.byteLength(text) + (payloads[i]?.length ?? 0), 0));
+  let end = out.write(texts[0] as string);
+  for (const [i, payload] of payloads.entries()) {
+    out.set(payload, end);
+    end += payload.length + out.write(texts[i + 1] as string, end + payload.length);
+  }
+  return out;
+}
+
 function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt {
-  const details = detailsOf(starts.details, i, starts.sequences[i] as number);
+  const details = detailsOf(starts.details, i, starts.sequences[i] as number, "json");
   assert(details !== undefined, "every start for an HTTP worker has its details");
   const {
     executionId,
@@ -219,11 +250,10 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt 
   const timing = { nowMs: details.clockMs ?? nowMs, dueAtMs, everyMs, attempt };
   const briefing = news && { ...withoutFindings(news), ...news, late: latenessOf(news, timing) };
   const template = briefing && new Template(wordsOf(briefing, executionId));
-  const payload = hasFields(details.payload) ? payloadWith(details.payload, inputs) : details.payload;
   const sent: SentAttempt = {
     token: tokenText(starts.tokens[i] as number, SHARD),
     type: starts.typeNames[starts.types[i] as number] as string,
-    payload: (template === undefined ? payload : template.fill(payload)) ?? null,
+    payload: filledPayload(details.payload as Uint8Array, inputs, template),
     job_id: details.jobId,
     execution_id: executionId,
     attempt,

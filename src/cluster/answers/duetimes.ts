@@ -6,7 +6,7 @@ import { DAY_MS } from "../../base/duration.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { specOf } from "../../jobs/definition.ts";
+import { settingsOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
@@ -33,7 +33,7 @@ export async function dueTimes(
   const job = findJob(state, jobId);
   if (job === 0) return undefined;
   const definition = definitionOf(state, job);
-  const schedule = withDays(state, specOf(definition).schedule);
+  const schedule = withDays(state, settingsOf(definition).schedule);
   if (!isTimed(schedule) || schedule.kind === "at") {
     throw new PawlError("unprocessable", `${jobId} has no schedule to backfill; to run it once, use \`pawl job trigger\``);
   }

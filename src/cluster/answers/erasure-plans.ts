@@ -3,7 +3,7 @@
 import { hookId, hookNames } from "../../base/abilities.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
-import { decodeDefinition, specOf } from "../../jobs/definition.ts";
+import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
 import { possiblyLostRun } from "../../jobs/lost-runs.ts";
@@ -69,7 +69,7 @@ function namespaceOf(state: State, jobId: string): string | undefined {
   const job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
   const definition = job === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, job);
-  return definition && specOf(definition).namespace;
+  return definition && settingsOf(definition).namespace;
 }
 
 /** Returns why not, if it can't be erased. */

@@ -5,6 +5,7 @@
 // (G3) A version 1 cluster accepts a job that names its default queue. The field is removed, so old and new members write the same bytes.
 
 import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
+import { withParsedPayload } from "../../jobs/payload-text.ts";
 import type { State } from "../../jobs/state.ts";
 import { upgradePending } from "../../jobs/versions.ts";
 import type { Capabilities } from "../../net/identity.ts";
@@ -30,7 +31,8 @@ export class VersionCheck {
   }
 
   /** Strips the fields that older members don't know (G3). */
-  fitted(change: Change | Order): Change | Order {
+  fitted(asked: Change | Order): Change | Order {
+    const change = asked.kind === "create" && !supports(this.state, "payloadTexts") ? withParsedPayload(asked) : asked;
     const isOld = !supports(this.state, "namespaces") && this.state.clusterId !== "";
     return isOld ? withoutAuthor(withoutQueues(change)) : change;
   }

@@ -22,7 +22,7 @@ import { assignParts, classParts, scheduleParts } from "../policies.ts";
 import type { PolicyParts } from "../policies.ts";
 import { setHold } from "./holding.ts";
 import { applyUpserts } from "./upsert.ts";
-import { decodeDefinition, specOf } from "../definition.ts";
+import { decodeDefinition, settingsOf } from "../definition.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 
 export function applyCreateMany(state: State, body: ByteReader, index: number): Reply {
@@ -143,8 +143,9 @@ class Maker {
     const { state, bulk } = this;
     const place = this.places[this.numbers.indexOf(found)];
     const ended = found === 0 ? findEnded(state, jobId) : undefined;
-    const spec = place === undefined ? specOf(ended ? decodeDefinition(ended.definition) : definitionOf(state, found)) : bulk.spec(place);
-    const problem = identityProblem(jobId, spec, bulk.spec(at));
+    const spec =
+      place === undefined ? settingsOf(ended ? decodeDefinition(ended.definition) : definitionOf(state, found)) : bulk.settings(place);
+    const problem = identityProblem(jobId, spec, bulk.settings(at));
     if (problem !== undefined) return problem;
     state.kept++;
     return void this.kept.push({ at, status: "kept", afterMs: 0, ordinal: 0 });

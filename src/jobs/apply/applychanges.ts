@@ -12,7 +12,7 @@ import { takeDefinition, takeRef } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { specFrom, splitText, untimedIn } from "../../definition/stored.ts";
-import { decodeDefinition, specOf } from "../definition.ts";
+import { decodeDefinition, settingsOf } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore } from "../past.ts";
 import type { Turn } from "../past.ts";
@@ -111,7 +111,7 @@ export function cancelEnded(state: State, jobId: string, index: number, cancelRu
   if (!ended || (ended.status === "cancelled" && ended.keepsId !== true)) return refused("not_found", "no such job");
   changeEnded(state, jobId, ended, { ...ended, status: "cancelled", keepsId: false });
   dropDeadLetter(state, jobId);
-  const isParent = state.version > 3 && !jobId.includes("@") && specOf(decodeDefinition(ended.definition)).class.everyNode === true;
+  const isParent = state.version > 3 && !jobId.includes("@") && settingsOf(decodeDefinition(ended.definition)).class.everyNode === true;
   if (isParent) copier.dropFinished(state, jobId, cancelRunning);
   return { kind: "done", status: "cancelled", jobId, sequence: undefined, index };
 }
@@ -513,6 +513,7 @@ function tellTest(state: State, slot: number, jobId: string): void {
   const { clockMs, cold, live } = state;
   const event = { event: "test", atMs: clockMs, text: `${jobId} works` } as const;
   cold.put(coldKeys.about(live.sequence[slot] as number), encodeAbout({ atMs: clockMs, news: { events: [event], more: 0 } }));
+  state.links.lastAboutSequence = state.lastSequence;
 }
 
 export function applyCancelExecution(state: State, body: ByteReader, index: number): Reply {

@@ -5,7 +5,7 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { rowTerms } from "../bodies.ts";
-import { decodeDefinition, specOf, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, specOf, type Ended } from "../definition.ts";
 import type { Erase, ErasedJob, ScrubPlan } from "../erasure-commands.ts";
 import { scrubLostRun } from "../lost-runs.ts";
 import { refused, type Reply } from "../reply.ts";
@@ -34,7 +34,7 @@ export function erasureProblem(state: State, jobId: string): string | undefined 
   if (hasUnfinishedDescendants(state, findDeadLetter(state, jobId)))
     return `${jobId} has unfinished children; let them finish, or delete them first`;
   const ended = findEnded(state, jobId);
-  const isShared = ended !== undefined && specOf(decodeDefinition(ended.definition)).class.everyNode === true;
+  const isShared = ended !== undefined && settingsOf(decodeDefinition(ended.definition)).class.everyNode === true;
   return isShared ? `${jobId} runs on every node, and such jobs can't be erased` : undefined;
 }
 
@@ -74,7 +74,7 @@ export function applyErase(state: State, body: ByteReader, index: number): Reply
 }
 
 function namespaceOf(state: State, jobId: string): string {
-  return specOf(decodeDefinition((findEnded(state, jobId) as Ended).definition)).namespace;
+  return settingsOf(decodeDefinition((findEnded(state, jobId) as Ended).definition)).namespace;
 }
 
 /** Returns the bodies that are left to wipe. */

@@ -23,7 +23,7 @@ import { takeNow, wasPutBack } from "./alert-messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { decodeDefinition, specOf, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { attachMailbox, resumeLog, resumeProblem } from "./steplife.ts";
 import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
@@ -82,7 +82,7 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   if (steps === "resume") resumeLog(state, slot, letter.sequence, log, choice.retry);
   if (mailbox !== undefined) attachMailbox(state, slot, mailbox);
   const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};
-  const inputs = letter.inputs && inputsOfRun(specOf(definitionOf(state, job)).inputs, letter.inputs);
+  const inputs = letter.inputs && inputsOfRun(settingsOf(definitionOf(state, job)).inputs, letter.inputs);
   const news = isPutBack ? takeNow(state, job) : carried;
   const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence, ...(inputs && { inputs }) };
   const spans = spansByHand(state, job, letter.sequence, true);
@@ -120,7 +120,7 @@ export function hasRoomToRerun(state: State, jobId: string): boolean {
   const job = findJob(state, jobId);
   if (job !== 0) return hasRunRoom(state, job);
   const ended = findEnded(state, jobId);
-  return hasRunRoomIn(state, ended && state.groups.spaces.get(specOf(decodeDefinition(ended.definition)).class.namespace ?? "default"));
+  return hasRunRoomIn(state, ended && state.groups.spaces.get(settingsOf(decodeDefinition(ended.definition)).class.namespace ?? "default"));
 }
 
 /** Refuses to redrive an every-node parent or an orphaned copy. State version 3 could leave dead letters for both. */
@@ -134,7 +134,7 @@ function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined)
   const [live, finished] = [findJob(state, parentId), findEnded(state, parentId)];
   const kept = finished === undefined || finished.status === "cancelled" ? undefined : decodeDefinition(finished.definition);
   const parent = live === 0 ? kept : definitionOf(state, live);
-  const isOwn = parent !== undefined && specOf(parent).class.everyNode === true && parent.uid <= decodeDefinition(ended.definition).uid;
+  const isOwn = parent !== undefined && settingsOf(parent).class.everyNode === true && parent.uid <= decodeDefinition(ended.definition).uid;
   return isOwn ? undefined : refused("conflict", `${parentId} was deleted, or no longer runs on every node; ${aside}`);
 }
 
@@ -163,7 +163,7 @@ export function putAside(state: State, jobId: string, sequence: number, { by, re
 function hasRunToCome(state: State, job: number): boolean {
   if (job === 0 || !supports(state, "upserts")) return false;
   const definition = definitionOf(state, job);
-  const { schedule } = specOf(definition);
+  const { schedule } = settingsOf(definition);
   if (definition.firstSetAtMs === undefined || schedule.kind !== "at") return false;
   return schedule.atMs > (state.jobs.lastAtMs[job] as number) || state.jobs.liveCount[job] !== 0;
 }

@@ -272,8 +272,8 @@ function settleWarned(state: State, slot: number, item: ResultCursor): void {
 }
 
 /** What it gives back, as JSON. */
-function keepResult({ cold, clockMs, version }: State, sequence: number, result: string): void {
-  const stored = cold.get(coldKeys.about(sequence));
+function keepResult({ cold, clockMs, version, links }: State, sequence: number, result: string): void {
+  const stored = sequence > links.lastAboutSequence ? undefined : cold.get(coldKeys.about(sequence));
   const about = { atMs: clockMs, ...(stored && decodeAbout(stored)), result };
   // The result must last as long as the history record that is written now.
   cold[stored ? "put" : "add"](coldKeys.about(sequence), encodeAbout(version > 3 ? { ...about, atMs: clockMs } : about));

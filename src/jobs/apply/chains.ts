@@ -58,6 +58,7 @@ export function spanOf(state: State, job: number, sequence: number): DueSpan {
 export function addAbout(state: State, slot: number, about: About): void {
   const sequence = state.live.sequence[slot] as number;
   state.cold.add(coldKeys.about(sequence), encodeAbout(about));
+  state.links.lastAboutSequence = state.lastSequence;
   const isFollowed = state.jobs.has(state.live.job[slot] as number, jobFlags.followed);
   if (about.spans !== undefined && isFollowed) state.links.spans.set(sequence, about.spans[0]);
 }

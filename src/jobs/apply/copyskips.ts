@@ -4,7 +4,7 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { delayOf, jitterOf } from "../../definition/jitter.ts";
-import { specOf } from "../definition.ts";
+import { settingsOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -18,7 +18,7 @@ export class CopyTimes {
 
   constructor(state: State, parent: number) {
     this.state = state;
-    this.jitterMs = jitterOf(specOf(definitionOf(state, parent)).schedule);
+    this.jitterMs = jitterOf(settingsOf(definitionOf(state, parent)).schedule);
     this.ownDelayMs = delayOf(state.jobs.idHash[parent] as number, this.jitterMs);
   }
 

@@ -1,7 +1,7 @@
 // Stops the runs that a deleted job has left behind (H12b).
 
 import { copyId } from "../../definition/copies.ts";
-import { decodeDefinition, specOf, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, type Ended } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
@@ -14,7 +14,7 @@ export function stopDeletedRuns(state: State, ended: Ended): boolean {
   const { jobs, live, nodes } = state;
   const definition = decodeDefinition(ended.definition);
   const { jobId, uid } = definition;
-  const copyIds = specOf(definition).class.everyNode === true ? nodes.rows.map(({ id }) => copyId(jobId, id)) : [];
+  const copyIds = settingsOf(definition).class.everyNode === true ? nodes.rows.map(({ id }) => copyId(jobId, id)) : [];
   // An earlier job with the same id may belong to another namespace.
   const rows = [jobId, ...copyIds].map((id) => findDeleted(state, id)).filter((job) => job !== 0 && definitionOf(state, job).uid >= uid);
   for (const job of rows) {

@@ -9,7 +9,7 @@ import { copyId, splitCopyId } from "../../definition/copies.ts";
 import { splitText } from "../../definition/stored.ts";
 import { waitsThrough, type SpecAfter } from "../breaks.ts";
 import { encodeCommand, takeKey, type Command, type JobRef } from "../command.ts";
-import { decodeDefinition, specOf, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, type Ended } from "../definition.ts";
 import { copyFields, copyProblem, lacksCopy, refOfJob, selectsNode, statusIfDropped } from "../everynode.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -69,7 +69,7 @@ export class Copier {
       if (everyNode.isParent(job)) takeOverFromCopies(state, job);
       return this.dropCopies(state, job, false);
     }
-    const { schedule } = specOf(definitionOf(state, job));
+    const { schedule } = settingsOf(definitionOf(state, job));
     const before = everyNode.parents.get(job);
     const text = JSON.stringify(schedule);
     const isRescheduled = before?.schedule !== text;

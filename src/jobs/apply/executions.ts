@@ -47,6 +47,7 @@ import { forgetDeleted } from "../tables/deletedrows.ts";
 import { attachMailbox, beginWorkflowAttempt, changeKind, closeLog, finalNote } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
 import { endingAfterDeletion, leaveGroup } from "../families/group-items.ts";
+import { noteAttemptError } from "./attempt-errors.ts";
 import { countLostNode } from "./failing.ts";
 import { skipsPause } from "../key-order.ts";
 import { isSuspect } from "../suspects.ts";
@@ -158,8 +159,7 @@ export function retryExecution(state: State, slot: number, atMs: number, error: 
   if (state.live.isReplaced(slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, error);
   if (isDeleted(state, slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${error}`);
   detach(state, slot);
-  if (error !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(error));
-  if (error !== "") state.events.attemptErrors.add(state.live.token[slot] as number, error);
+  if (error !== "") noteAttemptError(state, slot, error);
   queue(state, slot, Math.max(atMs, state.clockMs));
   event(state, eventCode["execution.retrying"], slot, 0);
   cancelIfDeletedCopy(state, slot);

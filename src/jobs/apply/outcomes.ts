@@ -5,7 +5,7 @@
 import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
 import { decodeAbout, type StoredNewsEvent } from "../about.ts";
-import { specOf, type Definition } from "../definition.ts";
+import { settingsOf, specOf, type Definition } from "../definition.ts";
 import { endings } from "../history.ts";
 import type { AlertEvent } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
@@ -57,7 +57,7 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
 function countCompleted(state: State, job: number): void {
   const shared = state.classOf(job);
   // Only its definition has the namespace of a job from state version 1.
-  const namespace = state.tellsSpace(shared) ? shared.space.name : specOf(definitionOf(state, job)).namespace;
+  const namespace = state.tellsSpace(shared) ? shared.space.name : settingsOf(definitionOf(state, job)).namespace;
   state.completions.add(state, shared, state.record.jobType, namespace);
 }
 

@@ -4,7 +4,7 @@
 import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";
 import { classText } from "../../definition/stored.ts";
-import { decodeDefinition, lastEndingOf, specOf, type Ended } from "../definition.ts";
+import { decodeDefinition, lastEndingOf, settingsOf, type Ended } from "../definition.ts";
 import { acquireClass, classFits } from "../policies.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -17,7 +17,7 @@ import { layRow, roomFor, tableIsFull } from "./newjob.ts";
 export function reviveProblem(state: State, { definition }: Ended): Reply | undefined {
   const full = tableIsFull(state);
   if (full) return full;
-  return roomFor(state, classFits(state, classText(specOf(decodeDefinition(definition)).class)), true);
+  return roomFor(state, classFits(state, classText(settingsOf(decodeDefinition(definition)).class)), true);
 }
 
 /** Returns the job's new number. The job has no due time. */
@@ -28,7 +28,7 @@ export function revive(state: State, ended: Ended, newClassText?: string): numbe
   makeRoom(state, 1);
   const job = jobs.pool.take();
   assert(job !== 0, "there is room for a job that comes back");
-  const shared = acquireClass(state, job, newClassText ?? classText(specOf(definition).class));
+  const shared = acquireClass(state, job, newClassText ?? classText(settingsOf(definition).class));
   layRow(state, job, { idHash: hashText(definition.jobId), dueMs: 0, oneShot: true, paused: false, class: shared, schedule: 0 });
   jobs.revision[job] = revision;
   jobs.lastAtMs[job] = lastScheduledAtMs;

@@ -5,7 +5,7 @@ import { digest } from "../../base/checksum.ts";
 import { utf8Length, signalSizeProblem, whichLimit, type RunValueSizes } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import type { SignalOrder } from "../commandtypes.ts";
-import { decodeDefinition, specOf } from "../definition.ts";
+import { decodeDefinition, settingsOf } from "../definition.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { logOf, valueSizes } from "../steps.ts";
@@ -34,7 +34,7 @@ export function applySignal(state: State, body: ByteReader, index: number): Repl
   const { jobId, namespace, startAtMs } = order;
   let job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
-  const endedSpec = ended && specOf(decodeDefinition(ended.definition));
+  const endedSpec = ended && settingsOf(decodeDefinition(ended.definition));
   const found = endedSpec ? endedSpec.namespace : job === 0 ? undefined : state.spaceOf(job).name;
   // The sender's permissions were checked for another job.
   if (found !== undefined && found !== namespace) return stale;
@@ -72,7 +72,7 @@ function hasRunAhead(state: State, job: number): boolean {
   const { jobs } = state;
   if (jobs.has(job, jobFlags.held)) return false;
   if (!jobs.has(job, jobFlags.paused)) return jobs.dueAtMs[job] !== 0;
-  const { schedule } = specOf(definitionOf(state, job));
+  const { schedule } = settingsOf(definitionOf(state, job));
   return schedule.kind !== "at" || schedule.atMs > (jobs.lastAtMs[job] as number);
 }
 

@@ -5,10 +5,11 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { dropsOldRuns } from "../../definition/misfire.ts";
-import { specBytes, specText, splitText } from "../../definition/stored.ts";
-import { isTimed, type JobSpec } from "../../definition/spec.ts";
+import { payloadJsonIn, settingsFrom, specBytes, specFrom, specText, splitText } from "../../definition/stored.ts";
+import { utf8Text } from "../../base/bytes.ts";
+import { isTimed, type SpecSettings } from "../../definition/spec.ts";
 import type { Bulk, CreateMode } from "../bulk.ts";
-import { decodeDefinition, specOf, type Definition, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, type Definition, type Ended } from "../definition.ts";
 import { branchOf } from "../lineage.ts";
 import { withoutChanges } from "../past.ts";
 import { refused, refusedField, refusedJob, stale, type ExistingJob, type RefusedJob, type Reply } from "../reply.ts";
@@ -48,10 +49,15 @@ export type UpsertTarget = {
   readonly job: number;
   readonly ended: Ended | undefined;
   readonly definition: Definition;
-  readonly spec: JobSpec;
+  readonly spec: SpecSettings;
   readonly lastAtMs: number;
 };
-type Request = { readonly added: JobToAdd; readonly spec: JobSpec; readonly atLatestMs: number; readonly mode: CreateMode | undefined };
+type Request = {
+  readonly added: JobToAdd;
+  readonly spec: SpecSettings;
+  readonly atLatestMs: number;
+  readonly mode: CreateMode | undefined;
+};
 type Outcome = Omit<ExistingJob, "at"> | Reply | undefined;
 
 export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
@@ -83,7 +89,7 @@ export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
 }
 
 function requestAt(bulk: Bulk, at: number): Request {
-  const spec = bulk.spec(at);
+  const spec = bulk.settings(at);
   const { shared: scheduleText, runsMax } = splitText(bulk.scheduleText(at));
   const classText = bulk.classes[bulk.class(at)] as string;
   const fields = { specJson: bulk.specJson(at), scheduleText, classText, oneShot: spec.schedule.kind === "at", paused: spec.paused };
@@ -95,14 +101,14 @@ function requestAt(bulk: Bulk, at: number): Request {
  * Finds the job to replace, or returns undefined if the id is free. A deleted job is returned only while it still has a live run, because
  * the new job must wait for that run.
  */
-export function findTarget(state: State, jobId: string, wanted: JobSpec): UpsertTarget | undefined {
+export function findTarget(state: State, jobId: string, wanted: SpecSettings): UpsertTarget | undefined {
   const found = findJob(state, jobId);
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
   const isDeleted = found === 0 && (ended?.status ?? "cancelled") === "cancelled";
   const job = isDeleted ? findDeleted(state, jobId) : found;
   if (isDeleted && job === 0) return undefined;
   const definition = job === 0 ? decodeDefinition((ended as Ended).definition) : definitionOf(state, job);
-  const spec = specOf(definition);
+  const spec = settingsOf(definition);
   if (isDeleted && (identityProblem(jobId, spec, wanted) ?? kindProblem(spec, wanted)) !== undefined) return undefined;
   const lastAtMs = job === 0 ? (ended as Ended).lastScheduledAtMs : (state.jobs.lastAtMs[job] as number);
   return { job, ended, definition, spec, lastAtMs };
@@ -119,7 +125,7 @@ export function isKept(state: State, { job, definition, spec: { schedule }, last
 }
 
 /** Whether the request will change a recurring job. If so, the job's overdue runs must be recorded first (H1f). */
-export function changesRecurring(state: State, target: UpsertTarget, wanted: JobSpec): boolean {
+export function changesRecurring(state: State, target: UpsertTarget, wanted: Uint8Array): boolean {
   return isRecurring(state, target) && outcomeWithoutChange(state, target, wanted) === undefined;
 }
 
@@ -127,7 +133,7 @@ function isRecurring({ jobs }: State, { job }: UpsertTarget): boolean {
   return job !== 0 && !jobs.has(job, jobFlags.oneShot | jobFlags.deleted);
 }
 
-function keepsSchedule(state: State, target: UpsertTarget, { schedule }: JobSpec): boolean {
+function keepsSchedule(state: State, target: UpsertTarget, { schedule }: SpecSettings): boolean {
   return isRecurring(state, target) && JSON.stringify(target.spec.schedule) === JSON.stringify(schedule);
 }
 
@@ -139,7 +145,7 @@ function isStale(state: State, { added: { jobId, nextDueMs, fields }, spec, mode
   const target = findTarget(state, jobId, spec);
   if (target === undefined || isKept(state, target, mode)) return false;
   if (!fields.oneShot && nextDueMs !== 0 && nextDueMs <= target.lastAtMs) return true;
-  if (!changesRecurring(state, target, spec)) return false;
+  if (!changesRecurring(state, target, fields.specJson)) return false;
   const { job } = target;
   const ref = { job, generation: state.jobs.generation[job] as number, revision: state.jobs.revision[job] as number };
   return current(state, ref, fields.specJson, !keepsSchedule(state, target, spec)) !== undefined;
@@ -149,7 +155,7 @@ function upsert(state: State, request: Request, index: number): Outcome {
   const target = findTarget(state, request.added.jobId, request.spec);
   if (target === undefined) return create(state, request, index);
   if (isKept(state, target, request.mode)) return identityProblem(request.added.jobId, target.spec, request.spec) ?? keep(state);
-  const outcome = outcomeWithoutChange(state, target, request.spec) ?? roomProblem(state, target, request);
+  const outcome = outcomeWithoutChange(state, target, request.added.fields.specJson) ?? roomProblem(state, target, request);
   if (outcome !== undefined) return outcome;
   const [isRestart, isUnique] = [request.mode?.restart === true, request.mode?.ifExists === "keep_unfinished"];
   const begun = isRestart || isUnique ? undefined : restartProblem(state, target.job, request.added.jobId);
@@ -186,7 +192,8 @@ function create(state: State, request: Request, index: number): Reply | undefine
 }
 
 /** Returns a refusal, or "unchanged" for an identical recurring job. Returns undefined if the job should be replaced. */
-function outcomeWithoutChange(state: State, { job, ended, definition, spec, lastAtMs }: UpsertTarget, wanted: JobSpec): Outcome {
+function outcomeWithoutChange(state: State, { job, ended, definition, spec, lastAtMs }: UpsertTarget, wantedJson: Uint8Array): Outcome {
+  const wanted = settingsFrom(wantedJson);
   if (state.jobs.has(job, jobFlags.deleted)) return undefined;
   const { jobId, uid } = definition;
   const problem = identityProblem(jobId, spec, wanted);
@@ -195,9 +202,9 @@ function outcomeWithoutChange(state: State, { job, ended, definition, spec, last
   if (manager !== undefined && splitScheduleSet(manager) === undefined) {
     return refused("exists", `job ${jobId} is managed by \`pawl apply\` as ${manager}; change it in its file`);
   }
-  const comparable = (each: JobSpec): string => specText({ ...each, paused: false, traceparent: undefined });
+  const comparable = (each: Uint8Array): string => specText({ ...specFrom(each), paused: false, traceparent: undefined });
   const mayBeUnchanged = wanted.schedule.kind !== "at" && (manager === undefined || supports(state, "scheduleRollbacks"));
-  if (mayBeUnchanged && comparable(spec) === comparable(wanted)) {
+  if (mayBeUnchanged && comparable(definition.specJson) === comparable(wantedJson)) {
     return { status: "unchanged", afterMs: lastAtMs, ordinal: ended?.ordinal ?? state.jobs.history(job) };
   }
   if (manager !== undefined) return refused("exists", `job ${jobId} is managed by \`${managerText(manager)}\`; change it in that list`);
@@ -207,7 +214,7 @@ function outcomeWithoutChange(state: State, { job, ended, definition, spec, last
   return kindProblem(spec, wanted);
 }
 
-function kindProblem(...specs: readonly JobSpec[]): Reply | undefined {
+function kindProblem(...specs: readonly SpecSettings[]): Reply | undefined {
   if (specs.every((spec) => isTimed(spec.schedule) && spec.class.everyNode !== true)) return undefined;
   return refusedField("if_exists", "replace can't change a job with depends_on, alert or every_node; update it, or delete it first");
 }
@@ -309,5 +316,6 @@ function replaceRuns(state: State, job: number, kept: number): void {
  */
 function amended({ added, spec }: Request, nextDueMs: number, paused: boolean): JobToAdd {
   const schedule = spec.schedule.kind === "at" ? ({ kind: "at", atMs: nextDueMs } as const) : spec.schedule;
-  return { ...added, nextDueMs, fields: { ...added.fields, paused, specJson: specBytes({ ...spec, schedule, paused }) } };
+  const specJson = specBytes({ ...spec, schedule, paused, payload: null }, utf8Text(payloadJsonIn(added.fields.specJson)));
+  return { ...added, nextDueMs, fields: { ...added.fields, paused, specJson } };
 }

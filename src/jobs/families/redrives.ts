@@ -7,7 +7,7 @@ import { executionId } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
 import { abilityBit } from "../abilities.ts";
 import type { RedriveChoice } from "../commandtypes.ts";
-import { decodeDefinition, lastEndingOf, specOf } from "../definition.ts";
+import { decodeDefinition, lastEndingOf, settingsOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -206,7 +206,7 @@ function outdatedHook(state: State, hookId: string, { namespace }: DeadLetterRow
   if (jobId === undefined) return undefined;
   const job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
-  const current = job === 0 ? ended && specOf(decodeDefinition(ended.definition)).namespace : state.spaceOf(job).name;
+  const current = job === 0 ? ended && settingsOf(decodeDefinition(ended.definition)).namespace : state.spaceOf(job).name;
   if (current !== namespace) return undefined;
   const isRerun = jobs.has(job, jobFlags.oneShot) && jobs.liveCount[job] !== 0;
   const last = endings[ended === undefined ? jobs.lastEnding(job) : lastEndingOf(ended)];

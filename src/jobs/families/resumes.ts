@@ -1,7 +1,7 @@
 // Decides which failures a resumed workflow tries again, and which of its children would have to start over (H39f, H44).
 
 import { supports } from "../../base/state-versions.ts";
-import { decodeDefinition, lastEndingOf, specOf } from "../definition.ts";
+import { decodeDefinition, lastEndingOf, settingsOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
@@ -50,7 +50,7 @@ export function mustStartOver(state: State, family: Family, name: string, namesp
 export function isAbandoned(state: State, jobId: string, namespace: string): boolean {
   const ended = findEnded(state, jobId);
   if (ended === undefined || ended.status === "cancelled" || !isFailure(lastEndingOf(ended))) return false;
-  return findDeadLetter(state, jobId) === undefined && specOf(decodeDefinition(ended.definition)).namespace === namespace;
+  return findDeadLetter(state, jobId) === undefined && settingsOf(decodeDefinition(ended.definition)).namespace === namespace;
 }
 
 export function startOverAdvice(parentId: string, names: readonly string[]): string {

@@ -29,6 +29,8 @@ export class LinkTable {
    */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
+  /** No live execution with a higher sequence number has an "about" row. Not replicated: a bound that is too high costs only lookups. */
+  lastAboutSequence = 0;
   count = 0;
   /** How many extra outcomes are waiting to be consumed. The first outcome on each edge doesn't count as extra. */
   extraEnds = 0;

@@ -8,7 +8,7 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
 import { indexEntry, rowTerms, traitTerms } from "../bodies.ts";
-import { decodeDefinition, encodeDefinition, specOf, type Definition, type Ended } from "../definition.ts";
+import { decodeDefinition, encodeDefinition, settingsOf, type Definition, type Ended } from "../definition.ts";
 import { encodePlaced, outlineOf, type EndedFacts } from "../endedrow.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
@@ -39,7 +39,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const { isNeeded = false, isEarlier = false, sequence = 0 } = leaving;
   const { segments, cold } = state;
   const { jobId } = definition;
-  const spec = specOf(definition);
+  const spec = settingsOf(definition);
   const [day, encoded] = [dayOf(state, facts), encodeDefinition(definition)];
   const isFixed = spec.class.everyNode === true || findItem(state, { kind: "job", id: jobId }) !== undefined;
   const untilMs = isFixed || isEarlier ? undefined : keptUntil(state, spec, facts);
@@ -73,7 +73,7 @@ export function rememberEarlier(state: State, jobId: string, ended: Ended): void
   const { place: listed, outline, ordinal } = ended;
   if (listed === undefined || (outline === undefined && ordinal === 0)) return;
   const key = outline?.detailsOf ? coldKeys.earlierRun(jobId, outline.detailsOf) : coldKeys.earlierJob(jobId, listed);
-  const { namespace } = outline ?? specOf(decodeDefinition(ended.definition));
+  const { namespace } = outline ?? settingsOf(decodeDefinition(ended.definition));
   state.cold.put(key, utf8Bytes(JSON.stringify({ body: outline?.body ?? 0, ordinal, namespace } satisfies Earlier)));
   state.cold.add(coldKeys.replaced(dayOf(state, ended), listed), utf8Bytes(key));
 }
@@ -85,7 +85,7 @@ export function rememberLateRun(state: State, definition: Definition, ordinal: n
   const day = Math.max(state.historyFromDay, Math.floor(state.clockMs / DAY_MS));
   const listed = state.segments.add(day, indexEntry(jobId, []), state);
   const key = coldKeys.earlierJob(jobId, listed);
-  state.cold.put(key, utf8Bytes(JSON.stringify({ body: 0, ordinal, namespace: specOf(definition).namespace } satisfies Earlier)));
+  state.cold.put(key, utf8Bytes(JSON.stringify({ body: 0, ordinal, namespace: settingsOf(definition).namespace } satisfies Earlier)));
   state.cold.add(coldKeys.replaced(day, listed), utf8Bytes(key));
 }
 

@@ -4,7 +4,7 @@ import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, KEPT, type About, type UpstreamRun } from "../about.ts";
-import { specOf, type Definition } from "../definition.ts";
+import { settingsOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { UpstreamSpec } from "../../definition/spec.ts";
 import { secretRowsFor, secretRowsOfPod } from "../run-secrets.ts";
@@ -143,7 +143,7 @@ function upstreamRuns(
   recordOf: RecordOf,
   { withErrors = false, isNeeded = false } = {},
 ): UpstreamRun[] {
-  const { schedule } = specOf(definition);
+  const { schedule } = settingsOf(definition);
   const upstreams: readonly UpstreamSpec[] = schedule.kind === "after" ? schedule.upstreams : [];
   let largeBytes = 0;
   return after.flatMap(([ordinal, ending], at) => {

@@ -28,7 +28,7 @@ const phrases: Readonly<Record<Exclude<CopyStatus, "completed">, readonly [strin
   running: ["is running", "are running"], sleeping: ["is sleeping", "are sleeping"], scheduled: ["hasn't run yet", "haven't run yet"],
 };
 
-export function isParentView({ jobId, spec }: Pick<JobView, "jobId" | "spec">): boolean {
+export function isParentView({ jobId, spec }: { readonly jobId: string; readonly spec: Pick<JobView["spec"], "class"> }): boolean {
   return spec.class.everyNode === true && splitCopyId(jobId) === undefined;
 }
 

@@ -4,7 +4,7 @@
 import { utf8Text } from "../../base/bytes.ts";
 import { jobName } from "../../definition/job-names.ts";
 import type { JobSpec } from "../../definition/spec.ts";
-import { typeAndNamespace } from "../../definition/stored.ts";
+import { settingsFrom } from "../../definition/stored.ts";
 import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { DeadLetterRow } from "../tables/deadletters.ts";
@@ -23,7 +23,7 @@ export type SearchedTexts = {
 /** A job matches if one field contains all the terms. `terms` is never empty, and contains "" only if the search is empty. */
 export type Search = { readonly terms: readonly string[]; readonly byWords: boolean; readonly isWide: boolean };
 type SearchableFields = Partial<Pick<JobSpec, "description" | "owner" | "labels" | "payload" | "namespace" | "class">>;
-type StoredFields = Omit<SearchableFields, "class"> & { readonly type: string };
+type StoredFields = Omit<SearchableFields, "class">;
 
 const PAYLOAD_KEYS = ["url", "image", "entrypoint", "argv", "command"] as const;
 const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS.join("|")})":`);
@@ -98,7 +98,7 @@ export function storedTexts({ jobId, specJson }: Definition, error?: string): Se
   const json = utf8Text(specJson);
   const fields = HAS_MORE_THAN_ID.test(json) ? (JSON.parse(json) as StoredFields) : undefined;
   let text: string | undefined;
-  const shown = ({ type, namespace } = fields ?? typeAndNamespace(json)): string => shownText(jobId, type, namespace, error);
+  const shown = (spec = settingsFrom(specJson)): string => shownText(jobId, spec.class.jobType, spec.namespace, error);
   return searchedTexts(jobId, fields ?? {}, error, () => (text ??= shown()));
 }
 

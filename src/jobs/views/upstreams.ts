@@ -3,7 +3,7 @@
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { isOver } from "../apply/dependencies.ts";
-import { lastEndingOf, specOf } from "../definition.ts";
+import { lastEndingOf, settingsOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import { endFor } from "../spans.ts";
 import type { JobSpec } from "../../definition/spec.ts";
@@ -41,7 +41,7 @@ export function waitsForUpstream(state: State, job: number): WaitingFor | undefi
   const open = edges.filter(unmetIn(state, job));
   const edge = open.find(({ upstream }) => jobs.has(upstream, jobFlags.dead)) ?? open[0];
   if (edge === undefined || jobs.has(job, jobFlags.paused)) return undefined;
-  const { schedule } = specOf(definitionOf(state, job));
+  const { schedule } = settingsOf(definitionOf(state, job));
   const jobId = schedule.kind === "after" ? schedule.upstreams[edges.indexOf(edge)]?.jobId : undefined;
   if (jobId === undefined) return undefined;
   const awaited = awaitedRunOf(state, job);

@@ -25,7 +25,7 @@ import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { isSuspect, lostNodesOf } from "../suspects.ts";
-import { specOf } from "../definition.ts";
+import { settingsOf } from "../definition.ts";
 import { pauseOf } from "../tables/classes.ts";
 import type { KeyId } from "../tables/key-ids.ts";
 import type { StoredHalt } from "../tables/groups.ts";
@@ -157,7 +157,7 @@ function obstacleText(state: State, job: number, obstacle: Obstacle): string {
 
 function keyText(state: State, job: number, isRate: boolean): string {
   const [{ keys }, shared, key] = [state, state.classOf(job), state.keyOf(job) as KeyId];
-  const { concurrencyKey = "", maxConcurrent: max = 1, rate } = specOf(definitionOf(state, job)).class;
+  const { concurrencyKey = "", maxConcurrent: max = 1, rate } = settingsOf(definitionOf(state, job)).class;
   const name = concurrencyKey.slice(concurrencyKey.indexOf("/") + 1);
   if (!isRate) {
     const condition = max === 1 ? "none is" : `fewer than ${max} are`;

@@ -5,18 +5,17 @@
 //   content  Zstandard of each body's job id, definition and details
 // The terms are outside the content, so that an index can be built from the heads alone.
 
-import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { zstdDecompressSync } from "node:zlib";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import type { PawlError } from "../../base/errors.ts";
 import type { Body } from "../../jobs/bodies.ts";
+import { compress } from "./compressor.ts";
 
 /** "PWB1". */
 const MAGIC = 0x31425750;
 export const PREAMBLE_BYTES = 12;
 const CRC_BYTES = 4;
-/** Payloads are written once and rarely read, and higher levels gain little on 16 KiB. */
-const compression = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 
 export type FrameHead = {
   readonly headBytes: number;
@@ -30,7 +29,7 @@ export type FrameHead = {
 /** Makes the error for bytes that aren't a frame. They mean damage in a file, but only a bad message from a peer. */
 export type Blame = (what: string) => PawlError;
 
-const scratch = new ByteWriter(32 * 1024);
+const scratch = new ByteWriter(32 * 1024, 512 * 1024);
 
 export function encodeFrame(from: number, bodies: readonly Body[]): Uint8Array {
   for (const { jobId, definition, details } of bodies) {
@@ -38,9 +37,9 @@ export function encodeFrame(from: number, bodies: readonly Body[]): Uint8Array {
     scratch.bytes(definition);
     scratch.bytes(details);
   }
-  const content = zstdCompressSync(scratch.copy(), compression);
+  const content = compress(scratch.lend());
   const headBytes = bodies.reduce((sum, { terms }) => sum + 2 + 4 * terms.length, PREAMBLE_BYTES + 14 + CRC_BYTES);
-  const out = new ByteWriter(headBytes + content.length);
+  const out = scratch;
   for (const value of [MAGIC, headBytes, headBytes + content.length]) out.u32(value);
   out.f64(from);
   out.u16(bodies.length);
@@ -51,7 +50,7 @@ export function encodeFrame(from: number, bodies: readonly Body[]): Uint8Array {
   }
   out.u32(checksum(out.written(0)));
   out.raw(content);
-  return out.take();
+  return out.copy();
 }
 
 /** The lengths are unchecked until `decodeHead` has seen the whole head. */

@@ -10,9 +10,9 @@
 // (X5) A row that was added, by whoever knows that there is none, replaces nothing: a look for it costs as much as the rest of its way.
 //      One that goes again before a checkpoint leaves no trace. A row of the frozen set is stored before the active one is frozen.
 //      To add is one push onto a list (addedrows.ts): each job that ends does it twice.
-// (X6) Rows that were added are given back when they are stored (release): what is read of the sets is a copy.
+// (X6) Rows that were added are given back when they are stored (release), unless they were read: a reader may still have them.
 
-import { release } from "../../base/bytes.ts";
+import { isReleasable, release } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
 import { Kept } from "../../base/kept.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
@@ -63,6 +63,7 @@ export class ColdRows {
   private readonly kv: Kv;
   private active = new Changes();
   private frozen = new Changes();
+  private readonly lent = new WeakSet<ArrayBufferLike>();
   /** Read lately and not changed since: a one-shot's definition is read when it starts and when it ends, in one row with others. */
   private readonly recent = new Kept<string, StoredRow>(limits.recentRowsMaxBytes, ({ row }) => Math.max(row.length, RECENT_ROW_BYTES));
   /** A new job's id is looked up twice in a row, and LevelDB answers misses by compacting. */
@@ -85,7 +86,8 @@ export class ColdRows {
   /** The row, or undefined. Throws PawlError("quarantined") when the stored value is damaged. */
   get(key: string, often?: "once"): Uint8Array | undefined {
     const change = this.changeOf(key);
-    if (change !== undefined) return change?.slice();
+    if (change === REMOVED) return undefined;
+    if (change !== undefined) return this.lend(change);
     const recent = this.recent.get(key);
     if (recent !== undefined) return recent.row;
     if (key === this.lastMiss) return undefined;
@@ -93,6 +95,12 @@ export class ColdRows {
     if (value === undefined) return void (this.lastMiss = key);
     const row = unsealed(STORE, PREFIX + key, value);
     if (often !== "once") this.recent.add(key, { row, seal: sealIn(value) });
+    return row;
+  }
+
+  /** (X6) */
+  private lend(row: Uint8Array): Uint8Array {
+    if (isReleasable(row)) this.lent.add(row.buffer);
     return row;
   }
 
@@ -204,7 +212,7 @@ export class ColdRows {
 
   /** The checkpoint that holds the frozen set is durable. */
   thaw(): void {
-    for (const row of this.frozen.added.rows()) release(row);
+    for (const row of this.frozen.added.rows()) if (isReleasable(row) && !this.lent.has(row.buffer)) release(row);
     this.dead.take(this.frozen.dead);
     this.frozen = new Changes();
     this.lastMiss = undefined;

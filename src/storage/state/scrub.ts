@@ -195,6 +195,8 @@ export class LogScrub {
   private readonly log: RaftLog;
   private next = 0;
   private seal: number | undefined;
+  /** The newest write when the round began. A busy log grows faster than it is read. */
+  private end: ReturnType<RaftLog["position"]> | undefined;
 
   constructor(log: RaftLog) {
     this.log = log;
@@ -202,7 +204,7 @@ export class LogScrub {
 
   /** Reads about `maxBytes` more. True when that was the end of a round. */
   step(maxBytes: number): boolean {
-    const { number: newest, checksum } = this.log.position();
+    const { number: newest, checksum } = (this.end ??= this.log.position());
     if (this.next < this.log.firstWrite) this.goTo(this.log.firstWrite);
     for (let bytes = 0; bytes < maxBytes && this.next <= newest; this.next++) {
       const write = this.log.check(this.next);
@@ -215,6 +217,7 @@ export class LogScrub {
     if (this.next <= newest) return false;
     if (this.seal !== undefined && this.seal !== checksum) throw quarantined("raft log", `write ${newest} differs from what was written`);
     this.goTo(0);
+    this.end = undefined;
     this.rounds++;
     return true;
   }

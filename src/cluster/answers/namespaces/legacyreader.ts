@@ -4,7 +4,7 @@
 
 import { PawlError } from "../../../base/errors.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
-import { specOf } from "../../../jobs/definition.ts";
+import { settingsOf } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import { limits } from "../../../limits.ts";
 import type { System, Timer } from "../../../system.ts";
@@ -66,7 +66,7 @@ export class FirstSpaceReader {
     for (let left = STEP_READ; job < end && left > 0; job++) {
       if (!jobs.pool.has(job) || state.classOf(job).spec.namespace !== undefined) continue;
       left--;
-      const { namespace } = specOf(definitionOf(state, job));
+      const { namespace } = settingsOf(definitionOf(state, job));
       if (namespace !== "default") firstSpaces.add(job, jobs.generation[job] as number, groups.space(namespace));
     }
     firstSpaces.upTo = job >= jobs.rows.rowCount() ? Number.POSITIVE_INFINITY : job - 1;

@@ -4,10 +4,10 @@
 
 import { DAY_MS } from "../../../base/duration.ts";
 import { executionId } from "../../../base/token.ts";
-import type { JobSpec } from "../../../definition/spec.ts";
+import type { SpecSettings } from "../../../definition/spec.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { ending, origin } from "../../../jobs/apply/executions.ts";
-import { specOf, type Definition } from "../../../jobs/definition.ts";
+import { settingsOf, type Definition } from "../../../jobs/definition.ts";
 import { endings, type HistoryRow } from "../../../jobs/history.ts";
 import { wasLost } from "../../../jobs/lineage.ts";
 import { readChanges, type Turn } from "../../../jobs/past.ts";
@@ -40,7 +40,7 @@ type FoundJob = {
   /** The job's row in the job table, or 0 if the job has been removed from the table. */
   readonly row: number;
   readonly definition: Definition;
-  readonly spec: JobSpec;
+  readonly spec: SpecSettings;
   readonly status: Status;
   /** True if the job will produce no more runs. */
   readonly isOver: boolean;
@@ -204,7 +204,7 @@ function lookUp(state: State, jobId: string): FoundJob | undefined {
   const deleted = deletedRowOf(state, ended);
   if (deleted !== 0) return { ...inTable(state, deleted), status, isOver: true };
   const { lastScheduledAtMs: lastAtMs, ordinal: newestRecord } = ended;
-  return { row, definition, spec: specOf(definition), status, isOver: true, lastAtMs, newestRecord };
+  return { row, definition, spec: settingsOf(definition), status, isOver: true, lastAtMs, newestRecord };
 }
 
 function inTable(state: State, row: number): FoundJob {
@@ -214,7 +214,7 @@ function inTable(state: State, row: number): FoundJob {
   const idle = jobs.has(row, jobFlags.follows) ? "waiting" : "scheduled";
   const status = isOver ? jobStatus(state, row) : jobs.has(row, jobFlags.paused) ? "paused" : idle;
   const lastAtMs = jobs.lastAtMs[row] as number;
-  return { row, definition, spec: specOf(definition), status, isOver, lastAtMs, newestRecord: jobs.history(row) };
+  return { row, definition, spec: settingsOf(definition), status, isOver, lastAtMs, newestRecord: jobs.history(row) };
 }
 
 function isScheduledOrRedrive(run: RunKey): boolean {

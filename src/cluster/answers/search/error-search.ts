@@ -2,7 +2,7 @@
 // be cached. The table's columns tell which few jobs can have one.
 
 import { utf8Text } from "../../../base/bytes.ts";
-import { specOf, type Definition, type Ended } from "../../../jobs/definition.ts";
+import { settingsOf, type Definition, type Ended } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
@@ -99,7 +99,7 @@ class ErrorSearch {
   private matches(job: number): boolean {
     if (!containsError(this.search, this.state.classOf(job).spec.jobType, this.errorOf(job))) return false;
     const definition = this.definitionOf(job);
-    return definition.jobId.startsWith(this.filter.prefix ?? "") && hasTraits(specOf(definition), this.filter);
+    return definition.jobId.startsWith(this.filter.prefix ?? "") && hasTraits(settingsOf(definition), this.filter);
   }
 
   private errorOf(job: number): string | undefined {

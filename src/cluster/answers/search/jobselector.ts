@@ -4,7 +4,7 @@ import type { Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { isLeftOut, stopsDeleted } from "../../../jobs/apply/applyoperations.ts";
 import { unstoppedAttempts } from "../../../jobs/apply/deleted-runs.ts";
-import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
+import { decodeDefinition, settingsOf, specOf, type Definition } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { RedriveStepItem } from "../../../jobs/operationitems.ts";
 import { isAt } from "../../../jobs/places.ts";
@@ -37,7 +37,7 @@ function mayRecur(state: State, job: number): boolean {
   for (const each of reached) {
     if (each === 0 || jobs.has(each, jobFlags.oneShot)) continue;
     if (jobs.has(each, jobFlags.follows)) for (const { upstream } of links.edgesOf(each)) reached.add(upstream);
-    else if (!everyNode.isParent(each) || specOf(definitionOf(state, each)).schedule.kind !== "at") return true;
+    else if (!everyNode.isParent(each) || settingsOf(definitionOf(state, each)).schedule.kind !== "at") return true;
     if (reached.size > limits.pageMax) return true;
   }
   return false;

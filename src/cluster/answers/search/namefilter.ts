@@ -5,7 +5,7 @@
 
 import { hashText } from "../../../base/checksum.ts";
 import { Kept } from "../../../base/kept.ts";
-import { specOf, type Definition } from "../../../jobs/definition.ts";
+import { settingsOf, type Definition } from "../../../jobs/definition.ts";
 import type { TableParts } from "../../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { storedTexts, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
@@ -123,7 +123,7 @@ class NameFilterBuilder {
     for (const length of PREFIX_LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
     this.idBefore = jobId;
     if (!mayHaveTraits(definition)) return;
-    const { labels, owner } = specOf(definition);
+    const { labels, owner } = settingsOf(definition);
     for (const [key, value] of Object.entries(owner ? { ...labels, [OWNER]: owner } : labels)) {
       this.hashes.add(labelHash(key, undefined));
       this.hashes.add(labelHash(key, value));

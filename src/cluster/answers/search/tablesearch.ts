@@ -3,7 +3,7 @@
 // (S1) Every step makes progress, so paging always terminates.
 // (S2) Ids and labels are stored in the definitions, on disk. To build a missing Bloom filter, a part of the table is read in full.
 
-import { specOf, type Definition } from "../../../jobs/definition.ts";
+import { settingsOf, type Definition } from "../../../jobs/definition.ts";
 import { BLOCK_JOBS, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { PART_ROWS, partOf, type TableParts } from "../../../jobs/tables/tableparts.ts";
@@ -233,7 +233,7 @@ function partEnd(job: number, end: number): number {
 function matchesDefinition(definition: Definition, texts: SearchedTexts | undefined, { prefix, filter, text }: Criteria): boolean {
   if (text !== undefined && !containsText(texts ?? storedTexts(definition), text.search, filter)) return false;
   if (!definition.jobId.startsWith(prefix)) return false;
-  return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(specOf(definition), filter));
+  return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(settingsOf(definition), filter));
 }
 
 /** Traits are a job's labels and owner, which are only stored in its definition. */
@@ -241,7 +241,7 @@ export function asksForTraits({ label, owner }: JobFilter): boolean {
   return label !== undefined || owner !== undefined;
 }
 
-export function hasTraits({ labels, owner }: JobView["spec"], { label, owner: criteria }: JobFilter): boolean {
+export function hasTraits({ labels, owner }: Omit<JobView["spec"], "payload">, { label, owner: criteria }: JobFilter): boolean {
   if (criteria !== undefined && owner !== criteria) return false;
   return label === undefined || (Object.hasOwn(labels, label.key) && (label.value === undefined || labels[label.key] === label.value));
 }
