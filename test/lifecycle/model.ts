@@ -192,7 +192,10 @@ export function isInBreak(model: Model): boolean {
 
 function becomeDue(model: Model, job: Job): void {
   job.nextMs = runsOnce(model) ? Infinity : job.nextMs + settings.delayMs;
-  const isDropped = hasSchedule(model) && (job.isPaused || (!isInBreak(model) && ownRuns(model).length > 0));
+  // No time is skipped because of a replaced attempt (H28c). The manual doesn't say when it is for a run that waits behind one.
+  const overlaps = ownRuns(model).some((run) => run.lastBecause !== "replaced");
+  model.isUndecided ||= hasSchedule(model) && overlaps && ownRuns(model).some((run) => run.lastBecause === "replaced");
+  const isDropped = hasSchedule(model) && (job.isPaused || (!isInBreak(model) && overlaps));
   if (!isDropped) job.isDue = true;
 }
 

@@ -320,7 +320,9 @@ export const moves = {
       model.hasWorker = false;
       for (const run of model.runs.filter(isExecuting)) {
         run.losses++;
-        if (model.isAtMostOnce) failAttempt(model, run, "unknown");
+        // Losing a replaced run starts the job's count, but isn't a failure (H28l).
+        if (run.lastBecause === "replaced" && !run.wasDeleted && !run.isStopping) (model.job as Job).failuresInRow ??= 0;
+        if (model.isAtMostOnce && run.lastBecause !== "replaced") failAttempt(model, run, "unknown");
         else suspend(model, run, run.losses > 1 ? "retrying" : "queued");
       }
       passTo(model, model.nowMs + LOSS_MS);

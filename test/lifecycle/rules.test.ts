@@ -23,6 +23,7 @@ const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
   ["a run that is stopped after its timeout is cancelled", "one-off", "wait", "ignore the timeout", "stop the run", "throw"],
   ["a cancelled run leaves the dead letter", "recurring", "trigger", "throw", "wait", "wait", "throw", "trigger", "stop the run"],
   ["a replaced run leaves the dead letter", "one-off", "wait", "throw", "wait", "throw", "set", "set", "trigger", "throw"],
+  ["a schedule waits for a replaced attempt", "recurring", "wait", "cancel", "set", "wait", "succeed"],
   ["a cancelled extra run doesn't free the key", "one-off", "wait", "trigger", "succeed", "stop the run", "enqueue again"],
   ["a summary whose run was stopped wasn't deleted", "summary", "wait", "stop the run"],
   ["an erased job keeps its id, and can be set", "one-off", "erase", "wait", "succeed", "erase", "enqueue again", "set", "succeed"],
@@ -32,6 +33,16 @@ const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
 ];
 
 for (const [name, kind, ...sequence] of cases) test(name, () => assertAgreement({ kind, isAtMostOnce: false }, sequence));
+
+test("once a replaced run is lost, the failures of all runs count", async () => {
+  const loss: MoveName[] = ["wait", "set", "trigger", "lose the worker", "start the worker"];
+  await assertAgreement({ kind: "one-off", isAtMostOnce: false }, [...loss, "wait", "wake", "set", "throw"]);
+});
+
+test("the loss of a replaced run isn't a failure, even if it runs at most once", async () => {
+  const failures: MoveName[] = ["wait", "set", "throw", "set", "throw"];
+  await assertAgreement({ kind: "one-off", isAtMostOnce: true }, [...failures, "set", "lose the worker", "start the worker"]);
+});
 
 /** What a move does, in the words of the manual's table. */
 function effectOf(before: Model, name: MoveName): string {
