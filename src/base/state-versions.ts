@@ -119,6 +119,8 @@ export const introducedIn = {
   ratesByValue: 6,
   /** A replaced run leaves its job's dead letter alone even if the next run is already queued. */
   queuedSuccessors: 6,
+  /** The redrive of an extra run is an extra run too. */
+  extraRedrives: 6,
   /** The overlap policy applies to the times that pass while an earlier one waits for a limit. */
   skipsWhileWaiting: 6,
   /** `large_values`, and workers that declare support for it. */

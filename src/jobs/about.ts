@@ -14,6 +14,8 @@ export type About = {
   readonly atMs: number;
   /** Sequence number of the execution that this one redrives. */
   readonly redriveOf?: number;
+  /** Set if it redrives an extra run. Added in state version 6. */
+  readonly isExtra?: true;
   /** The upstream runs, in the order that the job lists its dependencies. */
   readonly after?: readonly EndRef[];
   /**

@@ -44,6 +44,12 @@ test("the loss of a replaced run isn't a failure, even if it runs at most once",
   await assertAgreement({ kind: "one-off", isAtMostOnce: true }, [...failures, "set", "lose the worker", "start the worker"]);
 });
 
+test("the redrive of an extra run is extra too, so cancelling it neither frees the key nor removes a dead letter", async () => {
+  const subject = { kind: "one-off", isAtMostOnce: true } as const;
+  await assertAgreement(subject, ["wait", "trigger", "succeed", "throw", "redrive", "throw", "redrive", "stop the run", "enqueue again"]);
+  await assertAgreement(subject, ["trigger", "throw", "wait", "redrive", "throw", "stop the run"]);
+});
+
 /** What a move does, in the words of the manual's table. */
 function effectOf(before: Model, name: MoveName): string {
   const model = copyOf(before);

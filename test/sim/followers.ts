@@ -152,6 +152,9 @@ export class Followers {
     // Ignore the run if its job was deleted and another job now has the same id.
     if (isDeleted && !this.deleted.has(jobId)) return;
     if (how === "cancelled" && jobId !== ALERT && supports(this.state, "lifeCycleRules") && !this.endsWithRun(jobId, origin)) return;
+    // Cancelling an extra run's redrive leaves the dead letter of any other run alone.
+    const { isExtra, redriveOf } = (how === "cancelled" && extrasOf(this.state, sequence)) || {};
+    if (isExtra && this.newest.get(jobId)?.sequence !== redriveOf) return;
     if (sequence !== 0 || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
     // A skipped or missed run also consumes the upstream runs that made it due.
     else if (follower !== undefined) follower.usedUpTo = ordinal;

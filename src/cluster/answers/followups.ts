@@ -162,7 +162,7 @@ export class FollowUps {
 
   /** Shows nothing if the job has gone since the page was read. */
   private show({ jobId, row, place, isPaused }: Match): DeadLetterView[] {
-    const { sequence, ending, steps, fingerprint: _, parent: __, ...letter } = row;
+    const { sequence, ending, steps, fingerprint: _, parent: __, isExtra: ___, ...letter } = row;
     const spec = findSpec(this.state, jobId);
     if (spec === undefined) return [];
     const view: DeadLetterView = {

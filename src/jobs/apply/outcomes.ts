@@ -65,7 +65,13 @@ function countCompleted(state: State, job: number): void {
 function clearsDeadLetter(state: State, job: number): boolean {
   const { jobs, record, alerts } = state;
   if (record.ending === COMPLETED || !supports(state, "lifeCycleRules") || alerts.rows.has(job)) return true;
-  return jobs.has(job, jobFlags.oneShot) && record.origin !== TRIGGER;
+  return jobs.has(job, jobFlags.oneShot) && !isTriggered(state, record.origin, record.sequence);
+}
+
+/** Whether the run is a trigger's, or redrives one. */
+function isTriggered(state: State, origin: number, sequence: number): boolean {
+  const about = origin === REDRIVE ? state.cold.get(coldKeys.about(sequence)) : undefined;
+  return origin === TRIGGER || (about !== undefined && decodeAbout(about).isExtra === true);
 }
 
 /** Whether this is an extra run of a one-off job that already has an outcome. Cancelling it must not change that outcome (H18i). */
@@ -73,7 +79,7 @@ export function isExtraRun(state: State, slot: number): boolean {
   const { jobs, live } = state;
   const job = live.job[slot] as number;
   const hasOutcome = jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] === 0 && jobs.history(job) !== 0;
-  return hasOutcome && live.originOf(slot) === TRIGGER && supports(state, "lifeCycleRules");
+  return hasOutcome && isTriggered(state, live.originOf(slot), live.sequence[slot] as number) && supports(state, "lifeCycleRules");
 }
 
 /** Called when a due time is recorded as missed, skipped or unknown. */
@@ -106,7 +112,9 @@ function recordDeadLetter(state: State, job: number, definition: Definition, was
   const slot = supports(state, "steps") ? state.live.find(sequence) : 0;
   const ranWith = slot === 0 ? undefined : findDefinition(state, job, state.live.version[slot] as number);
   const fingerprint = ranWith && { fingerprint: fingerprintOf(specOf(ranWith), letter) };
-  putDeadLetter(state, jobId, { ...letter, ...fingerprint, ...placeFields(state, definition) }, before === undefined);
+  const isExtra = supports(state, "extraRedrives") && isTriggered(state, record.origin, sequence);
+  const extra = isExtra && { isExtra };
+  putDeadLetter(state, jobId, { ...letter, ...fingerprint, ...extra, ...placeFields(state, definition) }, before === undefined);
   jobs.mark(job, jobFlags.dead, true);
 }
 

@@ -32,6 +32,8 @@ export type DeadLetterRow = {
   readonly inputs?: Readonly<Record<string, string>>;
   /** Set if the dead letter holds its run's step log. `failed` names a step, and `hasHook` is about onFailure. */
   readonly steps?: { readonly count: number; readonly failed?: string | undefined; readonly isWorkflow?: true; readonly hasHook?: boolean };
+  /** Set for a triggered run, or a redrive of that. Added in state version 6. */
+  readonly isExtra?: true;
   /** Set if a workflow has called the job. */
   readonly parent?: ParentLink | undefined;
   /**
