@@ -7,6 +7,7 @@ import { benchApply } from "./apply.ts";
 import { benchChains } from "./chains.ts";
 import { benchCustomers } from "./customers.ts";
 import { benchDashboard } from "./dashboard.ts";
+import { benchDay, benchHundred } from "./day.ts";
 import type { BenchOptions, Figure, Scale } from "./figure.ts";
 import { benchEnded } from "./ended.ts";
 import { benchEdge } from "./edge.ts";
@@ -38,6 +39,8 @@ export type BenchRun = Omit<Bench, "nodes"> & { readonly nodes?: 1 | 3 };
 
 export const benches: readonly Bench[] = [
   { name: "scale", about: "ten million schedules", nodes: [1, 3], run: benchScale },
+  { name: "day", about: "1,157 jobs a second that each fail twice, for ten minutes", run: benchDay },
+  { name: "hundred", about: "the rate of such jobs on a hundred workers", run: benchHundred },
   { name: "sustained", about: "50,000 runs a second for ten minutes", run: benchSustained },
   { name: "peak", about: "100,000 runs a second for a minute", run: benchPeak },
   { name: "quiet", about: "lateness at 1,000 runs a second", run: benchQuiet },

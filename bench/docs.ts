@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { benches, runsOf } from "./benches.ts";
 import { type Figure, shown, verdict } from "./figure.ts";
 import { factsMarkdown, tableMarkdown } from "./peers/table.ts";
-import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, readComparison, readRecord } from "./record.ts";
+import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, RECORDS, readComparison, readRecord } from "./record.ts";
 import type { BenchRecord, ComparisonRecord } from "./record.ts";
 import { withFigures } from "./summary.ts";
 
@@ -35,6 +35,7 @@ export function rendered(records: Records = readRecord, comparison = readCompari
   return filled(readFileSync(join(here, "results.md"), "utf8"), records)
     .replace("{{fleet}}", () => comparisonOf(readComparison(FLEET)))
     .replace("{{polling fleet}}", () => comparisonOf(readComparison(POLLING_FLEET)))
+    .replace("{{records}}", () => comparisonOf(readComparison(RECORDS)))
     .replace("{{application}}", () => comparisonOf(readComparison(APPLICATION)))
     .replace("{{comparison}}", () => comparisonOf(comparison));
 }

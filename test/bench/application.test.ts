@@ -2,11 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { compareCosts } from "../../bench/builds/costs.ts";
+import { costRows } from "../../bench/builds/rows.ts";
 import { nextPayload } from "../../bench/peers/application/driver.ts";
 import { fleetRow } from "../../bench/peers/application/fleet-rows.ts";
-import { applicationRows, inTurns, smokeApplication } from "../../bench/peers/application/rows.ts";
+import { ApplicationComparison, applicationRows, inTurns, smokeApplication } from "../../bench/peers/application/rows.ts";
 import { delaysOf, RunningApplication } from "../../bench/peers/application/running.ts";
-import { pawlSides } from "../../bench/peers/application/sides.ts";
+import { pawlSides, THIS_BUILD } from "../../bench/peers/application/sides.ts";
 
 for (const key of ["pawl1", "floor"])
   test(`every row has figures for ${key}`, async (t) => {
@@ -34,6 +36,18 @@ test("the fleet's row counts Pawl's calls", async (t) => {
   const figures = await inTurns([application], fleetRow, smokeApplication);
   assert.equal(figures.length, 10);
   for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
+});
+
+test("a row with records has figures", async () => {
+  const figures = await new ApplicationComparison().run(pawlSides().slice(0, 1), "1kb", smokeApplication);
+  assert.equal(figures.length, 3);
+  for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
+});
+
+test("two builds are measured at once", { skip: process.platform !== "linux" && "not tried: needs Linux" }, async () => {
+  const rounds = await compareCosts({ ...costRows["retries"], jobs: 20 }, { builds: [THIS_BUILD, THIS_BUILD], nodes: 1, rounds: 1 });
+  assert.equal(rounds.flat().length, 2);
+  for (const each of rounds.flat()) assert.ok(each["servers, µs a job"] > each["busiest thread, µs a job"], JSON.stringify(each));
 });
 
 test("a round fails if a job was not handled, even if the count is right", () => {

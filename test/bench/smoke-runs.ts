@@ -2,8 +2,8 @@
 
 import { benches, runsOf, type BenchRun } from "../../bench/benches.ts";
 
-/** These measure as "sustained" does, with other numbers. */
-const alike: ReadonlySet<string> = new Set(["peak", "quiet"]);
+/** These measure as "sustained" or "day" does, with other numbers. */
+const alike: ReadonlySet<string> = new Set(["peak", "quiet", "hundred"]);
 
 /** Three nodes are enough once, with submits. */
 export const runs: readonly BenchRun[] = benches

@@ -33,6 +33,9 @@ export type OrderQueue = {
   join(slots: number, run: OrderHandler): Promise<unknown>;
 };
 
+/** `mostUnfinished` is the peak since the previous reading. */
+export type OrderProgress = { readonly atMs: number; readonly succeeded: number; readonly mostUnfinished: number };
+
 type OpenOrder = { readonly order: CustomerOrder; readonly failures: number; attempts: number };
 
 function below(bound: number): number {
@@ -62,6 +65,8 @@ function isSameLine(a: OrderLine, b: OrderLine | undefined): boolean {
 export class OrderLoad {
   private readonly queue: OrderQueue;
   private readonly open = new Map<string, OpenOrder>();
+  private succeeded = 0;
+  private mostUnfinished = 0;
   private fault: unknown;
   private wake: (() => void) | undefined;
 
@@ -84,10 +89,17 @@ export class OrderLoad {
       await this.fewerThan(underWay);
       const order = randomOrder(records);
       this.open.set(order.key, { order, failures, attempts: 0 });
+      this.mostUnfinished = Math.max(this.mostUnfinished, this.open.size);
       this.queue.enqueue(order, failures > 0).catch((error: unknown) => this.fail(error));
     }
     await this.fewerThan(1);
     return count;
+  }
+
+  takeProgress(): OrderProgress {
+    const { succeeded, mostUnfinished } = this;
+    this.mostUnfinished = this.open.size;
+    return { atMs: performance.now(), succeeded, mostUnfinished };
   }
 
   private async fewerThan(count: number): Promise<void> {
@@ -107,6 +119,7 @@ export class OrderLoad {
     if (!isSame) return this.fail(new Error(`job ${key} got another payload`));
     if (attempt <= sent.failures) throw new Error("the warehouse is busy");
     this.open.delete(key);
+    this.succeeded++;
     this.wake?.();
     return { shipped: lines.length };
   }

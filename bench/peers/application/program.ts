@@ -12,7 +12,7 @@ import {
   type Producer,
   type SchedulerAccess,
 } from "./driver.ts";
-import { OrderLoad, type OrderSending, type OrderWorkers } from "./orders.ts";
+import { OrderLoad, type OrderProgress, type OrderSending, type OrderWorkers } from "./orders.ts";
 import { pawlDriver, sendPlainHttp } from "./pawl-driver.ts";
 
 const BULK_JOBS = 2_000;
@@ -104,6 +104,7 @@ const commands = {
     await orders.join(workers);
   },
   order: (sending: OrderSending): Promise<number> => orders.send(sending),
+  orderProgress: (): OrderProgress => orders.takeProgress(),
   load: (count: number): Promise<void> =>
     inBatches(count, BULK_JOBS, BULK_PARALLEL, (from, to) => producer.enqueueMany(range(from, to, next))),
   takeSent: (): number[] => sent.splice(0),
@@ -126,7 +127,7 @@ const commands = {
   },
 };
 
-process.on("message", async ([name, argument]: [keyof ProgramCommands, never]) => process.send?.([await commands[name](argument)]));
+process.on("message", async ([name, argument]: [keyof ProgramCommands, never]) => process.send?.([await commands[name](argument), name]));
 process.on("disconnect", () => process.exit());
 process.on("SIGINT", () => undefined);
-process.send?.([]);
+process.send?.([undefined, "loaded"]);

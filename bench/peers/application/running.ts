@@ -6,7 +6,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { memoryOf, ranOf, ranWithChildrenOf } from "../../cpu.ts";
 import type { CallCounts } from "./calls.ts";
 import { machineMs, type SchedulerAccess } from "./driver.ts";
-import type { OrderSending, OrderWorkers } from "./orders.ts";
+import type { OrderProgress, OrderSending, OrderWorkers } from "./orders.ts";
 import type { Arrivals, Calling, Fleet, ProgramCommands } from "./program.ts";
 import type { ApplicationSide, Purpose, RunningScheduler } from "./sides.ts";
 
@@ -35,6 +35,8 @@ class Program {
   private readonly exited: Promise<unknown>;
   private readonly loaded: Promise<unknown>;
   private readonly name: string;
+  /** By command, so that different commands can overlap. */
+  private readonly awaited = new Map<string, (reply: unknown) => void>();
 
   constructor(name: string, access: SchedulerAccess) {
     // Don't pass on PAWL_* environment variables, because they are meant for the user's own cluster.
@@ -42,7 +44,8 @@ class Program {
     this.name = name;
     this.child = fork(join(import.meta.dirname, "program.ts"), [JSON.stringify(access), name], { env, serialization: "advanced" });
     this.exited = new Promise((resolve) => this.child.once("exit", () => resolve(undefined)));
-    this.loaded = this.reply();
+    this.child.on("message", (reply: [unknown, string]) => this.awaited.get(reply[1])?.(reply));
+    this.loaded = this.reply("loaded");
   }
 
   async ask<Name extends keyof ProgramCommands>(
@@ -51,7 +54,7 @@ class Program {
   ): Promise<Awaited<ReturnType<ProgramCommands[Name]>>> {
     await this.loaded;
     if (this.child.connected) this.child.send([command, ...args]);
-    const reply = (await this.reply()) as [Awaited<ReturnType<ProgramCommands[Name]>>] | undefined;
+    const reply = (await this.reply(command)) as [Awaited<ReturnType<ProgramCommands[Name]>>] | undefined;
     if (reply === undefined) throw new Error(`the ${this.name} ended during "${command}"`);
     return reply[0];
   }
@@ -69,8 +72,8 @@ class Program {
     await this.exited;
   }
 
-  private reply(): Promise<unknown> {
-    return Promise.race([this.exited, new Promise((resolve) => this.child.once("message", resolve))]);
+  private reply(command: string): Promise<unknown> {
+    return Promise.race([this.exited, new Promise((resolve) => this.awaited.set(command, resolve))]);
   }
 }
 
@@ -134,6 +137,10 @@ export class RunningApplication {
     const us = (seconds: number): number => (1e6 * seconds) / count;
     const perJobUs = { servers: us(this.serverSeconds - serverSeconds), programs: us(this.programSeconds - programSeconds) };
     return { enqueuedPerSecond: rate, handledPerSecond: rate, delaysMs: [], perJobUs };
+  }
+
+  orderProgress(): Promise<OrderProgress> {
+    return this.producer.ask("orderProgress");
   }
 
   get programSeconds(): number {

@@ -14,7 +14,7 @@ import { type CallCounts, callsOf, countingEnv } from "./calls.ts";
 import type { PawlAccess, SchedulerAccess } from "./driver.ts";
 import { orderLoads } from "./order-rows.ts";
 
-const THIS_BUILD = join(import.meta.dirname, "..", "..", "..");
+export const THIS_BUILD = join(import.meta.dirname, "..", "..", "..");
 /**
  * Pawl doesn't prefetch, so this is the most jobs that its worker holds at once. For comparison, graphile-worker holds 524 jobs in this
  * benchmark, and pg-boss holds 2,000.
