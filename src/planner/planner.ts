@@ -25,6 +25,7 @@ import type { State } from "../jobs/state.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
+import { sparseColumn } from "../jobs/tables/sparse.ts";
 import { limits } from "../limits.ts";
 import { Claims } from "./claims.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -115,7 +116,7 @@ export class Planner {
     this.claims = new Claims(state, heads, this.pools, this.reserved);
     const items = { due, mayOverrun, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
     this.deadlines = new Deadlines(state, items, electedAtMs, random);
-    this.inFlight = new Uint8Array(state.memory.items);
+    this.inFlight = sparseColumn<Uint8Array>(Uint8Array, state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
     this.intake = new Intake(due, (item) => (this.isProposed(item) ? this.order.readAgain(item) : lines.enter(item)));
   }

@@ -3,6 +3,7 @@
 
 import { mix32 } from "../base/checksum.ts";
 import { NumberIndex } from "../jobs/tables/numberindex.ts";
+import { sparseColumn } from "../jobs/tables/sparse.ts";
 
 const PLACES_KEPT_MAX = 262_144;
 
@@ -20,13 +21,13 @@ export class Places {
   private asked = 0;
   private count = 0;
 
-  /** Allocates the arrays at full size, which is cheap because the OS only commits the pages that are touched. */
+  /** Ordinary arrays of this size would cost a new leader a full garbage collection (docs/decisions/0169). */
   constructor(items: number) {
-    this.item = new Uint32Array(items + 1);
-    this.line = new Uint32Array(items + 1);
-    this.after = new Uint32Array(items + 1);
-    this.before = new Uint32Array(items + 1);
-    this.hash = new Uint32Array(items + 1);
+    this.item = sparseColumn<Uint32Array>(Uint32Array, items + 1);
+    this.line = sparseColumn<Uint32Array>(Uint32Array, items + 1);
+    this.after = sparseColumn<Uint32Array>(Uint32Array, items + 1);
+    this.before = sparseColumn<Uint32Array>(Uint32Array, items + 1);
+    this.hash = sparseColumn<Uint32Array>(Uint32Array, items + 1);
     this.index = new NumberIndex(this.hash);
   }
 

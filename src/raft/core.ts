@@ -55,6 +55,8 @@ export class Core {
   /** Who was heard leading in this term. Unlike `leader` it outlasts a broken link, but not the evidence that it has exited. */
   heardFrom: NodeId | undefined;
   haste: Haste | undefined;
+  /** The last pre-vote that was refused for the leader's sake, unless the leader was heard since. */
+  refusedPreVote: { readonly from: NodeId; readonly message: Extract<Message, { kind: "pre_vote" }> } | undefined;
 
   /** A leader's view of the others; the two hold the same objects. */
   readonly progress = new Map<NodeId, Progress>();
@@ -142,6 +144,7 @@ export class Core {
     if (isHeartbeat) this.quiet.beat(this.log.lastIndex);
     this.patienceMs = isHeartbeat ? this.quiet.patienceMs(this.options) : 0;
     this.leaderHeardAtMs = this.nowMs;
+    this.refusedPreVote = undefined;
     this.heardFrom = this.leader;
     this.haste = undefined;
     this.armElection();

@@ -34,6 +34,8 @@ export function onLeaderExit(core: Core, leader: NodeId): void {
   const ahead = others.filter((id) => id < core.id).length;
   const { heartbeatMs } = core.options;
   core.haste = { nextMs: core.nowMs + ahead * heartbeatMs, periodMs: (others.length + 1) * heartbeatMs };
+  // Another voter may have had its evidence a moment sooner. Answering it again is as safe as a request that the network repeats.
+  if (core.refusedPreVote !== undefined) onPreVote(core, core.refusedPreVote.from, core.refusedPreVote.message);
 }
 
 /** Asks when it is this voter's turn (E5). The timer runs on, so an early attempt that fails delays nothing. */
@@ -97,6 +99,7 @@ export function onPreVote(core: Core, from: NodeId, message: PreVote): void {
   const granted = message.term > core.term && !core.sticksToLeader(from) && upToDate && !core.isBlank;
   core.send(from, { kind: "pre_vote_reply", term: granted ? message.term : core.term, granted, round: message.round });
   if (granted) giveWay(core, from);
+  else if (core.sticksToLeader(from)) core.refusedPreVote = { from, message };
 }
 
 /** Any term. */

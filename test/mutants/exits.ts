@@ -66,6 +66,12 @@ export const exits: readonly Mutant[] = [
   mutant("H24f", "a voter asks early only once", plays, {
     file: elections, find: "core.nextDue(haste.nextMs, haste.periodMs)", put: "Number.POSITIVE_INFINITY",
   }),
+  mutant("H24f", "a voter forgets that it was asked too soon", plays, {
+    file: elections, find: "core.refusedPreVote = { from, message };", put: "core.refusedPreVote = undefined;",
+  }),
+  mutant("H24f", "a voter gives way to a request from before its leader's last word", plays, {
+    file: core, find: "    this.refusedPreVote = undefined;\n", put: "",
+  }),
   mutant("H24f", "early attempts put the election timer off", plays, {
     file: elections, find: "  if (core.haste !== undefined) core.electionDeadlineMs = electionDeadlineMs;\n", put: "",
   }),
