@@ -33,7 +33,10 @@ export function benchHundred(scale: Scale, options: BenchOptions): Promise<Figur
 async function hold(scale: Scale, workers: OrderWorkers, { rate, minutes = 3, build = THIS_BUILD }: BenchOptions): Promise<Figure[]> {
   const [nodes, forMs] = scale === "full" ? ([3, 60_000 * minutes] as const) : ([1, 500] as const);
   const sending: OrderSending = { ...orderLoads.retries, ...(rate !== undefined && { perSecond: rate, underWay: BACKLOG_MAX }) };
-  const application = await RunningApplication.start(pawlSide("pawl", nodes, { api: "library", build: resolve(build), concurrency: 1 }), "orders");
+  const application = await RunningApplication.start(
+    pawlSide("pawl", nodes, { api: "library", build: resolve(build), concurrency: 1 }),
+    "orders",
+  );
   try {
     await application.connectOrders(workers);
     const [spans, { perJobUs }] = await Promise.all([watchSpans(application, forMs / SPANS), application.order({ ...sending, forMs })]);
