@@ -39,11 +39,11 @@ export type BenchRun = Omit<Bench, "nodes"> & { readonly nodes?: 1 | 3 };
 
 export const benches: readonly Bench[] = [
   { name: "scale", about: "ten million schedules", nodes: [1, 3], run: benchScale },
-  { name: "day", about: "1,157 jobs a second that each fail twice, for ten minutes", run: benchDay },
-  { name: "hundred", about: "the rate of such jobs on a hundred workers", run: benchHundred },
   { name: "sustained", about: "50,000 runs a second for ten minutes", run: benchSustained },
   { name: "peak", about: "100,000 runs a second for a minute", run: benchPeak },
   { name: "quiet", about: "lateness at 1,000 runs a second", run: benchQuiet },
+  { name: "day", about: "1,157 jobs a second that each fail twice, for ten minutes", run: benchDay },
+  { name: "hundred", about: "the rate of such jobs on a hundred workers", run: benchHundred },
   { name: "burst", about: "a million jobs due in one second", run: benchBurst },
   { name: "reminders", about: "bursts with payloads, handlers and http requests", run: benchReminders },
   { name: "waiting", about: "a million due jobs that no node can take", run: benchWaiting },

@@ -24,7 +24,8 @@ for (const name of only) known("--only", name, names);
 if (values.nodes !== undefined) known("--nodes", values.nodes, ["1", "3"]);
 const options = { jobs: numberOf("jobs"), rate: numberOf("rate"), minutes: numberOf("minutes"), part: values.part };
 const { build } = values;
-if (build !== undefined && !/^(aged|burst|day|hundred|workers)$/.test(only.join())) refuse("--build needs one of aged, burst, day, hundred and workers");
+const takeBuild = ["aged", "burst", "day", "hundred", "workers"];
+if (build !== undefined && !takeBuild.includes(only.join())) refuse(`--build needs one of ${takeBuild.join(", ")}`);
 const scale = values.smoke ? "smoke" : "full";
 
 function show(each: Figure, width: number): string {

@@ -18,6 +18,7 @@ import { ResultCursor, ResultWriter, resultOutcome, withoutText } from "../jobs/
 import { retryBeyondLast } from "../jobs/alertretry.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
+import { sparseColumn } from "../jobs/tables/sparse.ts";
 import { orphansOf } from "../jobs/views/pods.ts";
 import { splitWarned } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
@@ -125,7 +126,7 @@ export class LeaderDesk {
     this.term = term;
     this.firstIndex = state.appliedIndex;
     this.tokenAtStart = state.tokenCounter;
-    this.taken = new Float64Array(state.live.token.length);
+    this.taken = sparseColumn<Float64Array>(Float64Array, state.live.token.length);
     this.lastTickMs = nowMs;
     for (const node of state.nodes.rows) {
       if (node.session === 0) continue;

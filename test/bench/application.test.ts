@@ -44,7 +44,7 @@ test("a row with records has figures", async () => {
   for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
 });
 
-test("two builds are measured at once", { skip: process.platform !== "linux" && "not tried: needs Linux" }, async () => {
+test("two builds are measured at once", async () => {
   const rounds = await compareCosts({ ...costRows["retries"], jobs: 20 }, { builds: [THIS_BUILD, THIS_BUILD], nodes: 1, rounds: 1 });
   assert.equal(rounds.flat().length, 2);
   for (const each of rounds.flat()) assert.ok(each["servers, µs a job"] > each["busiest thread, µs a job"], JSON.stringify(each));
