@@ -122,7 +122,7 @@ async function largestHook(rig: Rig): Promise<void> {
 
 test("large values on a cluster", async (t) => {
   if (!requires(t, installed(python))) return;
-  const cluster = await layOut(t, ["a", "b", "c"]);
+  const cluster = await layOut(t, ["a", "b", "c"], "[storage]\nlog_keep_mib = 1");
   for (const node of cluster.nodes) node.start();
   await Promise.all(cluster.nodes.map((node) => node.ready()));
   const servers = cluster.nodes.map(({ api }) => api);
