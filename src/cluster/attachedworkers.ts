@@ -284,7 +284,10 @@ export class AttachedWorkers {
   }
 
   settled(sequence: number, token: number): void {
-    if (this.ending.size > 0) this.ending.get(token)?.session.settled(sequence, token);
+    const one = this.ending.size > 0 ? this.ending.get(token) : undefined;
+    one?.session.settled(sequence, token);
+    // A large result may have waited for this one, and leaves once the entry is applied.
+    if (one?.session.hasUnsent) this.withStarts.add(one);
   }
 
   sessionOpened(node: string, incarnation: number, session: number): void {

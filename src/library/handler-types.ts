@@ -40,6 +40,7 @@ export type JobOptions<Payload, Result, Item extends JobDefinition = JobDefiniti
   JobHooks<Payload> & {
     /**
      * Does the work. Throw to fail the attempt, or return a result of up to 4 KiB as JSON. It can run more than once for the same job.
+     * With `largeValues`, the result can have 256 KiB.
      * Leave it out if another program runs this job, or to add it with `implement`.
      */
     readonly run?: (payload: Payload, ctx: JobContext<Item, AttemptFacts>) => Result;

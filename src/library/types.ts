@@ -73,6 +73,7 @@ export type JobSettings = {
 export type DefineOptions<Payload, Result, Item extends JobDefinition = JobDefinition> = JobSettings & {
   /**
    * Does the work. Throw to fail the attempt, or return a result of up to 4 KiB as JSON. It can run more than once for the same job.
+   * With `largeValues`, the result can have 256 KiB.
    * Leave it out if another program runs this job.
    */
   readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;

@@ -121,6 +121,10 @@ export class WorkerSession {
     return this.running.count;
   }
 
+  get hasUnsent(): boolean {
+    return this.fresh.length > 0;
+  }
+
   get isLeaving(): boolean {
     return this.leaving;
   }
