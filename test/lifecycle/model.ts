@@ -196,6 +196,8 @@ function becomeDue(model: Model, job: Job): void {
   const overlaps = ownRuns(model).some((run) => run.lastBecause !== "replaced");
   model.isUndecided ||= hasSchedule(model) && overlaps && ownRuns(model).some((run) => run.lastBecause === "replaced");
   const isDropped = hasSchedule(model) && (job.isPaused || (!isInBreak(model) && overlaps));
+  // The upstream job catches up after the pause. Its end gets a run of its own only if the one that is due has started by then.
+  model.isUndecided ||= model.kind === "chained" && model.isClusterPaused && job.isDue;
   if (!isDropped) job.isDue = true;
 }
 

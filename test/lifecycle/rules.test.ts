@@ -50,6 +50,11 @@ test("the redrive of an extra run is extra too, so cancelling it neither frees t
   await assertAgreement(subject, ["trigger", "throw", "wait", "redrive", "throw", "stop the run"]);
 });
 
+test("a job that was due before a pause may run again when its upstream job catches up", async () => {
+  const sequence: MoveName[] = ["trigger", "wait", "pause the cluster", "stop the run", "wait", "resume the cluster"];
+  await assertAgreement({ kind: "chained", isAtMostOnce: false }, sequence);
+});
+
 /** What a move does, in the words of the manual's table. */
 function effectOf(before: Model, name: MoveName): string {
   const model = copyOf(before);
