@@ -58,6 +58,8 @@ export class Reference {
     const { jobsMax, jobs } = this.state;
     if (segments.some(({ number }) => this.state.segments.get(number) === undefined)) this.droppedAt = entry.index;
     demand(jobsMax >= before, "H2c", `the limit of jobs fell from ${before} to ${jobsMax}`);
+    // A hook may take a spare row (H37), whose number is in use from then on.
+    this.usesReserve ||= jobs.pool.end - 1 > jobsMax && this.state.hooks.has(jobs.pool.end - 1);
     demand(this.usesReserve || jobs.pool.end - 1 <= jobsMax, "H2c", `job number ${jobs.pool.end - 1} is beyond the limit of ${jobsMax}`);
     if (entry.index % COMPARE_EVERY === 0) this.digests[entry.index] = digest(this.state);
   }
