@@ -8,6 +8,7 @@ import type { SchemaVerdict, StandardSchema } from "../base/json-types.ts";
 import type { JobDefinition } from "./types.ts";
 
 const ISSUES_SHOWN = 5;
+const PLAIN_DEPTH_MAX = 16;
 const encoder = new TextEncoder();
 
 export function byteLength(text: string): number {
@@ -39,7 +40,7 @@ export async function checkedPayload(
   field: string,
 ): Promise<JsonText | undefined> {
   if (payload === null && input === undefined) throw invalid(field, "null would arrive as undefined; pass undefined, or an object");
-  if (payload !== undefined) checkJson(payload, field, input !== undefined, []);
+  if (payload !== undefined && !isPlainData(payload, PLAIN_DEPTH_MAX)) checkJson(payload, field, input !== undefined, []);
   const text = JSON.stringify(payload ?? null);
   const bytes = byteLength(text);
   if (bytes > limits.payloadMaxBytes) {
@@ -51,6 +52,21 @@ export async function checkedPayload(
     if (verdict.issues !== undefined) throw refusalOf(verdict, field);
   }
   return text === "null" ? undefined : new JsonText(text);
+}
+
+/** Accepts the usual payload several times faster than `checkJson`, which keeps track of paths and parents for its errors. */
+function isPlainData(value: unknown, levels: number): boolean {
+  if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+  if (value === null) return true;
+  const fields = value as Readonly<Record<string, unknown>>;
+  if (levels === 0 || "toJSON" in value || Symbol.toStringTag in value) return false;
+  if (Array.isArray(value)) {
+    for (const item of value) if (!isPlainData(item, levels - 1)) return false;
+    return true;
+  }
+  if (value.constructor !== Object || Symbol.iterator in value) return false;
+  for (const name in fields) if (!isPlainData(fields[name] ?? null, levels - 1)) return false;
+  return true;
 }
 
 /**
