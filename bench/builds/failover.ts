@@ -4,6 +4,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { ask } from "../asking.ts";
 import { BenchCluster, type BenchNode } from "../cluster.ts";
+import { ranOf } from "../cpu.ts";
 import type { BuildsPlan, RoundFigures } from "./costs.ts";
 
 const IDLE_MS = 1_500;
@@ -19,7 +20,7 @@ export async function compareFailovers({ builds, rounds }: Omit<BuildsPlan, "nod
     const results: RoundFigures[][] = [];
     while (results.length < rounds) {
       const round: RoundFigures[] = [];
-      for (const cluster of clusters) round.push({ "to the next write, ms": await failoverMs(cluster) });
+      for (const cluster of clusters) round.push(await failOver(cluster));
       results.push(round);
     }
     return results;
@@ -28,17 +29,19 @@ export async function compareFailovers({ builds, rounds }: Omit<BuildsPlan, "nod
   }
 }
 
-async function failoverMs(cluster: BenchCluster): Promise<number> {
-  const [leader, follower] = (await cluster.leaderFirst()) as [BenchNode, BenchNode];
+async function failOver(cluster: BenchCluster): Promise<RoundFigures> {
+  const [leader, follower, other] = (await cluster.leaderFirst()) as [BenchNode, BenchNode, BenchNode];
   await write(cluster, follower);
   // The random part keeps the kills out of step with the nodes' timers.
   await wait(IDLE_MS * (1 + Math.random() / 3));
+  const ranMs = (): number => 1_000 * (ranOf(follower.pid) + ranOf(other.pid));
+  const ranBeforeMs = ranMs();
   const fromMs = performance.now();
   await cluster.kill(leader);
   await write(cluster, follower);
-  const tookMs = performance.now() - fromMs;
+  const figures = { "to the next write, ms": performance.now() - fromMs, "survivors' processor, ms": ranMs() - ranBeforeMs };
   await cluster.startAgain(leader);
-  return tookMs;
+  return figures;
 }
 
 async function write(cluster: BenchCluster, node: BenchNode): Promise<unknown> {

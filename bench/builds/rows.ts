@@ -11,6 +11,9 @@ import type { RunningApplication } from "../peers/application/running.ts";
 import { scrape } from "../scrape.ts";
 
 const COMPLETED = 'pawl_executions_total{status="completed"}';
+const LOADERS_START_MS = 3_000;
+/** A node collects the garbage of its start once it is idle. */
+const SETTLING_MS = 15_000;
 const RECURRING_SECONDS = 5;
 
 export type Contender = { readonly application: RunningApplication; readonly cluster: BenchCluster; readonly leader: BenchNode };
@@ -43,7 +46,7 @@ const burst: CostRow = {
   about: "no-ops that are due in one second, archiving included",
   jobs: 100_000,
   async prepare(contenders, { jobs, before }) {
-    const atMs = dueAfterLoading("full", contenders.length * jobs);
+    const atMs = dueAfterLoading("full", contenders.length * jobs) + LOADERS_START_MS;
     await Promise.all(contenders.map(({ cluster }) => load(cluster, cluster.nodes, { kind: "burst", count: jobs, from: before, atMs })));
     if (Date.now() > atMs) throw new Error("the burst was due before it was loaded: this machine is too busy");
     await wait(Math.max(0, atMs - 100 - Date.now()));
@@ -82,6 +85,7 @@ export const costRows: Readonly<Record<string, CostRow>> = {
   idle: {
     about: "no work, so each second counts as a job",
     jobs: 10,
+    prepare: (_, { before }) => wait(before === 0 ? SETTLING_MS : 0),
     round: (_, { jobs }) => wait(1_000 * jobs, { count: jobs, perSecond: 1 }),
   },
 };

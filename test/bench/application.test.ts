@@ -9,6 +9,7 @@ import { fleetRow } from "../../bench/peers/application/fleet-rows.ts";
 import { ApplicationComparison, applicationRows, inTurns, smokeApplication } from "../../bench/peers/application/rows.ts";
 import { delaysOf, RunningApplication } from "../../bench/peers/application/running.ts";
 import { pawlSides, THIS_BUILD } from "../../bench/peers/application/sides.ts";
+import { linux, requires } from "../support/requires.ts";
 
 for (const key of ["pawl1", "floor"])
   test(`every row has figures for ${key}`, async (t) => {
@@ -38,13 +39,15 @@ test("the fleet's row counts Pawl's calls", async (t) => {
   for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
 });
 
-test("a row with records has figures", async () => {
+test("a row with records has figures", async (t) => {
+  if (!requires(t, linux)) return;
   const figures = await new ApplicationComparison().run(pawlSides().slice(0, 1), "1kb", smokeApplication);
   assert.equal(figures.length, 3);
   for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
 });
 
-test("two builds are measured at once", async () => {
+test("two builds are measured at once", async (t) => {
+  if (!requires(t, linux)) return;
   const rounds = await compareCosts({ ...costRows["retries"], jobs: 20 }, { builds: [THIS_BUILD, THIS_BUILD], nodes: 1, rounds: 1 });
   assert.equal(rounds.flat().length, 2);
   for (const each of rounds.flat()) assert.ok(each["servers, µs a job"] > each["busiest thread, µs a job"], JSON.stringify(each));

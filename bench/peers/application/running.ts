@@ -68,6 +68,7 @@ class Program {
   }
 
   async stop(): Promise<void> {
+    await this.loaded;
     if (this.child.connected) this.child.disconnect();
     await this.exited;
   }
