@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { ignoreErrors } from "../../src/base/fallbacks.ts";
 import { createNode, createWorker } from "../../src/index.ts";
 import { connect, defineJob, defineWorkflow, toHandlers, type PawlConnection } from "../../src/library/index.ts";
 import { limits } from "../../src/limits.ts";
@@ -60,13 +61,15 @@ async function throughFailover(t: TestContext, rig: Rig, language: string): Prom
 
 async function withOlderWorker({ client, pawl }: Rig): Promise<void> {
   const worker = new StepWorker(client, "scan");
+  const isOffered = async () => (await worker.call().catch(ignoreErrors("upgrade_pending")))?.features?.includes("large_values");
+  await until("the cluster offers large values", timeout, isOffered);
   const job = await pawl.enqueue(defineJob("scan", { largeValues }), undefined);
   const plain = await worker.start("plain", { keep_result: true });
   assert.equal(plain.job_id, "plain");
   await worker.end(plain, { result: "x".repeat(5_000) });
   await assert.rejects(pawl.result("plain"), /or 262144 with large_values/);
   await until("it says why", timeout, async () => (await client.jobs.why(job.id)).text.includes("supports large_values: scan doesn't"));
-  await worker.call({ features: ["steps", "large_values"] });
+  await until("it starts", timeout, async () => (await worker.call({ features: ["steps", "large_values"], wait: "1s" })).attempts[0]);
   await worker.end(await worker.next(), { result: FULL });
   assert.ok((await job.result({ timeout })) === FULL);
 }
