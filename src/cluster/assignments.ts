@@ -3,6 +3,7 @@
 
 import { supports } from "../base/state-versions.ts";
 import { executionId } from "../base/token.ts";
+import type { SpecSettings } from "../definition/spec.ts";
 import { settingsFrom } from "../definition/stored.ts";
 import type { HeldAttempt } from "../jobs/attach.ts";
 import type { Definition } from "../jobs/definition.ts";
@@ -33,6 +34,8 @@ type Assignment = {
   reportedAtMs: number;
   /** This is set for one-off jobs, because their results are cheaper to apply when they include the job id. */
   jobId: string | undefined;
+  /** Kept from the start, so that reports needn't read the definition again. */
+  settings: SpecSettings | undefined;
   /** Set once the attempt has timed out. It ends with its worker's report, or at `endAtMs`. */
   overrun?: { readonly error: string; readonly endAtMs: number };
 };
@@ -62,7 +65,7 @@ export class Assignments {
     const token = this.state.live.token[slot] as number;
     const never = Number.NEGATIVE_INFINITY;
     this.newest = Math.max(this.newest, token);
-    this.byToken.set(token, { slot, token, sinceMs: undefined, aliveAtMs: never, reportedAtMs: never, jobId: undefined });
+    this.byToken.set(token, { slot, token, sinceMs: undefined, aliveAtMs: never, reportedAtMs: never, jobId: undefined, settings: undefined });
   }
 
   prune(): void {
@@ -107,12 +110,17 @@ export class Assignments {
     if (assigned !== undefined) assigned.aliveAtMs = nowMs;
   }
 
+  private settingsOf(assigned: Assignment): SpecSettings | undefined {
+    const definition = assigned.settings ? undefined : pinned(this.state, assigned.slot);
+    return (assigned.settings ??= definition && settingsFrom(definition.specJson));
+  }
+
   describe(token: number): OwnAttempt[] {
-    const { slot } = this.byToken.get(token) ?? {};
-    const definition = slot === undefined ? undefined : pinned(this.state, slot);
-    if (slot === undefined || definition === undefined) return [];
+    const assigned = this.byToken.get(token);
+    const spec = assigned && this.settingsOf(assigned);
+    if (assigned === undefined || spec === undefined) return [];
+    const { slot } = assigned;
     const { live, idSpace } = this.state;
-    const spec = settingsFrom(definition.specJson);
     return [
       {
         token,
@@ -148,6 +156,7 @@ export class Assignments {
         continue;
       }
       assigned.sinceMs ??= clocks.nowMs;
+      assigned.settings = settingsFrom(definition.specJson);
       if (supports(state, "archiving") && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot))
         assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
