@@ -65,7 +65,15 @@ export class Assignments {
     const token = this.state.live.token[slot] as number;
     const never = Number.NEGATIVE_INFINITY;
     this.newest = Math.max(this.newest, token);
-    this.byToken.set(token, { slot, token, sinceMs: undefined, aliveAtMs: never, reportedAtMs: never, jobId: undefined, settings: undefined });
+    this.byToken.set(token, {
+      slot,
+      token,
+      sinceMs: undefined,
+      aliveAtMs: never,
+      reportedAtMs: never,
+      jobId: undefined,
+      settings: undefined,
+    });
   }
 
   prune(): void {

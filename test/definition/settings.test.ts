@@ -16,16 +16,14 @@ const plain = jobSpecOf(body, known, 0);
 
 const pieces = fc.constantFrom('"', "\\", "{", "}", "[", "]", ":", ",", "payload", "labels", "namespace", ',"payload":', "é", "\ud800");
 const text = fc.array(pieces, { maxLength: 3 }).map((parts) => parts.join(""));
-/** After `JSON.parse` has seen a key with a backslash, V8 can take another escaped key for that one. */
-const name = text.map((each) => each.replaceAll("\\", ""));
-const texts = fc.dictionary(name, text, { maxKeys: 3 });
+const texts = fc.dictionary(text, text, { maxKeys: 3 });
 const { value } = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },
     text,
     fc.constantFrom(null, true, 0, 12, -1.5e300),
     fc.array(tie("value"), { maxLength: 2 }),
-    fc.dictionary(name, tie("value"), { maxKeys: 3 }),
+    fc.dictionary(text, tie("value"), { maxKeys: 3 }),
   ),
 }));
 const schedule = fc.oneof(
