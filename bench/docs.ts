@@ -1,7 +1,7 @@
 // Owns: docs/benchmarks/results.md, which is made of the template bench/results.md and the figures that were kept in docs/benchmarks/.
 // docs/benchmarks/parts.md is made of bench/parts.md in the same way, and docs/benchmarks.md of bench/summary.md.
 //   node bin/run.mjs bench:docs
-// (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machine of the newest, {{benches}} the
+// (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machines used, {{benches}} the
 //      names of all, and {{comparison}} the table beside other schedulers.
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -75,12 +75,13 @@ function filled(text: string, records: Records): string {
 
 function machine(records: Records): string {
   const all = benches.flatMap(runsOf).flatMap(({ name }) => records(name) ?? []);
-  const [newest] = all.toSorted((a, b) => b.date.localeCompare(a.date));
-  if (newest === undefined) return "No figures are recorded.";
-  const { processor, cores, memoryGib, system, node } = newest.machine;
-  const others = all.filter((each) => JSON.stringify(each.machine) !== JSON.stringify(newest.machine)).map(({ bench }) => bench);
-  const elsewhere = others.length === 0 ? "" : ` These were measured on another machine: ${others.join(", ")}.`;
-  return `${processor}, ${cores} cores, ${memoryGib} GiB, ${system}, Node ${node}.${elsewhere}`;
+  const byMachine = Map.groupBy(all, ({ machine: on }) =>
+    `${on.processor}, ${on.cores} cores, ${on.memoryGib} GiB, ${on.system}, Node ${on.node}`);
+  const [usual, ...others] = [...byMachine].toSorted(([, a], [, b]) => b.length - a.length);
+  if (usual === undefined) return "No figures are recorded.";
+  const named = others.map(([text, own]) =>
+    ` These were measured on another machine (${text}): ${own.map(({ bench }) => bench).join(", ")}.`);
+  return `${usual[0]}.${named.join("")}`;
 }
 
 function figuresOf(name: string, record: BenchRecord | undefined): string {

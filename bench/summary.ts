@@ -3,14 +3,14 @@
 
 import assert from "node:assert/strict";
 import { shown } from "./figure.ts";
-import { APPLICATION, COMPARISON, readRecord } from "./record.ts";
+import { APPLICATION, COMPARISON, RECORDS, readRecord } from "./record.ts";
 
 const COLUMNS = ["pawl, one node", "pawl, three nodes", "bullmq", "graphile-worker", "pg-boss"];
 
 export function withFigures(template: string): string {
   return template.replaceAll(/\{\{(.+?)\}\}/g, (_, placeholder: string) => {
     const [record = "", figure = "", row] = placeholder.split("; ");
-    const rows = record === COMPARISON || record === APPLICATION ? COLUMNS : [row];
+    const rows = record === COMPARISON || record === APPLICATION ? COLUMNS : record === RECORDS ? COLUMNS.slice(0, 3) : [row];
     return rows.map((each) => formatFigure(record, figure, each)).join(" | ");
   });
 }
