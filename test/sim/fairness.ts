@@ -4,12 +4,13 @@
 import { mayRun, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { ShardClass } from "../../src/jobs/tables/classes.ts";
+import type { KeyId } from "../../src/jobs/tables/key-ids.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
 import { demand } from "./oracle.ts";
 import { keyNameOf } from "./places.ts";
 import { waitersIn } from "./turns.ts";
 
-type Wait = { readonly fromIndex: number; readonly ahead: Set<string>; classes: ShardClass[] };
+type Wait = { readonly key: KeyId | undefined; readonly fromIndex: number; readonly ahead: Set<string>; classes: ShardClass[] };
 
 export class Fairness {
   /** How many starts went ahead of a waiting key. */
@@ -40,7 +41,7 @@ export class Fairness {
       if (!shared.queue.isFair || fullKeys.has(state.keyOf(job))) continue;
       const name = this.nameOf(job);
       const { fromIndex = state.appliedIndex + this.entriesInFlight, ahead = new Set<string>() } = before.get(name) ?? {};
-      this.waits.set(name, { fromIndex, ahead, classes: [...(this.waits.get(name)?.classes ?? []), shared] });
+      this.waits.set(name, { key: state.keyOf(job), fromIndex, ahead, classes: [...(this.waits.get(name)?.classes ?? []), shared] });
     }
   }
 
@@ -51,7 +52,9 @@ export class Fairness {
     const node = state.nodes.withSession(state.live.session[slot] as number) as NodeRow;
     const name = this.nameOf(job);
     this.waits.delete(name);
-    for (const [other, { fromIndex, ahead, classes }] of this.waits) {
+    for (const [other, { key, fromIndex, ahead, classes }] of this.waits) {
+      // This start may have used up its key for the other priorities.
+      if (key !== undefined && key === state.keyOf(job) && classes.some((each) => isUsedUp(state, each, key))) this.waits.delete(other);
       const competes = classes.some((each) => each.queue.name === queue.name && each.lane === lane && mayRun(node, each.spec));
       if (!competes || state.appliedIndex <= fromIndex) continue;
       demand(!ahead.has(name), "I47", `${name} started twice while ${other} waited`);
@@ -64,4 +67,8 @@ export class Fairness {
     const { queue, lane } = this.state.classOf(job);
     return `${queue.name} ${lane} ${keyNameOf(this.state, job) ?? "no key"}`;
   }
+}
+
+function isUsedUp(state: State, shared: ShardClass, key: KeyId): boolean {
+  return sharedObstacle(state, shared, key, state.clockMs) === "key" || state.keys.opensAtMs(key, shared) > state.clockMs;
 }
