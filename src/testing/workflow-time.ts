@@ -11,6 +11,14 @@ type WithWait = (wait: ClockWait, work: () => Promise<void>) => Promise<void>;
 /** Long enough for a mock outside a step, and it takes no simulated time. */
 const IDLE_MS = 10;
 
+/** Waits in halves, because after a stall of the process one timer would fire before the handler's I/O got its turn. */
+function afterIdling(run: () => void): Timer {
+  let timer = realSystem.after(IDLE_MS / 2, () => {
+    timer = realSystem.after(IDLE_MS / 2, run);
+  });
+  return { cancel: () => timer.cancel() };
+}
+
 export function isWorkflowAttempt({ stepHost }: RunContext): boolean {
   return stepHost?.()?.atStart?.workflow !== undefined;
 }
@@ -34,7 +42,7 @@ export function onSimulatedClock(context: RunContext, wait: ClockWait, withWait:
     resume = undefined;
   };
   const simulation: WorkflowHost["simulation"] = {
-    idle: (run) => realSystem.after(IDLE_MS, run),
+    idle: afterIdling,
     after(delayMs, run) {
       const timers = [host.system, ...(delayMs < patienceMs ? [realSystem] : [])].map((system) => system.after(delayMs, run));
       if (timers[1] !== undefined) realTimers.add(timers[1]);
