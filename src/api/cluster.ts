@@ -22,6 +22,7 @@ import { connectionMetrics } from "./http/client-connections.ts";
 import { clusterHealthRoutes } from "./routes/health.ts";
 import { backupQuery, bodyRoutes, presentSpan } from "./routes/bodies.ts";
 import type { ForcedRemovals } from "./routes/forced-removal.ts";
+import { spaceRoutes } from "./routes/space.ts";
 
 const BACKUP_TYPE = "application/octet-stream";
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -69,7 +70,7 @@ export function clusterRoutes(
       handle: async ({ origin }) => changed(backend, { kind: "lower_clock" }, origin),
     }),
     growRoute(backend),
-    ...bodyRoutes(backend),
+    ...bodyRoutes(backend), ...spaceRoutes(backend),
     ...memberRoutes(backend, system, removals),
     route({
       method: "GET", path: `${PREFIX}/cluster/backup`, permission: "cluster:backup", reach: "cluster",

@@ -12,9 +12,15 @@ export type Reserve = { readonly minBytes: number; readonly minInodes: number };
 export const unlimitedSpace: FreeSpace = { bytes: Infinity, inodes: Infinity };
 
 export async function freeSpaceOf(path: string): Promise<FreeSpace> {
-  const { bavail, bsize, files, ffree } = await statfs(path);
+  return freeSpaceIn(await statfs(path));
+}
+
+type Statistics = Readonly<Record<"bavail" | "bsize" | "files" | "ffree", number>> & { readonly frsize?: number | undefined };
+
+/** Blocks are counted in `frsize`, which older versions of Node.js don't report. `bsize` is the best size for a write, and can be larger. */
+export function freeSpaceIn({ bavail, bsize, frsize, files, ffree }: Statistics): FreeSpace {
   // File systems without a fixed inode count, such as Btrfs, report 0.
-  return { bytes: bavail * bsize, inodes: files === 0 ? Infinity : ffree };
+  return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree };
 }
 
 /** Describes the shortage if free bytes or free inodes are below `share` of the reserve. Otherwise returns undefined. */

@@ -3,7 +3,10 @@
 /** Yields after each part, which takes a millisecond or so. */
 export type Parts = Generator<void, void>;
 
-export function allAtOnce(parts: Parts): void {
+/** Parts that write new files in place of old ones. Each file begins by yielding its expected size. `return()` removes an unfinished one. */
+export type Rewrite = Generator<number | void, void>;
+
+export function allAtOnce(parts: Rewrite): void {
   while (parts.next().done !== true);
 }
 

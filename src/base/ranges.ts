@@ -9,7 +9,14 @@ export function sizeOf(ranges: Ranges): number {
 }
 
 export function rangeAt(ranges: Ranges, number: number): Range | undefined {
-  return ranges.find(({ from, to }) => from <= number && number < to);
+  for (let low = 0, high = ranges.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    const range = ranges[middle] as Range;
+    if (number < range.from) high = middle;
+    else if (number < range.to) return range;
+    else low = middle + 1;
+  }
+  return undefined;
 }
 
 /** The arguments may be in any order, and may overlap. */

@@ -123,6 +123,8 @@ export const introducedIn = {
   extraRedrives: 6,
   /** The overlap policy applies to the times that pass while an earlier one waits for a limit. */
   skipsWhileWaiting: 6,
+  /** An operator can drop bodies early, and make retention catch up. Members say what their wipes wait for. */
+  freeingSpace: 6,
   /** `large_values`, and workers that declare support for it. */
   largeValues: 6,
 } as const;

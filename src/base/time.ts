@@ -141,3 +141,8 @@ export function formatDuration(ms: number): string {
   if (Number.isSafeInteger(ms) && ms >= 0) return wholeDuration(ms);
   return Duration.fromMillis(ms).shiftTo("weeks", "days", "hours", "minutes", "seconds", "milliseconds").toISO() ?? `PT${ms / 1000}S`;
 }
+
+/** Formats a day that is counted from 1970-01-01 UTC, like "2026-11-21". */
+export function formatDay(day: number): string {
+  return formatInstant(day * 86_400_000).slice(0, "2026-11-21".length);
+}

@@ -33,3 +33,8 @@ export function joinWithAnd(words: readonly string[]): string {
 export function formatCount(count: number): string {
   return count.toLocaleString("en");
 }
+
+export function formatBytes(bytes: number): string {
+  if (bytes >= 2 ** 30) return `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+  return bytes >= 2 ** 20 ? `${Math.round(bytes / 2 ** 20)} MiB` : `${Math.ceil(bytes / 2 ** 10)} KiB`;
+}

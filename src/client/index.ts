@@ -21,6 +21,8 @@ export type { SentSignal, Skip, SkipOptions, Skipped, TriggerOptions, UnskipOpti
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
 export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "../protocol/revisions.ts";
 export type { StaleAnswer, StaleReads } from "./stale-reads.ts";
+export { expireOverdue, freeSpace, spaceUse } from "./space.ts";
+export type { ExpiredDays, FreedSpace, SpaceUse } from "../protocol/space.ts";
 export type { ExecutionCounts, JobCounts, OperationPreview, Suggestions } from "./surveys.ts";
 export { TransportError } from "./transport.ts";
 export type { Transport, TransportRequest, TransportResponse } from "./transport.ts";

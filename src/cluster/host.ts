@@ -44,6 +44,7 @@ import type { Voter } from "./voter.ts";
 import { HealthExchange } from "./health/exchange.ts";
 import type { Caller } from "./answers/slices.ts";
 import { QueryCallers } from "./answers/callers.ts";
+import { spaceView } from "./bodies/drop-plan.ts";
 
 export type HostParts = Pick<AssembleOptions, "system" | "disk" | "transport"> & {
   readonly options: CoreOptions;
@@ -495,6 +496,7 @@ export class Host {
     const versionOf = (id: string): string | undefined => (id === options.node ? options.version : this.peers.identityOf(id)?.version);
     const isMember = (id: string): boolean => core.replica.raft.membership().membership.places.has(id);
     if (query.kind === "bodies" || query.kind === "erasures") return core.replica.bodies.answer(query.kind);
+    if (query.kind === "space") return { kind: "space", space: await spaceView(core, query.throughDay, caller) };
     if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf, isMember, caller);
     const [figures, health] = await Promise.all([figuresFor(query, core, this.waits), query.withHealth && this.health.report(core)]);
     const settings = this.health.settingsOf(query.settingsOf ?? "")?.given;

@@ -59,7 +59,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
 
 /** Handles every query except "cluster", adding data from the leader where needed. */
 export async function answerFor(
-  query: Exclude<Query, { readonly kind: "cluster" | "bodies" | "erasures" }>,
+  query: Exclude<Query, { readonly kind: "cluster" | "bodies" | "erasures" | "space" }>,
   core: Core,
   leader: Leader,
   versionOf: (id: string) => string | undefined,

@@ -2,19 +2,21 @@
 
 import type { ByteWriter } from "../base/bytes.ts";
 import type { Ranges } from "../base/ranges.ts";
+import type { Freeing } from "./space.ts";
 
 type Keyed = { readonly key: { readonly scope: string; readonly bodyHash: string } | undefined };
 
 export type BodyCommand =
   /** Drops these segments, if they have expired. */
   | { readonly kind: "dropBodies"; readonly segments: readonly number[] }
+  | ({ readonly kind: "freeSpace"; readonly freeing: Freeing } & Keyed)
   /** Gives these finished jobs of earlier state versions their places. */
   | { readonly kind: "moveBodies"; readonly jobIds: readonly string[] }
   /** Takes a job's previous revision back into the state, because its segment is about to expire. */
   | { readonly kind: "carryBody"; readonly jobId: string; readonly place: number; readonly definition: Uint8Array }
   | ({ readonly kind: "giveUpBodies"; readonly ranges: Ranges } & Keyed);
 
-const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>(["dropBodies", "moveBodies", "carryBody", "giveUpBodies"]);
+const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>(["dropBodies", "freeSpace", "moveBodies", "carryBody", "giveUpBodies"]);
 
 export function isOfBodies(command: { readonly kind: string }): command is BodyCommand {
   return kinds.has(command.kind);
@@ -23,6 +25,7 @@ export function isOfBodies(command: { readonly kind: string }): command is BodyC
 /** The key of a keyed command has been written already. */
 export function encodeBodyCommand(out: ByteWriter, command: BodyCommand): void {
   if (command.kind === "dropBodies") return out.string(JSON.stringify(command.segments));
+  if (command.kind === "freeSpace") return out.string(JSON.stringify(command.freeing));
   if (command.kind === "moveBodies") return out.string(JSON.stringify(command.jobIds));
   if (command.kind === "giveUpBodies") return out.string(JSON.stringify(command.ranges));
   out.string(command.jobId);

@@ -73,6 +73,7 @@ export const commandKind = {
   tend: 167,
   release: 110,
   dropBodies: 130,
+  freeSpace: 175,
   moveBodies: 131,
   carryBody: 132,
   giveUpBodies: 133,

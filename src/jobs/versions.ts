@@ -55,7 +55,7 @@ export const ownVersions: Versions = {
     .set(commandKind.wakeJob, introducedIn.wakeAnyWait).set(commandKind.summarize, introducedIn.groupActions)
     .set(commandKind.release, introducedIn.orderedChanges)
     .set(commandKind.restart, introducedIn.workflows).set(commandKind.signal, introducedIn.workflows)
-    .set(commandKind.tend, introducedIn.workflows)
+    .set(commandKind.tend, introducedIn.workflows).set(commandKind.freeSpace, introducedIn.freeingSpace)
     .set(commandKind.dropBodies, introducedIn.bodyFiles).set(commandKind.moveBodies, introducedIn.bodyFiles)
     .set(commandKind.erase, introducedIn.erasures).set(commandKind.scrubRows, introducedIn.erasures)
     .set(commandKind.beginWipe, introducedIn.erasures).set(commandKind.endWipe, introducedIn.erasures)
@@ -220,6 +220,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (set?.kind === "set") needs.push(...settingNeeds(set));
   const { namespace } = change.kind === "create" ? change.spec : change.kind === "secret" ? change : {};
   if (namespace === SYSTEM_NAMESPACE) needs.push({ version: 4, field: "a backup schedule" });
+  if (change.kind === "free_space") needs.push({ version: introducedIn.freeingSpace, field: "freeing space" });
   if (change.kind === "pod") needs.push({ version: 4, field: "pods" });
   if (change.kind === "wake_job") needs.push({ version: introducedIn.wakeAnyWait, field: "waking a job" });
   if (change.kind === "erase") needs.push({ version: introducedIn.erasures, field: "erasing" });

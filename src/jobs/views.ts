@@ -40,6 +40,7 @@ import type { Removal } from "./bodies.ts";
 import type { HoldersView } from "./health/holders-view.ts";
 import type { HookName } from "../base/abilities.ts";
 import type { Erase, ErasurePlan, ErasureView } from "./erasure-commands.ts";
+import type { Freeing, SpaceView } from "./space.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 export type { AttemptView, ExecutionFilter, ExecutionViewStatus, JobFilter, JobViewStatus, Usage };
@@ -111,6 +112,7 @@ type Asked =
   | ManyJobsChange
   /** Raises the limit of jobs. */
   | { readonly kind: "grow"; readonly jobs: number }
+  | { readonly kind: "free_space"; readonly freeing: Freeing }
   | ({ readonly kind: "erase" } & Erase)
   | { readonly kind: "give_up_bodies"; readonly ranges: Ranges }
   | { readonly kind: "confirm_clock" } | { readonly kind: "lower_clock" };
@@ -174,7 +176,7 @@ type Question =
   | SurveyQuestion
   | { readonly kind: "execution"; readonly executionId: string; readonly withAttempts?: boolean; readonly withSteps?: boolean }
   | { readonly kind: "executions"; readonly filter: ExecutionFilter; readonly limit: number; readonly cursor?: string | undefined }
-  | { readonly kind: "nodes" } | { readonly kind: "bodies" }
+  | { readonly kind: "nodes" } | { readonly kind: "bodies" } | { readonly kind: "space"; readonly throughDay?: number }
   | { readonly kind: "erasures" } | { readonly kind: "erasure_plans"; readonly jobIds: readonly string[] }
   /** The job, and those before and after it, as far as there is room for them. */
   | { readonly kind: "graph"; readonly jobId: string }
@@ -508,7 +510,7 @@ export type Answer =
   | { readonly kind: "nodes"; readonly nodes: readonly NodeView[] }
   | { readonly kind: "erasures"; readonly erasures: readonly ErasureView[] }
   | { readonly kind: "erasure_plans"; readonly plans: readonly ErasurePlan[] }
-  | { readonly kind: "bodies"; readonly holders: HoldersView }
+  | { readonly kind: "bodies"; readonly holders: HoldersView } | { readonly kind: "space"; readonly space: SpaceView }
   | { readonly kind: "graph"; readonly graph: GraphView | undefined }
   /** `count`: all that there are, whatever was asked for. */
   | { readonly kind: "dead_letters"; readonly page: Page<DeadLetterView>; readonly count: number }

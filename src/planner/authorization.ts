@@ -27,6 +27,7 @@ import { BACKUP_JOB, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../definition/backup-
 import { permissionFor } from "../jobs/tables/operations.ts";
 import { hookedJobId } from "../base/abilities.ts";
 import { sizeOf } from "../base/ranges.ts";
+import { formatDay } from "../base/time.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
@@ -134,6 +135,9 @@ class Authorizer {
       case "confirm_clock":
         this.need("cluster:admin", "*");
         return { book: "access", action: "cluster.clock" };
+      case "free_space":
+        this.need("cluster:admin", "*");
+        return { book: "access", action: `cluster.drop_${change.freeing.what}`, target: formatDay(change.freeing.throughDay) };
       case "grow":
         this.need("cluster:admin", "*");
         return { book: "access", action: "cluster.grow", target: String(change.jobs) };

@@ -82,6 +82,7 @@ export function planChange(
   if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, jobs: change.jobs, isUrgent: change.isUrgent } };
   if (change.kind === "give_up_bodies") return { settle: undefined, command: { kind: "giveUpBodies", key, ranges: change.ranges } };
   if (change.kind === "grow") return { settle: undefined, command: { kind: "grow", key, jobs: change.jobs } };
+  if (change.kind === "free_space") return { settle: undefined, command: { kind: "freeSpace", key, freeing: change.freeing } };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };
   if (change.kind === "principal") {
     const { number, from, value, by } = change;
@@ -132,7 +133,7 @@ function jobOf(state: State, change: JobChange): number {
 }
 
 type OtherKinds =
-  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod" | "signal"
+  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod" | "signal" | "free_space"
   | "create" | "create_many" | "cancel_execution" | "confirm_clock" | "set" | "redrive" | "put_aside" | "principal" | "record"
   | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation" | "grow" | "give_up_bodies" | "erase";
 type JobChange = Exclude<Plannable, { kind: OtherKinds }>;

@@ -15,6 +15,7 @@ import { supports } from "../base/state-versions.ts";
 import { utf8Text } from "../base/bytes.ts";
 import { neededRevision } from "../jobs/views/bodies.ts";
 import { segmentOf } from "../jobs/bodies.ts";
+import type { RetentionLag } from "../jobs/space.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -50,6 +51,13 @@ export function historyDrop(state: State, { days, everyMs }: Retention, oldestDa
   const oldMs = state.clockMs - days * DAY_MS;
   const beforeDay = Math.min(Math.floor(oldMs / DAY_MS), Math.max(oldestDay, state.historyFromDay) + limits.historyDaysPerDropMax);
   return beforeDay > oldestDay ? { kind: "dropHistory", beforeDay } : undefined;
+}
+
+/** How far that pace has fallen behind the clock. Only an operator catches up, because the clock may be wrong (T1). */
+export function retentionLag(state: State, retentionDays: number, oldestRecordDay: number | undefined): RetentionLag {
+  const keptFromDay = Math.floor(state.clockMs / DAY_MS) - retentionDays;
+  const oldestDay = Math.max(state.historyFromDay, Math.min(oldestRecordDay ?? keptFromDay, state.segments.oldestDay ?? keptFromDay));
+  return { retentionDays, throughDay: keptFromDay - 1, overdueDays: Math.max(0, keptFromDay - oldestDay) };
 }
 
 /** The key behind which rows are to be looked through next, after this row. It passes over rows whose keys show them to be young. */

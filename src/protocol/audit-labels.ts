@@ -35,6 +35,8 @@ export const auditLabels: Readonly<Record<string, string>> = {
   "member.demote": "demoted the member",
   "cluster.transfer": "transferred leadership to",
   "cluster.clock": "set the cluster's clock",
+  "cluster.drop_bodies": "dropped the bodies of jobs up to",
+  "cluster.drop_days": "expired the history up to",
   "cluster.give_up": "gave up the bodies of",
   "cluster.grow": "raised the job limit to",
   "cluster.backup": "created a backup",

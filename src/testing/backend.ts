@@ -40,7 +40,7 @@ export function simulatedBackend({ cluster, executors, workerTypes, vault, isOve
       return { index, refused, existing };
     },
     query: async (query: Query): Promise<Answered> => {
-      if (query.kind === "cluster" || query.kind === "bodies") throw unsupported("cluster status");
+      if (query.kind === "cluster" || query.kind === "bodies" || query.kind === "space") throw unsupported("cluster status");
       // There is no disk to wipe.
       if (query.kind === "erasures")
         return { answer: { kind: "erasures", erasures: [] }, appliedIndex: cluster.state.appliedIndex, ageMs: 0 };

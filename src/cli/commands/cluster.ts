@@ -10,6 +10,7 @@ import { addInit } from "./cluster-init.ts";
 import { addMembers } from "./members.ts";
 import { addPause } from "./cluster-pause.ts";
 import { addBodies } from "./bodies.ts";
+import { addSpace } from "./space.ts";
 
 export function addCluster(program: Command, context: Context): void {
   const cluster = program.command("cluster").description("set up, check and change the members, which store the data");
@@ -20,6 +21,7 @@ export function addCluster(program: Command, context: Context): void {
   addPause(cluster, context);
   addGrow(cluster, context);
   addBodies(cluster, context);
+  addSpace(cluster, context);
   const confirm = "confirm that the leader's clock is right after a jump of more than 400 days";
   cluster.command("confirm-clock").description(confirm).action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();

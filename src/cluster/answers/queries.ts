@@ -71,7 +71,7 @@ import { planErasures, withoutErased } from "./erasure-plans.ts";
 import { relativesOf } from "../../jobs/families/relatives.ts";
 
 /** What a node answers from its state and history, without asking other members. */
-export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" }>;
+export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" | "space" }>;
 
 const EVENTS_PER_STEP = 8;
 

@@ -209,7 +209,7 @@ function resources(out: Exposition, { replica }: Assembled): void {
   tell("pawl_node_reserved", "Resources reserved by the jobs running on this node.", own ?? none);
 }
 
-function stored(out: Exposition, { replica, log, history, checkpointer, scrubber, space }: Assembled): void {
+function stored(out: Exposition, { replica, log, history, checkpointer, scrubber, space, dropper, lag }: Assembled): void {
   const { endedJobs, jobs, segments, clockMs } = replica.state;
   const oldestMs = Math.max(0, clockMs - (segments.oldestDay ?? Number.POSITIVE_INFINITY) * DAY_MS);
   out
@@ -220,6 +220,8 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
     .gauge("pawl_finished_jobs", "Finished jobs that are still kept.", endedJobs + jobs.pool.parkedCount)
     .gauge("pawl_finished_jobs_unmoved", "Finished jobs from before the last upgrade that aren't in files yet.", segments.unplaced)
     .gauge("pawl_bodies_oldest_seconds", "Time since the start of the oldest day whose finished jobs are in files.", oldestMs / 1000)
+    .gauge("pawl_retention_overdue_days", "Days of history that are past their retention, but haven't expired yet.", lag().overdueDays)
+    .gauge("pawl_bodies_dropping_bytes", "Size of the files that `pawl cluster free-space` has yet to shrink.", dropper.pendingBytes)
     .gauge("pawl_bodies_bytes", "Size of the files with the payloads and results of finished jobs.", history.bodies.bytes)
     .gauge("pawl_bodies_missing", "Finished jobs whose bodies this node still has to fetch.", sizeOf(history.bodies.missing()))
     .gauge("pawl_erasures_pending", "Erasures that some member has yet to wipe from its disk.", replica.state.erasures.rows.size)

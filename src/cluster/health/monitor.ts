@@ -16,6 +16,7 @@ import type { Replica } from "../replica.ts";
 import type { DiskSpace } from "../upkeep/diskspace.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { SecretCheck } from "./secret-check.ts";
+import type { RetentionLag } from "../../jobs/space.ts";
 
 /** What a node knows from outside its replica. */
 export type HealthSources = {
@@ -35,6 +36,7 @@ type MonitorParts = Pick<HousekeepingParts, "cold" | "capabilitiesOf"> & {
   readonly replica: Replica;
   readonly system: System;
   readonly space: DiskSpace;
+  readonly lag: () => RetentionLag;
   readonly sources: HealthSources | undefined;
 };
 
@@ -68,6 +70,8 @@ export class HealthMonitor {
       scarceBodies: scarce && spanText(scarce),
       lostBodies: lost && spanText(lost),
       unreadableSecrets: this.secrets.unreadable,
+      erasure: replica.bodies.erasing.oldest(replica.leads),
+      overdueDays: this.parts.lag().overdueDays,
       backup: backupStatus(replica.state, nowMs) ?? { state: "off" },
     });
     return { judgedBy: replica.id, members, findings };

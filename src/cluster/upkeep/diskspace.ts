@@ -19,7 +19,7 @@ const grows: Readonly<Record<Change["kind"], boolean>> = {
   create: true, create_many: true, update: true, trigger: true, redrive: true, put_aside: false, mute: false, skip: false, save: false,
   principal: false, record: false, secret: false, calendar: false, operate: false, end_operation: false, backfill: true, grow: false,
   store_steps: false, wake: false, pod: false, release: false, wake_job: false, summarize: true, give_up_bodies: false, signal: true,
-  erase: false,
+  erase: false, free_space: false,
   cancel: false, pause: false, resume: false, cancel_execution: false, confirm_clock: false, lower_clock: false, set: false,
 };
 const growth: ReadonlySet<string> = new Set(Object.entries(grows).flatMap(([kind, isGrowth]) => (isGrowth ? [kind] : [])));
@@ -73,6 +73,11 @@ export class DiskSpace {
     this.parts.alarm(`the disk is ${this.isLow ? refusing : "no longer nearly full"}`);
   }
 
+  /** For work that writes much between two checks. `watch` reports a failure. */
+  async freeBytesNow(): Promise<number> {
+    return (await this.parts.freeSpace().catch(() => this.free)).bytes;
+  }
+
   get isLow(): boolean {
     return this.shortage !== undefined;
   }
@@ -99,5 +104,6 @@ export class DiskSpace {
 }
 
 function full(why: string): PawlError {
-  return new PawlError("disk_full", `${why}; free up space or cancel jobs (space is checked every few seconds)`);
+  const next = "free up space, for example with `pawl cluster free-space` (space is checked every few seconds)";
+  return new PawlError("disk_full", `${why}; ${next}`);
 }

@@ -20,6 +20,7 @@ import { count, duration } from "../format/humanize.ts";
 import { BackupPanel } from "../cluster/backup-panel.tsx";
 import { clusterHeadline } from "../cluster/headline.ts";
 import { useRef } from "preact/hooks";
+import { SpacePanel } from "../cluster/space-panel.tsx";
 
 const SKEW_MS = 500;
 const stateLabels: Readonly<Record<string, string>> = {
@@ -57,6 +58,7 @@ export function Cluster() {
       <ExpiringCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <UnreachableHelp /> : null}
       {body === undefined ? null : <BackupPanel />}
+      {body === undefined ? null : <SpacePanel />}
     </>
   );
 }

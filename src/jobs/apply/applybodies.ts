@@ -12,7 +12,8 @@ import { findDeleted } from "../tables/deletedrows.ts";
 import { findEnded, moveEnded, storedEnded } from "../tables/endedrows.ts";
 import type { Segment } from "../tables/segments.ts";
 import { findJob } from "./applychanges.ts";
-import { expireEnded, hasAged } from "./applyretention.ts";
+import { applyDropHistory, expireEnded, hasAged } from "./applyretention.ts";
+import type { Freeing } from "../space.ts";
 
 export function hasExpired(state: State, { day, untilMs }: Segment): boolean {
   return day < state.historyFromDay || (untilMs !== undefined && untilMs <= state.clockMs);
@@ -23,6 +24,13 @@ export function applyDropBodies(state: State, body: ByteReader): void {
     const segment = state.segments.get(number);
     if (segment !== undefined && hasExpired(state, segment)) state.segments.drop(number);
   }
+}
+
+export function applyFreeSpace(state: State, body: ByteReader, index: number): Reply {
+  const freeing = JSON.parse(body.string()) as Freeing;
+  if (freeing.what === "bodies") state.segments.dropEarly(freeing.ranges);
+  else applyDropHistory(state, freeing.throughDay + 1);
+  return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
 export function applyMoveBodies(state: State, body: ByteReader): void {

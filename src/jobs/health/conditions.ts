@@ -11,6 +11,8 @@ import { healthLimits } from "../../limits/health.ts";
 import { commands } from "./advice.ts";
 import type { Finding, HealthFacts, MemberFacts, Severity, TokenFacts } from "./facts.ts";
 import { missingLinks } from "./links.ts";
+import { erasureLimits } from "../../limits/erasure.ts";
+import { spaceLimits } from "../../limits/space.ts";
 
 /** A match can override its condition's class and command. */
 type Match = Omit<Finding, "code" | "class" | "command"> & Partial<Pick<Finding, "class" | "command">>;
@@ -83,6 +85,7 @@ export const conditions = {
     find: ({ emptyPools = [] }) => emptyPools.map((pool) => ({ subject: pool, text: `the pool ${pool} has pods, but no worker` })),
   },
   backup_failing: { class: "warning", command: "pawl backup schedule", find: ({ backup }) => (backup?.problem ? [backup.problem] : []) },
+  erasure_overdue: { class: "warning", command: "pawl job erasures", find: (facts) => lateErasure(facts, true) },
   versions_differ: { class: "warning", command: commands.deploy, find: differentVersions },
   settings_differ: { class: "warning", command: commands.deploy, find: differentSettings },
   queue_paused: { class: "warning", command: "pawl queue ls", find: pausedQueues },
@@ -108,6 +111,13 @@ export const conditions = {
         text: `${jobType} jobs with the rate ${rate} share a concurrency key with jobs that have another rate, so the rates add up`,
         command: `pawl job ls --type ${shellQuote(jobType)}`,
       })),
+  },
+  erasure_waiting: { class: "note", command: "pawl job erasures", find: (facts) => lateErasure(facts, false) },
+  retention_behind: {
+    class: "note",
+    command: "pawl cluster expire --dry-run",
+    find: ({ overdueDays = 0 }) =>
+      when(overdueDays > spaceLimits.usualLagDays, `finished jobs have been kept ${overdueDays} days beyond history.retention_days`),
   },
   voter_count: { class: "note", command: "pawl cluster add --help", find: voterCount },
   member_drained: {
@@ -182,6 +192,14 @@ function daysText(days: number): string {
 function diskLow({ id, isDiskFull, disk }: MemberFacts): Match[] {
   const left = disk && shortageOf(disk, healthLimits.diskLow);
   return when(left !== undefined && isDiskFull !== true, `${id} is low on disk space (${left})`);
+}
+
+function lateErasure({ erasure, nowMs }: HealthFacts, isOverdue: boolean): Match[] {
+  if (erasure === undefined) return [];
+  const lateMs = nowMs - erasure.atMs - erasureLimits.promisedMs;
+  const why = erasure.waits.length === 0 ? "" : `, because ${joinWithAnd(erasure.waits)}`;
+  if (isOverdue) return when(lateMs > 0, `erased data is still on disk after more than a day${why}`);
+  return when(lateMs <= 0 && why !== "", `erased data can't be wiped yet${why}`);
 }
 
 function hasJumped(time: HealthFacts["time"]): boolean {

@@ -93,6 +93,9 @@ export type HealthFacts = {
   readonly unreadableSecrets?: ReadonlyMap<string, number> | undefined;
   readonly tokens?: readonly TokenFacts[];
   readonly backup?: { readonly state: string; readonly problem?: { readonly text: string; readonly command: string } | undefined };
+  /** The oldest erasure that isn't wiped yet. `waits` has a sentence for each member that holds it up. */
+  readonly erasure?: { readonly atMs: number; readonly waits: readonly string[] } | undefined;
+  readonly overdueDays?: number;
   readonly hasClusterAlert?: boolean;
   /** The books of the audit log that drop their oldest records, or soon will. */
   readonly fullBooks?: readonly string[];

@@ -11,6 +11,8 @@ import { limits } from "../../limits.ts";
 import { firstPlaceOf, MemoryBodies, segmentOf, type Body, type BodySink } from "../bodies.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
+export type Dropped = { readonly ranges: Ranges; readonly times: number };
+
 export type Segment = {
   readonly number: number;
   /** The day on which its jobs ended, counted from 1970-01-01 UTC. */
@@ -23,6 +25,8 @@ export type Segment = {
   count: number;
   /** The places whose bodies an operator has given up. */
   lost: Ranges;
+  /** The places whose bodies an operator has dropped to free space, and how many entries did so (H49). Since state version 6. */
+  dropped?: Dropped;
 };
 
 type OpenSegment = { readonly segment: Segment; bytes: number; ids: string[] };
@@ -37,6 +41,7 @@ export class Segments {
   sink: BodySink = new MemoryBodies();
   /** How many finished jobs of earlier state versions aren't in a segment yet. */
   unplaced = 0;
+  readonly withDrops = new Set<Segment>();
   private readonly all = new Map<number, Segment>();
   private readonly timed = new Map<number, number>();
   /** In the order in which they were opened. */
@@ -96,6 +101,7 @@ export class Segments {
 
   private hold(segment: Segment): void {
     this.all.set(segment.number, segment);
+    if (segment.dropped !== undefined) this.withDrops.add(segment);
     if (segment.untilMs !== undefined) this.timed.set(segment.number, segment.untilMs);
   }
 
@@ -148,6 +154,7 @@ export class Segments {
   drop(number: number): void {
     const open = this.open.find(({ segment }) => segment.number === number);
     if (open !== undefined) this.close(open);
+    this.withDrops.delete(this.all.get(number) as Segment);
     this.all.delete(number);
     this.timed.delete(number);
     this.cold.del(coldKeys.segment(number));
@@ -160,6 +167,20 @@ export class Segments {
       if (lost.length === 0) continue;
       segment.lost = union(segment.lost, lost);
       if (!this.isOpen(segment.number)) this.store(segment);
+    }
+  }
+
+  /** Closes the segments too, so that new jobs don't go to files that are being replaced. */
+  dropEarly(ranges: Ranges): void {
+    for (const [number, own] of Map.groupBy(ranges, ({ from }) => segmentOf(from))) {
+      const segment = this.all.get(number);
+      const added = segment === undefined ? [] : intersection(undropped(segment), own);
+      if (segment === undefined || added.length === 0) continue;
+      segment.dropped = { ranges: union(segment.dropped?.ranges ?? [], added), times: (segment.dropped?.times ?? 0) + 1 };
+      this.withDrops.add(segment);
+      const open = this.open.find((each) => each.segment === segment);
+      if (open === undefined) this.store(segment);
+      else this.close(open);
     }
   }
 
@@ -199,6 +220,10 @@ export class Segments {
 
 export function rangeOf({ number, count }: Segment): Range {
   return { from: firstPlaceOf(number), to: firstPlaceOf(number) + count };
+}
+
+export function undropped(segment: Segment): Range[] {
+  return difference([rangeOf(segment)], segment.dropped?.ranges ?? []);
 }
 
 export function idsIn(list: Uint8Array): string[] {

@@ -28,7 +28,7 @@ export function bodyAt(state: State, place: number): Body | Removal {
 function removalAt({ segments, erasures }: State, place: number): Removal | undefined {
   if (erasures.hasPlace(place)) return "erased";
   const segment = segments.get(segmentOf(place));
-  if (segment === undefined) return "expired";
+  if (segment === undefined || (segment.dropped && rangeAt(segment.dropped.ranges, place))) return "expired";
   return rangeAt(segment.lost, place) === undefined ? undefined : "lost";
 }
 
@@ -43,8 +43,10 @@ export function removalOf(state: State, { removal, outline }: Ended): Removal | 
 }
 
 /** When the job's `keep` removes its body. */
-export function keptUntilOf({ segments }: State, { keptUntilMs, outline, removal }: Ended): number | undefined {
-  return removal === undefined ? (keptUntilMs ?? (outline && segments.get(segmentOf(outline.body))?.untilMs)) : undefined;
+export function keptUntilOf(state: State, ended: Ended): number | undefined {
+  const { keptUntilMs, outline, removal } = ended;
+  if (removal !== undefined || removalOf(state, ended) === "expired") return undefined;
+  return keptUntilMs ?? (outline && state.segments.get(segmentOf(outline.body))?.untilMs);
 }
 
 /** If the body was removed, the definition is only the job's outline. */
@@ -81,7 +83,7 @@ function earlierDefinition(state: State, jobId: string, place: number): Definiti
 }
 
 export function whyRemoved(removal: Removal): string {
-  if (removal === "expired") return "it was removed, because the job's keep or history.retention_days has passed";
+  if (removal === "expired") return "it was removed, because the job's keep or history.retention_days has passed, or to free disk space";
   return removal === "erased" ? "it was erased" : "it was lost: no member had it, or the backup left it out";
 }
 

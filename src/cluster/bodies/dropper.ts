@@ -1,0 +1,101 @@
+// Takes the bodies that an operator has dropped out of this member's files (H49). Each leaves an index entry, so that its job can still be
+// found and erased. A file's generation shows which drops it has been through, so a member that restarts goes on where it was.
+
+import type { Rewrite } from "../../base/parts.ts";
+import { rangeAt } from "../../base/ranges.ts";
+import { indexEntry, type Body } from "../../jobs/bodies.ts";
+import type { State } from "../../jobs/state.ts";
+import { rangeOf, type Dropped, type Segment } from "../../jobs/tables/segments.ts";
+import { limits } from "../../limits.ts";
+import { spaceLimits } from "../../limits/space.ts";
+import type { BodyStore } from "../../storage/bodies.ts";
+import { Stopped, type Rewriter } from "../upkeep/rewriter.ts";
+import { freedBytes } from "./drop-plan.ts";
+
+type DropperParts = { readonly state: State; readonly bodies: BodyStore; readonly rewriter: Rewriter; failed(error: unknown): void };
+type Task = { readonly segment: Segment; readonly dropped: Dropped };
+
+/** Other rewrites raise a file's generation by one. Even a drop for each of a segment's jobs leaves it within 32 bits. */
+const GENERATIONS_PER_DROP = 2 ** 14;
+
+export class Dropper {
+  private readonly parts: DropperParts;
+  /** The drops that were carried out on files with holes. What is fetched later may come from a member that still has the bodies. */
+  private readonly partlyDone = new WeakSet<Dropped>();
+  private working: Promise<void> | undefined;
+  private dueAtMs = 0;
+
+  constructor(parts: DropperParts) {
+    this.parts = parts;
+  }
+
+  /** The size of the files that still have dropped bodies. */
+  get pendingBytes(): number {
+    return this.tasks().reduce((sum, { segment }) => sum + this.parts.bodies.bytesOf(segment.number), 0);
+  }
+
+  /** Called in every turn. */
+  look(nowMs: number): void {
+    if (nowMs < this.dueAtMs || this.working !== undefined) return;
+    this.dueAtMs = nowMs + limits.upkeepMs;
+    const tasks = this.tasks();
+    if (tasks.length === 0) return;
+    this.working = this.work(tasks).then(
+      () => void (this.working = undefined),
+      (error: unknown) => (error instanceof Stopped ? undefined : this.parts.failed(error)),
+    );
+  }
+
+  /** Only after the rewriter has stopped. */
+  async stopped(): Promise<void> {
+    await this.working;
+  }
+
+  private tasks(): Task[] {
+    const { state, bodies } = this.parts;
+    return [...state.segments.withDrops].flatMap((segment) => {
+      const dropped = segment.dropped as Dropped;
+      const isDone = (bodies.generationOf(segment.number) ?? Infinity) >= generationAfter(dropped);
+      return isDone || (this.partlyDone.has(dropped) && !this.isWhole(segment)) ? [] : { segment, dropped };
+    });
+  }
+
+  private isWhole(segment: Segment): boolean {
+    return this.parts.bodies.missingIn(rangeOf(segment)).length === 0;
+  }
+
+  /** A file that doesn't fit is passed over, since the others may make room for it. */
+  private async work(tasks: readonly Task[]): Promise<void> {
+    const { bodies, rewriter } = this.parts;
+    // From here on, a new backup's state says that these bodies are gone.
+    await rewriter.checkpoint();
+    let [replacedBytes, hasFitted] = [0, true];
+    for (const task of tasks) {
+      replacedBytes += bodies.bytesOf(task.segment.number);
+      if ((await rewriter.attempt(this.strip(task), spaceLimits.lastBytes)) > 0) hasFitted = false;
+      if (replacedBytes < spaceLimits.replacedBytes && task !== tasks.at(-1)) continue;
+      await rewriter.checkpoint();
+      replacedBytes = 0;
+    }
+    if (!hasFitted) await rewriter.pause(limits.diskCheckMs);
+  }
+
+  private *strip({ segment, dropped }: Task): Rewrite {
+    const { bodies } = this.parts;
+    const isWhole = this.isWhole(segment);
+    let hasStripped = false;
+    const changed = (body: Body, place: number): Body => {
+      if (body.definition.length === 0 || rangeAt(dropped.ranges, place) === undefined) return body;
+      hasStripped = true;
+      return indexEntry(body.jobId, body.terms);
+    };
+    yield bodies.bytesOf(segment.number) - freedBytes(segment, dropped.ranges, bodies);
+    yield* bodies.rewrite(segment.number, { changed, touches: () => true, generation: isWhole ? generationAfter(dropped) : 0 });
+    if (hasStripped) bodies.breakPins();
+    if (!isWhole) this.partlyDone.add(dropped);
+  }
+}
+
+function generationAfter({ times }: Dropped): number {
+  return times * GENERATIONS_PER_DROP;
+}

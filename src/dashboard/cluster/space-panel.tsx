@@ -1,0 +1,65 @@
+// The Cluster page's section on the disk space that finished jobs take.
+
+import { formatBytes, formatCount } from "../../base/values.ts";
+import { spaceLimits } from "../../limits/space.ts";
+import type { FreedSpace, SpaceUse } from "../../protocol/space.ts";
+import type { Action } from "../actions/actions.ts";
+import { ActionButton } from "../actions/buttons.tsx";
+import { change } from "../app/api.ts";
+import { rights } from "../app/session.ts";
+import { useQuery } from "../app/use-query.ts";
+import { count } from "../format/humanize.ts";
+import { Command } from "../ui/copy-command.tsx";
+import { DataTable } from "../ui/data-table.tsx";
+import { Section } from "../ui/page-layout.tsx";
+
+const dropAction: Action = {
+  name: "free-space",
+  label: "Free space",
+  title: "Drop payloads and results up to",
+  permission: "cluster:admin",
+  isOfAll: true,
+  warning: "Jobs that finished on or before this day lose their payloads and results for good. Running backups are aborted.",
+  command: (day) => ["pawl", "cluster", "free-space", "--through", day],
+  call: async (through) => {
+    const { jobs, bytes } = await change<FreedSpace>("Freeing space", "POST", "/cluster/space/free", { through });
+    return { text: `Dropped the payloads and results of ${count(jobs, "job")}. Each member is freeing about ${formatBytes(bytes)}.` };
+  },
+};
+
+export function SpacePanel() {
+  const { body, again } = useQuery<SpaceUse>(rights.value.may("cluster:read", "*") ? "/cluster/space" : undefined);
+  if (body === undefined) return null;
+  const isBehind = body.overdue_days > spaceLimits.usualLagDays;
+  if (body.days.length === 0 && !isBehind) return null;
+  return (
+    <Section title="Disk space of finished jobs">
+      {isBehind ? (
+        <>
+          <p class="note soft">Retention is {count(body.overdue_days, "day")} behind. To see what catching up would remove:</p>
+          <Command text="pawl cluster expire --dry-run" />
+        </>
+      ) : null}
+      {body.days.length === 0 ? null : <Days days={body.days} again={again} />}
+    </Section>
+  );
+}
+
+function Days({ days, again }: { readonly days: SpaceUse["days"]; readonly again: () => void }) {
+  let total = 0;
+  return (
+    <DataTable ascending="Day (UTC)" names={["Day (UTC)", "Jobs", "Size", "Total"]} numbers={["Jobs", "Size", "Total"]} hasActions>
+      {days.map(({ day, jobs, bytes }) => (
+        <tr key={day}>
+          <td>{day}</td>
+          <td class="num">{formatCount(jobs)}</td>
+          <td class="num">{formatBytes(bytes)}</td>
+          <td class="num">{formatBytes((total += bytes))}</td>
+          <td class="fit">
+            <ActionButton action={dropAction} ids={[day]} after={again} look="small" />
+          </td>
+        </tr>
+      ))}
+    </DataTable>
+  );
+}

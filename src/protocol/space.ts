@@ -1,0 +1,17 @@
+// What the API says about the disk space that finished jobs take, and about freeing it (H49). Days are in UTC, like "2026-11-21".
+
+export type SpaceUse = {
+  /** The days whose jobs still have bodies, oldest first. `bytes` estimates what dropping them frees on each member. */
+  days: { day: string; jobs: number; bytes: number }[];
+  /** The size of the answering member's files that an earlier drop has yet to shrink. */
+  dropping_bytes: number;
+  retention_days: number;
+  /** How many days are past their retention, but haven't expired yet. */
+  overdue_days: number;
+};
+
+/** `kept` counts the bodies that stay, because waiting or redrivable jobs need them. */
+export type FreedSpace = { status: "dropped" | "dry_run"; through: string; jobs: number; bytes: number; kept: number };
+
+/** `today` is the cluster's date, from which `through` follows. */
+export type ExpiredDays = { status: "expired" | "dry_run"; today: string; through: string; days: number };
