@@ -43,6 +43,10 @@ import { HealthMonitor, type HealthSources } from "./health/monitor.ts";
 import { BodyScrub } from "../storage/bodies.ts";
 import { supports } from "../base/state-versions.ts";
 import { Wiper, type WiperParts } from "./bodies/wiper.ts";
+import { Dropper } from "./bodies/dropper.ts";
+import { Rewriter } from "./upkeep/rewriter.ts";
+import type { RetentionLag } from "../jobs/space.ts";
+import { retentionLag } from "../planner/retention.ts";
 
 export type AssembleOptions = {
   readonly id: string;
@@ -88,6 +92,8 @@ export type Assembled = {
   readonly space: DiskSpace;
   readonly health: HealthMonitor;
   readonly scrubber: Scrubber;
+  readonly dropper: Dropper;
+  readonly lag: () => RetentionLag;
   readonly wheel: Wheel;
   readonly timings: Timings;
   close(): Promise<void>;
@@ -121,17 +127,17 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     measured: (free, forecast) => options.healthSources?.measured(supports(state, "diskForecasts") ? { ...free, forecast } : free),
   });
   await space.watch();
-  const { retentionDays, capabilitiesOf, certificateOf } = options;
+  const { retentionDays, capabilitiesOf, certificateOf, healthSources: sources } = options;
   const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits() };
   const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, capabilitiesOf, ...checks };
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport };
-  const wiper = wiperOf(options, { state, history, log, kv: store.kv, stage, checkpointer, space }, () => replica);
-  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper };
+  const { wiper, dropper, rewriter } = removersOf(options, { state, history, log, kv: store.kv, stage, checkpointer, space }, () => replica);
+  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper };
   const replica: Replica = new Replica(parts, events);
-  const { healthSources: sources } = options;
-  const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources });
+  const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
+  const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
   const scrubs = [new StateScrub(store), new LogScrub(log), new HistoryScrub(history), new BodyScrub(history.bodies)];
   // A node that started empty has nothing on disk that it didn't write itself, so its first round needn't hurry.
   const scrubPace = store.restored === undefined ? { ...pace, scrubFirstStepMs: pace.scrubStepMs } : pace;
@@ -152,25 +158,28 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     firstSpaces.stop();
     await endedReader.stop();
     await scrubber.stop();
-    await wiper.stop();
+    await rewriter.stop();
     await health.secrets.stop();
     await checkpointer.idle();
     await closeStored();
   };
-  return { replica, queries, checkpointer, history, log, store, cold, space, health, scrubber, wheel, timings, close };
+  return { replica, queries, checkpointer, history, log, store, cold, space, health, scrubber, dropper, lag, wheel, timings, close };
 }
 
-type WipedStores = Omit<WiperParts, "system" | "eraseOutput" | "wake" | "wiped" | "failed">;
+type WipedStores = Pick<WiperParts, "state" | "history" | "log" | "kv" | "stage"> & Pick<Assembled, "checkpointer" | "space">;
+type Removers = { readonly wiper: Wiper; readonly dropper: Dropper; readonly rewriter: Rewriter };
 
-function wiperOf(options: AssembleOptions, stored: WipedStores, replica: () => Replica): Wiper {
-  return new Wiper({
-    ...stored,
-    system: options.system,
+function removersOf(options: AssembleOptions, stored: WipedStores, replica: () => Replica): Removers {
+  const failed = (error: unknown): void => replica().fail(error);
+  const rewriter = new Rewriter({ ...stored, system: options.system, wake: () => replica().wake(), failed });
+  const wiper = new Wiper({
+    ...stored, rewriter, failed,
+    files: options.disk.files,
     eraseOutput: options.eraseOutput ?? (async () => []),
-    wake: () => replica().wake(),
+    waits: (reason) => replica().bodies.erasing.waits.set(options.id, reason),
     wiped: (index) => (replica().bodies.erasing.wipedIndex = index),
-    failed: (error) => replica().fail(error),
   });
+  return { wiper, dropper: new Dropper({ state: stored.state, bodies: stored.history.bodies, rewriter }), rewriter };
 }
 
 /** The rows are loaded while the node takes part already as far as it can. */

@@ -279,6 +279,7 @@ export class Replica {
     this.drain(nowMs);
     this.bodies.tick(nowMs);
     this.parts.wiper?.look();
+    this.parts.dropper?.look(nowMs);
     if (this.leadership) this.bodies.erasing.tick(nowMs, this.leadership.desk);
     this.advanceWheel();
     if (this.committed.leavesPlanning(this.stats.turns)) this.wake();

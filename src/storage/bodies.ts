@@ -6,7 +6,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { Kept } from "../base/kept.ts";
-import type { Parts } from "../base/parts.ts";
+import type { Parts, Rewrite } from "../base/parts.ts";
 import { difference, intersection, rangeAt, type Range, type Ranges } from "../base/ranges.ts";
 import { indexEntry, segmentOf, type Body, type BodyReader, type BodySink } from "../jobs/bodies.ts";
 import { rangeOf, type Segments } from "../jobs/tables/segments.ts";
@@ -24,6 +24,9 @@ export type BodyBatch = { readonly bytes: Uint8Array; readonly to: number };
 
 /** As of a checkpoint: the places whose bodies exist, and those of them that this node lacks. */
 export type DurableBodies = { readonly named: Ranges; readonly missing: Ranges };
+
+/** `changed` is asked about the bodies of the frames that `touches` selects. The new file has at least this `generation`. */
+export type BodyChange = { touches(frame: Range): boolean; changed(body: Body, place: number): Body; readonly generation?: number };
 
 const noSegments: SegmentTable = { list: () => [], get: () => undefined, isOpen: () => false };
 
@@ -46,7 +49,7 @@ export class BodyStore implements BodySink, BodyReader {
   /** Files that the state no longer needs: still named by the newest marks, and no longer. */
   private dropped: BodyFile[] = [];
   private removable: BodyFile[] = [];
-  private pins = 0;
+  private readonly pins = new Set<() => void>();
   /** Something changed that no log entry will bring into a checkpoint. */
   private hasNews = false;
 
@@ -79,7 +82,7 @@ export class BodyStore implements BodySink, BodyReader {
     this.holes.delete(segment);
     this.near = undefined;
     if (file === undefined) return;
-    if (this.pins > 0) file.writeTail();
+    if (this.isPinned) file.writeTail();
     if (file.length > 0) this.dropped.push(file);
   }
 
@@ -98,6 +101,14 @@ export class BodyStore implements BodySink, BodyReader {
 
   get bytes(): number {
     return [...this.own.values()].reduce((sum, { length }) => sum + length, 0);
+  }
+
+  bytesOf(segment: number): number {
+    return this.own.get(segment)?.length ?? 0;
+  }
+
+  generationOf(segment: number): number | undefined {
+    return this.own.get(segment)?.generation;
   }
 
   // Holes.
@@ -198,29 +209,38 @@ export class BodyStore implements BodySink, BodyReader {
   }
 
   /** Replaces a segment's file with its next generation, where these places have only index entries with the given terms (H35). */
-  *erase(segment: number, erased: ReadonlyMap<number, readonly number[]>): Parts {
+  *erase(segment: number, erased: ReadonlyMap<number, readonly number[]>): Rewrite {
+    const places = [...erased.keys()].sort((a, b) => a - b);
+    yield this.bytesOf(segment);
+    yield* this.rewrite(segment, {
+      touches: ({ from, to }) => (places[lastUpTo(places, to - 1)] ?? 0) >= from,
+      changed: (body, place) => (erased.has(place) ? indexEntry(body.jobId, erased.get(place) ?? []) : body),
+    });
+  }
+
+  *rewrite(segment: number, { touches, changed, generation: least = 0 }: BodyChange): Parts {
     const old = this.own.get(segment);
     if (old === undefined) return;
-    const file = new BodyFile(this.files, this.indexes, { segment, generation: old.generation + 1, length: 0, indexAt: 0, held: [] });
-    const places = [...erased.keys()].sort((a, b) => a - b);
-    const kept = (body: Body, place: number): Body => (erased.has(place) ? indexEntry(body.jobId, erased.get(place) ?? []) : body);
-    old.writeTail();
-    for (const frame of old.frames()) {
-      const { from, to } = frame.head;
-      if ((places[lastUpTo(places, to - 1)] ?? 0) < from) file.write(frame.bytes, frame.head);
-      else {
-        for (const [at, body] of frame.bodies.entries()) file.append(from + at, kept(body, from + at));
-        file.writeTail();
+    const generation = Math.max(least, old.generation + 1);
+    const file = new BodyFile(this.files, this.indexes, { segment, generation, length: 0, indexAt: 0, held: [] });
+    try {
+      old.writeTail();
+      for (const frame of old.frames()) {
+        const { from } = frame.head;
+        if (touches(frame.head)) for (const [at, body] of frame.bodies.entries()) file.append(from + at, changed(body, from + at));
+        else file.write(frame.bytes, frame.head);
+        yield;
+        if (!this.isInUse(old)) return;
       }
-      yield;
-      if (!this.isInUse(old)) return this.files.remove(file.name);
+      for (const { from, to } of difference(old.held, file.held))
+        for (let place = from; place < to; place++) file.append(place, old.inTail(place) as Body);
+      this.own.set(segment, file);
+      this.dropped.push(old);
+      this.near = undefined;
+      this.hasNews = true;
+    } finally {
+      if (!this.isInUse(file) && file.length > 0) this.files.remove(file.name);
     }
-    for (const { from, to } of difference(old.held, file.held))
-      for (let place = from; place < to; place++) file.append(place, old.inTail(place) as Body);
-    this.own.set(segment, file);
-    this.dropped.push(old);
-    this.near = undefined;
-    this.hasNews = true;
   }
 
   /** The returned function tells whether the files that are unneeded now have left the disk. */
@@ -245,14 +265,22 @@ export class BodyStore implements BodySink, BodyReader {
     return this.own.get(file.segment) === file;
   }
 
-  /** Keeps the files of dropped segments until the returned function is called. */
-  pin(): () => void {
-    let isPinned = true;
-    this.pins++;
+  /** Keeps the files of dropped segments until the returned function is called, or until `broken` is. */
+  pin(broken: () => void = () => undefined): () => void {
+    this.pins.add(broken);
     return () => {
-      if (isPinned && --this.pins === 0 && this.removable.length > 0) this.hasNews = true;
-      isPinned = false;
+      if (this.pins.delete(broken) && !this.isPinned && this.removable.length > 0) this.hasNews = true;
     };
+  }
+
+  get isPinned(): boolean {
+    return this.pins.size > 0;
+  }
+
+  /** A backup must not keep a disk full (H49). */
+  breakPins(): void {
+    for (const broken of this.pins) broken();
+    this.pins.clear();
   }
 
   // Checkpoints.
@@ -289,7 +317,7 @@ export class BodyStore implements BodySink, BodyReader {
   /** The checkpoint with the newest marks is durable. */
   checkpointed(): void {
     this.durable = this.marked;
-    if (this.pins > 0) return;
+    if (this.isPinned) return;
     for (const file of this.removable.splice(0)) {
       this.indexes.forget(file);
       this.files.remove(file.name);

@@ -20,7 +20,7 @@ import { quarantined } from "./quarantine.ts";
 import type { Files } from "./disk.ts";
 import { GENERATIONS } from "./history/historymarks.ts";
 import type { Place } from "./history/historyday.ts";
-import type { Parts } from "../base/parts.ts";
+import type { Parts, Rewrite } from "../base/parts.ts";
 import type { DayMark, HistoryMarks, Hole } from "./history/historymarks.ts";
 import type { FindAt, Found, HistoryPage, HistoryQuery, Searched } from "./history/historysearch.ts";
 import type { HistoryRow, HistorySink } from "../jobs/history.ts";
@@ -128,7 +128,7 @@ export class HistoryStore implements HistorySink {
   }
 
   /** Replaces each file that has one of these records with its next generation, in which they have other notes (H35). */
-  *rewriteNotes(ordinals: ReadonlySet<number>, noteFor: (note: string) => string): Parts {
+  *rewriteNotes(ordinals: ReadonlySet<number>, noteFor: (note: string) => string): Rewrite {
     const changed = (row: HistoryRow): HistoryRow => (ordinals.has(row.ordinal) ? { ...row, note: noteFor(row.note) } : row);
     const days = new Set<HistoryDay>();
     for (const ordinal of ordinals) {
@@ -140,20 +140,30 @@ export class HistoryStore implements HistorySink {
       }
       yield;
     }
-    for (const day of days) yield* this.rewrite(day, changed);
+    for (const day of days) {
+      yield day.length;
+      yield* this.rewrite(day, changed);
+    }
   }
 
   /** Records that come meanwhile are copied too. The old file goes as that of a dropped day does (T3). */
   private *rewrite(old: HistoryDay, changed: (row: HistoryRow) => HistoryRow): Parts {
     const generation = (this.generationOf(old.day, old.isFilled) % GENERATIONS) + 1;
     const day = new HistoryDay(old.day, this.nameOf(old.day, old.isFilled, generation), old.isFilled, this.files, this.frames);
-    for (let next = 1; this.days.has(old.name) && next <= old.lastOrdinal; yield) {
-      const place = old.oldest(next) as Place;
-      if (place.rows !== undefined) for (let at = place.at; at < place.rows.count; at++) day.append(changed(rowAt(place.rows, at)));
-      next = (place.rows === undefined ? place.passed : day.lastOrdinal) + 1;
-      if (next > old.lastOrdinal) break;
+    let isCopied = false;
+    try {
+      for (let next = 1; this.days.has(old.name) && next <= old.lastOrdinal; yield) {
+        const place = old.oldest(next) as Place;
+        if (place.rows !== undefined) for (let at = place.at; at < place.rows.count; at++) day.append(changed(rowAt(place.rows, at)));
+        next = (place.rows === undefined ? place.passed : day.lastOrdinal) + 1;
+        if (next > old.lastOrdinal) break;
+      }
+      isCopied = this.days.has(old.name);
+    } finally {
+      if (!isCopied) this.frames.drop(day.name);
+      if (!isCopied && day.length > 0) this.files.remove(day.name);
     }
-    if (!this.days.has(old.name)) return day.length > 0 ? this.files.remove(day.name) : undefined;
+    if (!isCopied) return;
     this.forget(old);
     this.generations.set(this.nameOf(old.day, old.isFilled, 0), generation);
     this.days.set(day.name, day);

@@ -9,10 +9,10 @@ import { rangeOf, type Dropped, type Segment } from "../../jobs/tables/segments.
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
-import { Stopped, type Rewriter } from "../upkeep/rewriter.ts";
+import type { Rewriter } from "../upkeep/rewriter.ts";
 import { freedBytes } from "./drop-plan.ts";
 
-type DropperParts = { readonly state: State; readonly bodies: BodyStore; readonly rewriter: Rewriter; failed(error: unknown): void };
+type DropperParts = { readonly state: State; readonly bodies: BodyStore; readonly rewriter: Rewriter };
 type Task = { readonly segment: Segment; readonly dropped: Dropped };
 
 /** Other rewrites raise a file's generation by one. Even a drop for each of a segment's jobs leaves it within 32 bits. */
@@ -22,7 +22,6 @@ export class Dropper {
   private readonly parts: DropperParts;
   /** The drops that were carried out on files with holes. What is fetched later may come from a member that still has the bodies. */
   private readonly partlyDone = new WeakSet<Dropped>();
-  private working: Promise<void> | undefined;
   private dueAtMs = 0;
 
   constructor(parts: DropperParts) {
@@ -36,19 +35,10 @@ export class Dropper {
 
   /** Called in every turn. */
   look(nowMs: number): void {
-    if (nowMs < this.dueAtMs || this.working !== undefined) return;
+    if (nowMs < this.dueAtMs) return;
     this.dueAtMs = nowMs + limits.upkeepMs;
     const tasks = this.tasks();
-    if (tasks.length === 0) return;
-    this.working = this.work(tasks).then(
-      () => void (this.working = undefined),
-      (error: unknown) => (error instanceof Stopped ? undefined : this.parts.failed(error)),
-    );
-  }
-
-  /** Only after the rewriter has stopped. */
-  async stopped(): Promise<void> {
-    await this.working;
+    if (tasks.length > 0) this.parts.rewriter.start(this, () => this.work(tasks));
   }
 
   private tasks(): Task[] {

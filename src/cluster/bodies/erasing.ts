@@ -3,9 +3,11 @@
 // - Confirmations aren't stored. A member that was resynced after it confirmed may have fetched the data again from one that hadn't wiped
 //   yet. So it takes two polls in a row that all members confirm.
 
+import { supports } from "../../base/state-versions.ts";
 import { sharedRows } from "../../jobs/apply/applyerasures.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { ErasureView } from "../../jobs/erasure-commands.ts";
+import type { HealthFacts } from "../../jobs/health/facts.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planScrub } from "../answers/erasure-plans.ts";
@@ -20,6 +22,8 @@ type Search = { readonly upTo: number; readonly prefixes: string[]; after: strin
 export class Erasing {
   /** This member has wiped the erasures that were begun up to this entry. It starts again with each replica. */
   wipedIndex = 0;
+  /** What holds up the wipe of this member, and of the others when they were last asked. */
+  readonly waits = new Map<string, string | undefined>();
   private readonly parts: BodyParts;
   private readonly polls = new Map<number, Poll>();
   private search: Search | undefined;
@@ -32,7 +36,11 @@ export class Erasing {
   }
 
   take(from: string, frame: Extract<BodyFrame, { kind: "ask_wiped" | "wiped" }>): void {
-    if (frame.kind === "ask_wiped") return void this.parts.send(from, { kind: "wiped", poll: frame.poll, index: this.wipedIndex });
+    if (frame.kind === "ask_wiped") {
+      const waits = supports(this.parts.state, "freeingSpace") ? this.waits.get(this.parts.self) : undefined;
+      return void this.parts.send(from, { kind: "wiped", poll: frame.poll, index: this.wipedIndex, waits });
+    }
+    this.waits.set(from, frame.waits);
     const poll = this.polls.get(frame.poll);
     poll?.answers.set(from, frame.index);
     if (membersOf(this.parts).every((id) => poll?.answers.has(id))) poll?.end();
@@ -50,6 +58,7 @@ export class Erasing {
       const end = (): void => {
         timer.cancel();
         this.polls.delete(number);
+        for (const id of others) if (!answers.has(id)) this.waits.set(id, "doesn't answer");
         resolve(answers);
       };
       const timer = system.after(limits.historyAskMs, end);
@@ -69,6 +78,13 @@ export class Erasing {
       isWiping: wipeIndex !== 0,
       waitingFor: membersOf(this.parts).filter((id) => wipeIndex === 0 || (answers?.get(id) ?? 0) < wipeIndex),
     }));
+  }
+
+  /** Only a leader keeps asking the others. */
+  oldest(isLeader: boolean): HealthFacts["erasure"] {
+    const [first] = this.parts.state.erasures.rows.values();
+    const known = first?.wipeIndex === 0 ? [] : isLeader ? membersOf(this.parts) : [this.parts.self];
+    return first && { atMs: first.atMs, waits: known.flatMap((id) => (this.waits.get(id) ? `${id} ${this.waits.get(id)}` : [])) };
   }
 
   /** Called in every turn of a leader. */

@@ -13,7 +13,7 @@ export type BodyFrame =
   | { readonly kind: "poll"; readonly index: number; readonly atMs: number }
   /** How far a member has wiped erasures from its disk (erasing.ts). */
   | { readonly kind: "ask_wiped"; readonly poll: number }
-  | { readonly kind: "wiped"; readonly poll: number; readonly index: number }
+  | { readonly kind: "wiped"; readonly poll: number; readonly index: number; readonly waits?: string | undefined }
   | ({ readonly kind: "report" } & HoldingsReport);
 
 export type HoldingsReport = { readonly atMs: number; readonly missing: Ranges };
@@ -21,17 +21,17 @@ export type HoldingsReport = { readonly atMs: number; readonly missing: Ranges }
 export function encodeBodyFrame(frame: BodyFrame): unknown[] {
   if (frame.kind === "batch") return [frame.kind, frame.from, frame.bytes];
   if (frame.kind === "ask_wiped") return [frame.kind, frame.poll];
-  if (frame.kind === "wiped") return [frame.kind, frame.poll, frame.index];
+  if (frame.kind === "wiped") return [frame.kind, frame.poll, frame.index, ...(frame.waits === undefined ? [] : [frame.waits])];
   if (frame.kind === "poll") return [frame.kind, frame.index, frame.atMs];
   if (frame.kind === "report") return [frame.kind, frame.atMs, frame.missing.flatMap(({ from, to }) => [from, to])];
   return [frame.kind, frame.from, frame.to];
 }
 
-export function decodeBodyFrame([kind, first, second]: readonly unknown[]): BodyFrame {
+export function decodeBodyFrame([kind, first, second, third]: readonly unknown[]): BodyFrame {
   if (kind === "ask" || kind === "lacks") return { kind, from: whole(first), to: whole(second) };
   if (kind === "batch" && second instanceof Uint8Array) return { kind, from: whole(first), bytes: second };
   if (kind === "ask_wiped") return { kind, poll: whole(first) };
-  if (kind === "wiped") return { kind, poll: whole(first), index: whole(second) };
+  if (kind === "wiped") return { kind, poll: whole(first), index: whole(second), ...(typeof third === "string" && { waits: third }) };
   if (kind === "poll") return { kind, index: whole(first), atMs: whole(second) };
   if (kind !== "report" || !Array.isArray(second)) throw invalid();
   const missing = Array.from({ length: Math.ceil(second.length / 2) }, (_, at) => ({

@@ -3,18 +3,21 @@
 // Every step can be repeated, so a member that restarts simply begins again.
 
 import { PawlError } from "../../base/errors.ts";
-import type { Parts } from "../../base/parts.ts";
+import type { Parts, Rewrite } from "../../base/parts.ts";
+import { formatBytes } from "../../base/values.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
 import { erasedNote, type Erasure } from "../../jobs/tables/erasures.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
+import { spaceLimits } from "../../limits/space.ts";
 import type { StateStage } from "../../storage/copies/statestage.ts";
-import type { Kv } from "../../storage/disk.ts";
+import type { Files, Kv } from "../../storage/disk.ts";
 import type { HistoryStore } from "../../storage/history.ts";
 import type { RaftLog } from "../../storage/log.ts";
-import type { System, Timer } from "../../system.ts";
+import { stateName } from "../../storage/state.ts";
 import type { OutputErasure, OutputLeft } from "../../worker/types.ts";
 import type { Checkpointer } from "../upkeep/checkpointer.ts";
+import type { Rewriter } from "../upkeep/rewriter.ts";
 import { wipeOutput } from "./output-wipe.ts";
 
 export type WiperParts = {
@@ -23,44 +26,30 @@ export type WiperParts = {
   readonly log: RaftLog;
   readonly kv: Kv;
   readonly stage: Pick<StateStage, "copy" | "discard">;
-  readonly checkpointer: Pick<Checkpointer, "hurry" | "index">;
-  readonly space: { readonly isLow: boolean };
-  readonly system: System;
+  readonly files: Pick<Files, "list" | "size">;
+  readonly checkpointer: Pick<Checkpointer, "index">;
+  readonly rewriter: Rewriter;
   readonly eraseOutput: (erasure: OutputErasure) => Promise<OutputLeft>;
-  /** Gives the replica a turn, in which a checkpoint can begin. */
-  wake(): void;
+  /** Says what holds the wipe up, in words that follow the member's name. */
+  waits(reason: string | undefined): void;
   wiped(index: number): void;
   failed(error: unknown): void;
 };
 
-class Stopped extends Error {}
-
 export class Wiper {
   private readonly parts: WiperParts;
+  private readonly rewriter: Rewriter;
   private wipedIndex = 0;
-  private isStopped = false;
-  private wiping: Promise<void> | undefined;
-  private waiting: { readonly timer: Timer | undefined; readonly stop: () => void } | undefined;
 
   constructor(parts: WiperParts) {
     this.parts = parts;
+    this.rewriter = parts.rewriter;
   }
 
   /** Called in every turn. */
   look(): void {
     const { erasures } = this.parts.state;
-    if (erasures.size === 0 || this.wiping !== undefined || this.isStopped || erasures.wipeIndex <= this.wipedIndex) return;
-    this.wiping = this.wipe(erasures.wipeIndex).then(
-      () => void (this.wiping = undefined),
-      (error: unknown) => (error instanceof Stopped ? undefined : this.parts.failed(error)),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.isStopped = true;
-    this.waiting?.timer?.cancel();
-    this.waiting?.stop();
-    await this.wiping;
+    if (erasures.size > 0 && erasures.wipeIndex > this.wipedIndex) this.rewriter.start(this, () => this.wipe(erasures.wipeIndex));
   }
 
   private async wipe(upTo: number): Promise<void> {
@@ -70,10 +59,10 @@ export class Wiper {
     await this.wipeBodies(erasures);
     await this.wipeHistory(erasures);
     await this.wipeOutput(erasures);
-    while (checkpointer.index < upTo) await this.checkpoint();
+    while (checkpointer.index < upTo) await this.rewriter.checkpoint();
     await this.wipeState();
     log.roll();
-    while (log.isRolling) await this.checkpoint(erasureLimits.waitMs);
+    while (log.isRolling) await this.rewriter.checkpoint(erasureLimits.waitMs);
     await log.idle();
     // The log has moved on since, so a snapshot that was partly received before won't be continued.
     while (staged !== undefined && stage.copy === staged) await stage.discard().catch((error: unknown) => this.unlessBusy(error));
@@ -86,35 +75,38 @@ export class Wiper {
     const erased = erasures.flatMap((each) => each.bodies);
     for (const [segment, own] of Map.groupBy(erased, ([place]) => segmentOf(place))) {
       // A body that is fetched later could come from a member that hasn't wiped it.
-      await this.until(() => own.every(([place]) => bodies.holeAt(place) === undefined));
-      await this.work(bodies.erase(segment, new Map(own)));
+      await this.untilFetched(() => own.every(([place]) => bodies.holeAt(place) === undefined));
+      await this.rewrite(() => bodies.erase(segment, new Map(own)));
     }
     const isGone = bodies.watchRemovals();
-    while (!isGone()) await this.checkpoint(erasureLimits.waitMs);
+    while (!isGone()) {
+      await this.rewriter.checkpoint(erasureLimits.waitMs);
+      this.parts.waits(bodies.isPinned && !isGone() ? "is writing a backup" : undefined);
+    }
   }
 
   private async wipeHistory(erasures: readonly Erasure[]): Promise<void> {
     const { history } = this.parts;
     const ordinals = new Set(erasures.flatMap((each) => each.ordinals));
-    await this.until(() => ordinals.size === 0 || history.hole === undefined);
-    await this.work(history.rewriteNotes(ordinals, erasedNote));
-    await this.checkpoint();
+    await this.untilFetched(() => ordinals.size === 0 || history.hole === undefined);
+    await this.rewrite(() => history.rewriteNotes(ordinals, erasedNote));
+    await this.rewriter.checkpoint();
   }
 
   private wipeOutput(erasures: readonly Erasure[]): Promise<void> {
     const { state, history } = this.parts;
-    const search = (parts: Parts): Promise<void> => this.until(() => history.hole === undefined).then(() => this.work(parts));
+    const search = (parts: Parts): Promise<void> => this.untilFetched(() => history.hole === undefined).then(() => this.rewriter.read(parts));
     const erased = erasures.flatMap((each) => each.sequences);
     return wipeOutput({ state, history, search, erase: (erasure) => this.eraseOutput(erasure) }, erased);
   }
 
   private async eraseOutput(erasure: OutputErasure): Promise<readonly number[]> {
     for (;;) {
-      const left = await this.stoppable<OutputLeft>(
+      const left = await this.rewriter.stoppable<OutputLeft>(
         (resolve) => void this.parts.eraseOutput(erasure).then(resolve, (error: unknown) => this.parts.failed(error)),
       );
       if (left !== undefined) return left;
-      await this.pause(erasureLimits.pollMs);
+      await this.rewriter.pause(erasureLimits.pollMs);
     }
   }
 
@@ -123,54 +115,36 @@ export class Wiper {
    * has none above it, so a checkpoint comes between the two steps. The last one deletes the files that a reader kept alive.
    */
   private async wipeState(): Promise<void> {
-    const { kv, space } = this.parts;
-    await this.until(() => !space.isLow);
+    const { kv, files, log } = this.parts;
+    const names = ["/", "/values/"].flatMap((folder) => files.list(stateName(log.stateNumber) + folder));
+    const stateBytes = names.reduce((sum, name) => sum + files.size(name), 0);
+    await this.rewriter.untilFits(Math.min(stateBytes, spaceLimits.compactionBytes), (bytes) => this.lacks(bytes));
     const isPurged = kv.purgeValues?.();
-    while (isPurged?.() === false) await this.checkpoint();
+    while (isPurged?.() === false) await this.rewriter.checkpoint();
     await kv.writeOut();
-    await this.checkpoint();
+    await this.rewriter.checkpoint();
     await kv.reclaim("!", "\u{10ffff}", Number.POSITIVE_INFINITY);
-    await this.checkpoint();
+    await this.rewriter.checkpoint();
     await kv.writeOut();
   }
 
-  /** Waits for a checkpoint that begins after this call. */
-  private async checkpoint(afterMs = 0): Promise<void> {
-    await this.pause(afterMs);
-    const isTaken = this.parts.checkpointer.hurry();
-    this.parts.wake();
-    await this.until(isTaken, erasureLimits.sliceMs);
+  private lacks(bytes: number): void {
+    this.parts.waits(bytes === 0 ? undefined : `needs ${formatBytes(bytes)} more disk space (see \`pawl cluster free-space\`)`);
   }
 
-  /** A new file takes room before the old one goes. */
-  private async work(parts: Parts): Promise<void> {
-    const { system, space } = this.parts;
-    for (let isDone = false; !isDone;) {
-      await this.pause(erasureLimits.sliceMs);
-      await this.until(() => !space.isLow);
-      const endMs = system.monotonicMs() + erasureLimits.sliceMs;
-      do isDone = parts.next().done === true;
-      while (!isDone && system.monotonicMs() < endMs);
-    }
+  private rewrite(begin: () => Rewrite): Promise<void> {
+    return this.rewriter.run(begin, (bytes) => this.lacks(bytes));
   }
 
-  private async until(isMet: () => boolean, everyMs: number = erasureLimits.waitMs): Promise<void> {
-    while (!isMet()) await this.pause(everyMs);
+  private async untilFetched(isFetched: () => boolean): Promise<void> {
+    if (isFetched()) return;
+    this.parts.waits("has yet to fetch some finished jobs (see `pawl cluster bodies`)");
+    await this.rewriter.until(isFetched);
+    this.parts.waits(undefined);
   }
 
   private unlessBusy(error: unknown): Promise<void> {
     if (!(error instanceof PawlError) || error.code !== "conflict") throw error;
-    return this.pause(erasureLimits.waitMs);
-  }
-
-  private pause(forMs: number): Promise<void> {
-    return this.stoppable((resolve) => this.parts.system.after(forMs, resolve));
-  }
-
-  private stoppable<T = void>(begin: (resolve: (value: T) => void) => Timer | undefined): Promise<T> {
-    return new Promise((resolve, reject) => {
-      if (this.isStopped) return reject(new Stopped());
-      this.waiting = { timer: begin(resolve), stop: () => reject(new Stopped()) };
-    });
+    return this.rewriter.pause(erasureLimits.waitMs);
   }
 }

@@ -15,14 +15,19 @@ type RewriterParts = {
   readonly system: Pick<System, "monotonicMs" | "after">;
   /** Gives the replica a turn, in which a checkpoint can begin. */
   wake(): void;
+  failed(error: unknown): void;
 };
 
+/** A file that doesn't fit can shrink or expire meanwhile. */
+const CHECKS_PER_ATTEMPT = 8;
+
 /** Every wait rejects with this once the replica stops. */
-export class Stopped extends Error {}
+class Stopped extends Error {}
 
 export class Rewriter {
   private readonly parts: RewriterParts;
   private readonly waits = new Set<() => void>();
+  private readonly tasks = new Map<object, Promise<void>>();
   private isStopped = false;
   private isBusy = false;
 
@@ -30,9 +35,18 @@ export class Rewriter {
     this.parts = parts;
   }
 
-  stop(): void {
+  /** Does nothing while the owner's last task is under way. A task waits only through this class, so that it can be stopped. */
+  start(owner: object, task: () => Promise<void>): void {
+    if (this.isStopped || this.tasks.has(owner)) return;
+    const failed = (error: unknown): void => (error instanceof Stopped ? undefined : this.parts.failed(error));
+    const ended = task().then(() => void this.tasks.delete(owner), failed);
+    this.tasks.set(owner, ended);
+  }
+
+  async stop(): Promise<void> {
     this.isStopped = true;
     for (const stop of this.waits) stop();
+    await Promise.all(this.tasks.values());
   }
 
   /** Starts again until it has fitted. `lacks` is told how many more bytes it waits for, and 0 once it goes on. */
@@ -41,8 +55,9 @@ export class Rewriter {
       // This removes the files that were replaced so far.
       await this.checkpoint();
       await this.pause(limits.diskCheckMs);
-      await this.untilFits(bytes, lacks);
+      await this.untilFits(bytes, lacks, CHECKS_PER_ATTEMPT);
     }
+    lacks(0);
   }
 
   /** Returns 0 if it has finished, or else the size of the file that didn't fit above `floorBytes`. */
@@ -70,8 +85,8 @@ export class Rewriter {
   }
 
   /** For work that can't be dropped once it has begun. */
-  async untilFits(bytes: number, lacks: (bytes: number) => void): Promise<void> {
-    for (;;) {
+  async untilFits(bytes: number, lacks: (bytes: number) => void, checksMax = Infinity): Promise<void> {
+    for (let checks = 0; checks < checksMax; checks++) {
       const lackedBytes = Math.max(0, this.floorBytes + roomFor(bytes) - (await this.parts.space.freeBytesNow()));
       lacks(lackedBytes);
       if (lackedBytes === 0) return;

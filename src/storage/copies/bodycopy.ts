@@ -1,7 +1,7 @@
 // A copy of the state with every body that it names, for a backup (H34). The bodies come after the state, as further chunks whose keys a
 // state never has. So the file keeps its form, and the `pawl backup` of earlier releases can still download and verify it.
 
-import { assert } from "../../base/errors.ts";
+import { assert, PawlError } from "../../base/errors.ts";
 import type { Range } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import type { BodyStore } from "../bodies.ts";
@@ -23,16 +23,18 @@ export class BodyCopy {
   private readonly bodies: BodyStore;
   private readonly unpin: () => void;
   private rest: Rest | undefined;
+  private isAborted = false;
 
   /** The node must lack no body. */
   constructor(state: StateCopy, bodies: BodyStore) {
     this.state = state;
     this.bodies = bodies;
-    this.unpin = bodies.pin();
+    this.unpin = bodies.pin(() => (this.isAborted = true));
   }
 
   /** As StateCopy.next(). */
   async next(): Promise<Chunk | undefined> {
+    if (this.isAborted) throw new PawlError("unavailable", "the backup was aborted to free disk space; start a new one");
     if (this.rest !== undefined) return this.nextBodies(this.rest);
     const chunk = await this.state.next();
     if (chunk?.end === undefined) return chunk;
