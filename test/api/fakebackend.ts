@@ -22,6 +22,7 @@ import { NodeRegistry } from "../../src/jobs/tables/nodes.ts";
 import { settingNames, Settings } from "../../src/jobs/tables/settings.ts";
 import { queuesIn } from "../../src/jobs/views/queues.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
+import type { SpaceView } from "../../src/jobs/space.ts";
 
 const NOW_MS = 1_700_000_000_000;
 
@@ -126,6 +127,7 @@ export class FakeBackend implements Backend {
     if (change.kind === "wake" || change.kind === "wake_job") return { status: "woken", index };
     if (change.kind === "summarize") return { status: "summarizing", index };
     if (change.kind === "save" || change.kind === "store_steps" || change.kind === "pod") return { status: "saved", index };
+    if (change.kind === "free_space") return { status: "changed", index };
     if (change.kind === "lower_clock") return { status: "lowered", index };
     if (change.kind === "manage_begin" || change.kind === "manage_step") return { status: "changed", index };
     if (change.kind === "grow" || change.kind === "give_up_bodies" || change.kind === "erase") return { status: "changed", index };
@@ -292,6 +294,7 @@ export class FakeBackend implements Backend {
     if (query.kind === "erasures") return { kind: "erasures", erasures: [] };
     if (query.kind === "erasure_plans") return { kind: "erasure_plans", plans: [] };
     if (query.kind === "bodies") return { kind: "bodies", holders };
+    if (query.kind === "space") return { kind: "space", space: fakeSpace };
     if (query.kind === "type_names") return { kind: "type_names", names: [] };
     if (query.kind === "job_types") return { kind: "job_types", types: [] };
     if (query.kind === "backups") return { kind: "backups", status: undefined };
@@ -437,3 +440,9 @@ function pageOf<T>(all: readonly T[], { limit, cursor }: { limit: number; cursor
   const items = all.slice(from, from + limit);
   return from + limit < all.length ? { items, cursor: String(from + limit) } : { items };
 }
+
+/** On 2026-10-04, with more ranges than one entry takes. */
+const fakeSpace: SpaceView = {
+  today: 20_730, days: [], pendingBytes: 0, lag: { retentionDays: 30, throughDay: 20_699, overdueDays: 9 },
+  plan: { jobs: 8_001, bytes: 1, kept: 8_000, ranges: Array.from({ length: 8_001 }, (_, at) => ({ from: 2 * at, to: 2 * at + 1 })) },
+};

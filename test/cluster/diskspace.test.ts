@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { DiskSpace } from "../../src/cluster/upkeep/diskspace.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
+import { freeSpaceIn } from "../../src/base/freespace.ts";
 
 class Machine {
   free = Number.POSITIVE_INFINITY;
@@ -83,4 +84,9 @@ test("inodes have a reserve as bytes do, and the messages say which of both is s
     assert.equal(at.space.refusal({ kind: "create" })?.message.includes(`(${inodes} inodes free`) ?? false, isLow, String(inodes));
   }
   assert.match(at.alarms[0] ?? "", /1023 inodes free, see `df -i`/);
+});
+
+test("free blocks are counted in the file system's own unit, not in its best size for a write", () => {
+  const mount = { bavail: 10, bsize: 2 ** 20, files: 0, ffree: 0 };
+  assert.deepEqual([freeSpaceIn({ ...mount, frsize: 4_096 }).bytes, freeSpaceIn(mount).bytes], [40_960, 10 * 2 ** 20]);
 });

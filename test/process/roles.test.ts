@@ -149,6 +149,9 @@ admin      cluster    POST   /api/v1/cluster/members/none/demote
 operator   cluster    POST   /api/v1/cluster/transfer                {"to":"none"}
 viewer     cluster    GET    /api/v1/cluster/bodies
 admin      cluster    POST   /api/v1/cluster/bodies/give-up          {}
+viewer     cluster    GET    /api/v1/cluster/space
+admin      cluster    POST   /api/v1/cluster/space/free              {"through":"2020-01-01"}
+admin      cluster    POST   /api/v1/cluster/space/expire            {}
 admin      cluster    GET    /api/v1/cluster/backup
 viewer     cluster    GET    /api/v1/cluster/backup/schedule
 admin      cluster    PUT    /api/v1/cluster/backup/schedule         {"to":"/none","schedule":{"every":"P1D"}}

@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DAY_MS } from "../../src/base/duration.ts";
 import type { Answer } from "../../src/jobs/views.ts";
+import { limits } from "../../src/limits.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
 import { erasureHolds, placesOf } from "./erasure.ts";
@@ -70,3 +72,26 @@ for (const seed of seeds(1)) {
     }
   });
 }
+
+test("H49e: health says what a wipe waits for, and warns after a day; half the reserve lets it finish", async () => {
+  const simulation = new Simulation({ seed: 49, nodes: 3, faults: [] });
+  const { nodes, world, judge } = simulation;
+  Object.assign(simulation.face, { failRate: 0, slowRate: 0 });
+  await simulation.begin();
+  await simulation.until(4_000);
+  const [away, full] = nodes.filter((node) => node !== simulation.leader()) as [SimNode, SimNode];
+  const said = async (afterMs: number): Promise<string> => {
+    await simulation.until(world.nowMs + afterMs);
+    const { findings = [] } = simulation.leader()?.assembled?.health.report() ?? {};
+    return findings.flatMap((each) => (each.code.startsWith("erasure") ? `${each.class}: ${each.text}` : [])).join();
+  };
+  full.fill(limits.diskReserveBytes / 4);
+  await eraseOne(simulation, away);
+  const waiting = await said(10_000);
+  assert.match(waiting, new RegExp(`^note: .*${away.id} doesn't answer`));
+  assert.match(waiting, new RegExp(`${full.id} needs 64 MiB more disk space`));
+  for (const node of nodes) node.setWall(DAY_MS, 0);
+  assert.match(await said(12_000), new RegExp(`^warning: .*more than a day, because ${full.id} needs 64 MiB`));
+  full.fill(0.6 * limits.diskReserveBytes);
+  assert.deepEqual([await said(15_000), judge.reference.state.erasures.size, placesOf(SECRET, full)], ["", 0, []]);
+});

@@ -208,6 +208,7 @@ export class SimDisk implements Disk {
   }
 
   async freeSpace(): ReturnType<Disk["freeSpace"]> {
+    this.settles();
     return { bytes: this.storage.freeBytes, inodes: Infinity };
   }
 

@@ -1,0 +1,88 @@
+// What dropping bodies early takes and leaves, and how retention catches up (H49).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DAY_MS } from "../../src/base/duration.ts";
+import { planDrop } from "../../src/cluster/bodies/drop-plan.ts";
+import { judgeHealth } from "../../src/jobs/health/conditions.ts";
+import { stateFacts } from "../../src/jobs/health/state-facts.ts";
+import type { DropPlan } from "../../src/jobs/space.ts";
+import { upgradePending } from "../../src/jobs/versions.ts";
+import { retentionLag } from "../../src/planner/retention.ts";
+import { coldOf, queriesOf } from "../cluster/answering.ts";
+import { BodyPlay } from "./bodyplay.ts";
+
+function finish(play: BodyPlay, jobId: string, outcome: "completed" | "failed" = "completed"): number {
+  play.create(jobId, play.specOf({ payload: jobId }));
+  return play.run(jobId, outcome, `"result of ${jobId}"`);
+}
+
+async function drop(play: BodyPlay, daysAgo = 0, meanwhile?: () => void): Promise<DropPlan> {
+  const { machine } = play;
+  const throughDay = Math.floor(machine.clockMs / DAY_MS) - daysAgo;
+  const sources = { state: machine.state, cold: coldOf(machine), bodies: { bytesOf: () => 0 }, read: queriesOf(machine).slices.begin() };
+  const plan = await planDrop(sources, throughDay);
+  meanwhile?.();
+  machine.one({ kind: "freeSpace", key: undefined, freeing: { what: "bodies", throughDay, ranges: plan.ranges } });
+  play.restart();
+  return plan;
+}
+
+async function shown(play: BodyPlay, ...jobIds: readonly string[]): Promise<unknown[]> {
+  return Promise.all(jobIds.map((jobId) => play.job(jobId).then((job) => job?.removal ?? job?.spec.payload)));
+}
+
+test("H49: a drop takes the oldest days' bodies, and leaves ids, dead letters and the jobs that finish meanwhile", async () => {
+  const play = new BodyPlay(6);
+  const sequence = finish(play, "old");
+  finish(play, "dead", "failed");
+  play.machine.clockMs += DAY_MS;
+  finish(play, "new");
+  await drop(play, 1);
+  assert.deepEqual(await shown(play, "old", "dead", "new"), ["expired", "dead", "new"]);
+  assert.match((await play.execution(sequence))?.resultOmitted ?? "", /to free disk space/);
+  assert.equal(play.create("old").kind, "refused");
+  assert.equal((await drop(play, 0, () => finish(play, "late"))).jobs, 1);
+  assert.deepEqual(await shown(play, "new", "late"), ["expired", "late"]);
+});
+
+test("H49a: waiting and redrivable jobs keep their previous revisions and upstream results, until they are done", async () => {
+  const play = new BodyPlay(6);
+  const [first, second, third] = ["first", "second", "third", "revised", "other"].map((jobId) => finish(play, jobId));
+  for (const jobId of ["first", "second", "third"])
+    play.create(`after-${jobId}`, play.specOf({ schedule: { kind: "after", upstreams: [{ jobId, on: "success" }] } }));
+  play.run("after-second", "failed", "broken");
+  for (const jobId of ["revised", "third"]) play.set(jobId, play.specOf({ payload: "again" }));
+  play.run("third");
+  const revisions = await play.revisions("revised");
+  assert.equal((await drop(play)).kept, 4);
+  const results = await Promise.all([first, second, third].map(async (sequence) => (await play.execution(sequence ?? 0))?.result));
+  assert.deepEqual(results, ['"result of first"', '"result of second"', '"result of third"']);
+  assert.deepEqual([await play.revisions("revised"), await shown(play, "other")], [revisions, ["expired"]]);
+  play.run("after-first");
+  await drop(play);
+  assert.deepEqual(await shown(play, "first", "second"), ["expired", "second"]);
+});
+
+test("H49: health notes retention that has fallen behind, and one entry catches up", async () => {
+  const play = new BodyPlay(6);
+  const { machine } = play;
+  const notes = (): string[] => {
+    const { overdueDays } = retentionLag(machine.state, 30, undefined);
+    const findings = judgeHealth({ ...stateFacts(machine.state), nowMs: machine.clockMs, hasMajority: true, members: [], overdueDays });
+    return findings.flatMap(({ code, text }) => (code === "retention_behind" ? text : []));
+  };
+  for (const [jobId, days] of Object.entries({ oldest: 0, old: 31, kept: 1 })) {
+    machine.clockMs += days * DAY_MS;
+    finish(play, jobId);
+  }
+  assert.deepEqual(notes(), []);
+  machine.clockMs += 30 * DAY_MS;
+  finish(play, "new");
+  assert.deepEqual(notes(), ["finished jobs have been kept 32 days beyond history.retention_days"]);
+  const freeing = { what: "days", throughDay: retentionLag(machine.state, 30, undefined).throughDay } as const;
+  assert.equal(upgradePending(5, { kind: "free_space", freeing })?.code, "upgrade_pending");
+  machine.one({ kind: "freeSpace", key: undefined, freeing });
+  await play.upkeep();
+  assert.deepEqual([notes(), await shown(play, "oldest", "old", "kept")], [[], [undefined, undefined, "kept"]]);
+});

@@ -1,0 +1,80 @@
+// Fills small real file systems with finished jobs, and frees them with the command that the refusal names (H49).
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { PawlError } from "../../src/base/errors.ts";
+import { freeSpaceOf } from "../../src/base/freespace.ts";
+import { spaceUse } from "../../src/client/index.ts";
+import { gauge, layOut, program, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
+import { installed, linux, requires, rootUser } from "../support/requires.ts";
+
+const MIB = 2 ** 20;
+
+/** The mount is in a namespace of the node's own, and goes with it. Returns the data directory as this process can reach it. */
+function startOnTmpfs(t: TestContext, { dataDir, configFile }: RealNode, mebibytes: number): string {
+  mkdirSync(dataDir, { recursive: true });
+  const mounting = ["--mount", "sh", "-c", `mount -t tmpfs -o size=${mebibytes}m,mode=700 none "$0" && exec "$@"`, dataDir];
+  const child = spawn("unshare", [...mounting, ...program, "start", "--config", configFile], { stdio: "ignore" });
+  const ended = once(child, "exit");
+  t.after(() => Promise.all([child.kill("SIGKILL"), ended]));
+  return `/proc/${child.pid}/root${dataDir}`;
+}
+
+async function pawl({ nodes, folder }: RealCluster, line: string): Promise<string> {
+  const connection = ["--server", nodes.map(({ api }) => api).join(), "--token-file", join(folder, "admin.token")];
+  const { code, stdout, stderr } = await ran([...connection, ...line.split(" ")], 120_000);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+/** Returns the message if the disks are full. */
+async function submit({ client }: RealCluster, id: number | string): Promise<string | undefined> {
+  const payload = randomBytes(180_000).toString("base64");
+  try {
+    await client.jobs.submit({ job_id: `job-${id}`, job_type: "noop", labels: { user: String(id) }, payload });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof PawlError) || error.code !== "disk_full") throw error;
+    return error.message;
+  }
+}
+
+for (const ids of [["a"], ["a", "b", "c"]]) {
+  test(`H49: the command in the refusal frees the full disks of ${ids.join(", ")}`, async (t) => {
+    if (!requires(t, linux, rootUser, installed("unshare"))) return;
+    const cluster = await layOut(t, ids);
+    const { nodes, client } = cluster;
+    const folders = nodes.map((node) => startOnTmpfs(t, node, 560));
+    for (const node of nodes) await until("it is ready", 60_000, () => node.isReady());
+    await until("the state version has risen", 60_000, async () => (await gauge(nodes[0] as RealNode, "pawl_state_version")) >= 6);
+    const leastFree = async (): Promise<number> => Math.min(...(await Promise.all(folders.map(freeSpaceOf))).map(({ bytes }) => bytes));
+    let [count, refusal] = [0, undefined as string | undefined];
+    while (refusal === undefined && (await leastFree()) > 200 * MIB) refusal = await submit(cluster, ++count);
+    refusal ??= await until("jobs are refused", 60_000, () => submit(cluster, ++count));
+    const [, command = ""] = /`pawl (.+)`/.exec(refusal) ?? [];
+    assert.match(await pawl(cluster, command), /MiB\n.*free-space --through DAY/);
+    assert.match(await pawl(cluster, `${command} --through today --dry-run`), /^would drop/);
+    assert.equal((await client.jobs.get("job-1")).removed, undefined);
+
+    const backup = (await client.cluster.backup())[Symbol.asyncIterator]();
+    await backup.next();
+    const [beganMs, before] = [performance.now(), await leastFree()];
+    t.diagnostic(await pawl(cluster, `${command} --through today`));
+    await until("jobs are accepted", 60_000, async () => (await submit(cluster, `new-${++count}`)) === undefined);
+    const tookMs = Math.round(performance.now() - beganMs);
+    const isShrunk = (folder: string): boolean => !readdirSync(join(folder, "bodies")).some((name) => name.startsWith("0000000001.0"));
+    await until("the old files have gone", 60_000, async () => folders.every(isShrunk) && (await spaceUse(client)).dropping_bytes === 0);
+    t.diagnostic(`accepted after ${tookMs} ms; free: ${Math.round(before / MIB)} MiB, then ${Math.round((await leastFree()) / MIB)}`);
+    await assert.rejects(async () => {
+      while ((await backup.next()).done !== true);
+    });
+    assert.equal((await client.jobs.get("job-1")).removed, "expired");
+    assert.match(await pawl(cluster, "audit ls --json"), /cluster\.drop_bodies/);
+    assert.equal(await pawl(cluster, "cluster expire"), "nothing is past its retention\n");
+  });
+}
