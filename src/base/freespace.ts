@@ -17,7 +17,7 @@ export async function freeSpaceOf(path: string): Promise<FreeSpace> {
 
 type Statistics = Readonly<Record<"bavail" | "bsize" | "files" | "ffree", number>> & { readonly frsize?: number | undefined };
 
-/** Blocks are counted in `frsize`, which older versions of Node.js don't report. `bsize` is the best size for a write, and can be larger. */
+/** Blocks are counted in `frsize`, which older versions of Node.js don't report. `bsize` is the best size for a write. */
 export function freeSpaceIn({ bavail, bsize, frsize, files, ffree }: Statistics): FreeSpace {
   // File systems without a fixed inode count, such as Btrfs, report 0.
   return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree };

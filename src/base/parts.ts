@@ -3,7 +3,7 @@
 /** Yields after each part, which takes a millisecond or so. */
 export type Parts = Generator<void, void>;
 
-/** Parts that write new files in place of old ones. Each file begins by yielding its expected size. `return()` removes an unfinished one. */
+/** Parts that write new files in place of old ones. Each file first yields its expected size. `return()` removes an unfinished one. */
 export type Rewrite = Generator<number | void, void>;
 
 export function allAtOnce(parts: Rewrite): void {

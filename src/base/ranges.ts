@@ -9,7 +9,7 @@ export function sizeOf(ranges: Ranges): number {
 }
 
 export function rangeAt(ranges: Ranges, number: number): Range | undefined {
-  for (let low = 0, high = ranges.length; low < high; ) {
+  for (let low = 0, high = ranges.length; low < high;) {
     const middle = (low + high) >>> 1;
     const range = ranges[middle] as Range;
     if (number < range.from) high = middle;

@@ -133,7 +133,8 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport };
-  const { wiper, dropper, rewriter } = removersOf(options, { state, history, log, kv: store.kv, stage, checkpointer, space }, () => replica);
+  const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space };
+  const { wiper, dropper, rewriter } = removersOf(options, wiped, () => replica);
   const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper };
   const replica: Replica = new Replica(parts, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);

@@ -2,14 +2,14 @@
 
 import type { ByteWriter } from "../base/bytes.ts";
 import type { Ranges } from "../base/ranges.ts";
-import type { Freeing } from "./space.ts";
+import type { EarlyRemoval } from "./space.ts";
 
 type Keyed = { readonly key: { readonly scope: string; readonly bodyHash: string } | undefined };
 
 export type BodyCommand =
   /** Drops these segments, if they have expired. */
   | { readonly kind: "dropBodies"; readonly segments: readonly number[] }
-  | ({ readonly kind: "freeSpace"; readonly freeing: Freeing } & Keyed)
+  | ({ readonly kind: "freeSpace"; readonly freeing: EarlyRemoval } & Keyed)
   /** Gives these finished jobs of earlier state versions their places. */
   | { readonly kind: "moveBodies"; readonly jobIds: readonly string[] }
   /** Takes a job's previous revision back into the state, because its segment is about to expire. */

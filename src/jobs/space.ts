@@ -3,7 +3,7 @@
 import type { Ranges } from "../base/ranges.ts";
 
 /** Days are counted from 1970-01-01 UTC. */
-export type Freeing =
+export type EarlyRemoval =
   | { readonly what: "bodies"; readonly throughDay: number; readonly ranges: Ranges }
   | { readonly what: "days"; readonly throughDay: number };
 

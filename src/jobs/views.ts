@@ -40,7 +40,7 @@ import type { Removal } from "./bodies.ts";
 import type { HoldersView } from "./health/holders-view.ts";
 import type { HookName } from "../base/abilities.ts";
 import type { Erase, ErasurePlan, ErasureView } from "./erasure-commands.ts";
-import type { Freeing, SpaceView } from "./space.ts";
+import type { EarlyRemoval, SpaceView } from "./space.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 export type { AttemptView, ExecutionFilter, ExecutionViewStatus, JobFilter, JobViewStatus, Usage };
@@ -112,7 +112,7 @@ type Asked =
   | ManyJobsChange
   /** Raises the limit of jobs. */
   | { readonly kind: "grow"; readonly jobs: number }
-  | { readonly kind: "free_space"; readonly freeing: Freeing }
+  | { readonly kind: "free_space"; readonly freeing: EarlyRemoval }
   | ({ readonly kind: "erase" } & Erase)
   | { readonly kind: "give_up_bodies"; readonly ranges: Ranges }
   | { readonly kind: "confirm_clock" } | { readonly kind: "lower_clock" };

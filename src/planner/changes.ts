@@ -81,8 +81,7 @@ export function planChange(
   }
   if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, jobs: change.jobs, isUrgent: change.isUrgent } };
   if (change.kind === "give_up_bodies") return { settle: undefined, command: { kind: "giveUpBodies", key, ranges: change.ranges } };
-  if (change.kind === "grow") return { settle: undefined, command: { kind: "grow", key, jobs: change.jobs } };
-  if (change.kind === "free_space") return { settle: undefined, command: { kind: "freeSpace", key, freeing: change.freeing } };
+  if (change.kind === "grow" || change.kind === "free_space") return { settle: undefined, command: roomCommand(change, key) };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };
   if (change.kind === "principal") {
     const { number, from, value, by } = change;
@@ -359,4 +358,8 @@ function settleCopies(
     if (items !== undefined) out.raw(items);
   }
   return out.length === 0 ? undefined : out.take();
+}
+
+function roomCommand(change: Extract<Plannable, { kind: "grow" | "free_space" }>, key: KeyUse | undefined): Command {
+  return change.kind === "grow" ? { kind: "grow", key, jobs: change.jobs } : { kind: "freeSpace", key, freeing: change.freeing };
 }

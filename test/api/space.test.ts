@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Freeing } from "../../src/jobs/space.ts";
+import type { EarlyRemoval } from "../../src/jobs/space.ts";
 import { fakeCluster } from "./fakebackend.ts";
 import { ask, face } from "./harness.ts";
 
 type Post = (path: string, body: object) => Promise<Record<string, unknown>>;
 
-async function watched(differing?: string): Promise<{ post: Post; proposed: Freeing[] }> {
+async function watched(differing?: string): Promise<{ post: Post; proposed: EarlyRemoval[] }> {
   const { api, backend } = await face();
-  const [proposed, query] = [[] as Freeing[], backend.query.bind(backend)];
+  const [proposed, query] = [[] as EarlyRemoval[], backend.query.bind(backend)];
   backend.change = async (change) => ({ status: "changed", index: change.kind === "free_space" ? proposed.push(change.freeing) : 0 });
   backend.query = async (...asked) => {
     const answered = await query(...asked);

@@ -10,7 +10,7 @@ import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { freeSpaceOf } from "../../src/base/freespace.ts";
 import { spaceUse } from "../../src/client/index.ts";
-import { gauge, layOut, program, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
+import { layOut, program, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { installed, linux, requires, rootUser } from "../support/requires.ts";
 
 const MIB = 2 ** 20;
@@ -51,7 +51,6 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
     const { nodes, client } = cluster;
     const folders = nodes.map((node) => startOnTmpfs(t, node, 560));
     for (const node of nodes) await until("it is ready", 60_000, () => node.isReady());
-    await until("the state version has risen", 60_000, async () => (await gauge(nodes[0] as RealNode, "pawl_state_version")) >= 6);
     const leastFree = async (): Promise<number> => Math.min(...(await Promise.all(folders.map(freeSpaceOf))).map(({ bytes }) => bytes));
     let [count, refusal] = [0, undefined as string | undefined];
     while (refusal === undefined && (await leastFree()) > 200 * MIB) refusal = await submit(cluster, ++count);

@@ -4,7 +4,7 @@ import Type from "typebox";
 import { DAY_MS } from "../../base/duration.ts";
 import { assert, PawlError } from "../../base/errors.ts";
 import { formatDay } from "../../base/time.ts";
-import type { Freeing } from "../../jobs/space.ts";
+import type { EarlyRemoval } from "../../jobs/space.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import { input } from "../../protocol/schema-parts.ts";
 import type { ExpiredDays, FreedSpace, SpaceUse } from "../../protocol/space.ts";
@@ -46,7 +46,10 @@ export function spaceRoutes(backend: Backend): readonly Route[] {
     route({
       ...changes("POST", `${path}/free`, "cluster:admin", "cluster"),
       summary: "Permanently drops the payloads and results of the one-off jobs that finished up to a day. Their ids stay taken",
-      body: input({ through: Type.String({ maxLength: 64, description: "The last day, like 2026-11-21 (UTC), or today" }), dry_run: dryRun }),
+      body: input({
+        through: Type.String({ maxLength: 64, description: "The last day, like 2026-11-21 (UTC), or today" }),
+        dry_run: dryRun,
+      }),
       answers: { 200: Type.Object({ status: Type.Enum(["dropped", "dry_run"]), through: day, jobs: Type.Integer(), bytes, kept }) },
       handle: async (call) => ({ body: await dropBodies(backend, call) }),
     }),
@@ -90,6 +93,6 @@ async function expireDays(backend: Backend, request: Request<unknown>): Promise<
 }
 
 /** A repeated request plans only what is left, so it must not get the first one's reply. */
-async function free(backend: Backend, { origin }: Request<unknown>, freeing: Freeing): Promise<void> {
+async function free(backend: Backend, { origin }: Request<unknown>, freeing: EarlyRemoval): Promise<void> {
   await backend.change({ kind: "free_space", freeing }, { ...origin, key: undefined });
 }

@@ -1,4 +1,4 @@
-// Works out what dropping the bodies of the oldest days would take and free (H49). Apply can't list rows, so the member that was asked does.
+// Works out what dropping the bodies of the oldest days would take (H49). Apply can't list rows, so the member that was asked does.
 
 import { DAY_MS } from "../../base/duration.ts";
 import { difference, sizeOf, union, type Ranges } from "../../base/ranges.ts";
@@ -14,11 +14,11 @@ import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { undropped, type Segment } from "../../jobs/tables/segments.ts";
 import { limits } from "../../limits.ts";
-import { spaceLimits } from "../../limits/space.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
 import type { Caller, Read } from "../answers/slices.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import type { Assembled } from "../assemble.ts";
+import { freedBytes } from "./dropper.ts";
 
 type Sizes = Pick<BodyStore, "bytesOf">;
 type Sources = { readonly state: State; readonly cold: ColdPages; readonly bodies: Sizes; readonly read: Read };
@@ -61,11 +61,6 @@ function useOf(parts: readonly Part[], bodies: Sizes): BodyUse {
     bytes += freedBytes(segment, ranges, bodies);
   }
   return { jobs, bytes };
-}
-
-/** Assumes that a segment's bodies are of one size. */
-export function freedBytes({ number, count }: Segment, ranges: Ranges, bodies: Sizes): number {
-  return Math.round(sizeOf(ranges) * Math.max(0, bodies.bytesOf(number) / count - spaceLimits.indexEntryBytes));
 }
 
 /** The previous revisions of the jobs that can still run, and the results of their upstream jobs (H34f, H35b). */
@@ -112,7 +107,7 @@ function eachUnfinished({ state, read }: Sources, withRevised: boolean, visit: (
 }
 
 async function eachRow({ cold, read }: Sources, prefix: string, visit: (key: string, value: Uint8Array) => void): Promise<void> {
-  for (let after: string | undefined = prefix; after !== undefined; ) {
+  for (let after: string | undefined = prefix; after !== undefined;) {
     const rows = await cold.page({ gt: after, lt: `${prefix}\u007f`, limit: limits.storagePageRows });
     await eachOf(read, rows, ([key, value]) => visit(key, value));
     after = rows.at(-1)?.[0];

@@ -2,7 +2,7 @@
 // found and erased. A file's generation shows which drops it has been through, so a member that restarts goes on where it was.
 
 import type { Rewrite } from "../../base/parts.ts";
-import { rangeAt } from "../../base/ranges.ts";
+import { rangeAt, sizeOf, type Ranges } from "../../base/ranges.ts";
 import { indexEntry, type Body } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
 import { rangeOf, type Dropped, type Segment } from "../../jobs/tables/segments.ts";
@@ -10,7 +10,6 @@ import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
 import type { Rewriter } from "../upkeep/rewriter.ts";
-import { freedBytes } from "./drop-plan.ts";
 
 type DropperParts = { readonly state: State; readonly bodies: BodyStore; readonly rewriter: Rewriter };
 type Task = { readonly segment: Segment; readonly dropped: Dropped };
@@ -84,6 +83,11 @@ export class Dropper {
     if (hasStripped) bodies.breakPins();
     if (!isWhole) this.partlyDone.add(dropped);
   }
+}
+
+/** Assumes that a segment's bodies are of one size. */
+export function freedBytes({ number, count }: Segment, ranges: Ranges, bodies: Pick<BodyStore, "bytesOf">): number {
+  return Math.round(sizeOf(ranges) * Math.max(0, bodies.bytesOf(number) / count - spaceLimits.indexEntryBytes));
 }
 
 function generationAfter({ times }: Dropped): number {

@@ -74,7 +74,7 @@ export class Rewriter {
   }
 
   private async whileItFits(rewrite: Rewrite, floorBytes: number): Promise<number> {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       await this.pause(erasureLimits.sliceMs);
       const { done, value } = this.slice(rewrite);
       if (done === true) return 0;
@@ -107,7 +107,7 @@ export class Rewriter {
 
   private slice(parts: Rewrite): IteratorResult<number | void, void> {
     const { system } = this.parts;
-    for (const endMs = system.monotonicMs() + erasureLimits.sliceMs; ; ) {
+    for (const endMs = system.monotonicMs() + erasureLimits.sliceMs; ;) {
       const part = parts.next();
       if (part.done === true || part.value !== undefined || system.monotonicMs() >= endMs) return part;
     }

@@ -1,7 +1,6 @@
 // The Cluster page's section on the disk space that finished jobs take.
 
 import { formatBytes, formatCount } from "../../base/values.ts";
-import { spaceLimits } from "../../limits/space.ts";
 import type { FreedSpace, SpaceUse } from "../../protocol/space.ts";
 import type { Action } from "../actions/actions.ts";
 import { ActionButton } from "../actions/buttons.tsx";
@@ -27,10 +26,9 @@ const dropAction: Action = {
   },
 };
 
-export function SpacePanel() {
+export function SpacePanel({ isBehind }: { readonly isBehind: boolean }) {
   const { body, again } = useQuery<SpaceUse>(rights.value.may("cluster:read", "*") ? "/cluster/space" : undefined);
   if (body === undefined) return null;
-  const isBehind = body.overdue_days > spaceLimits.usualLagDays;
   if (body.days.length === 0 && !isBehind) return null;
   return (
     <Section title="Disk space of finished jobs">

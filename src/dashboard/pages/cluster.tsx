@@ -58,7 +58,7 @@ export function Cluster() {
       <ExpiringCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <UnreachableHelp /> : null}
       {body === undefined ? null : <BackupPanel />}
-      {body === undefined ? null : <SpacePanel />}
+      {body === undefined ? null : <SpacePanel isBehind={health?.notes.some(({ code }) => code === "retention_behind") === true} />}
     </>
   );
 }

@@ -13,7 +13,7 @@ import { findEnded, moveEnded, storedEnded } from "../tables/endedrows.ts";
 import type { Segment } from "../tables/segments.ts";
 import { findJob } from "./applychanges.ts";
 import { applyDropHistory, expireEnded, hasAged } from "./applyretention.ts";
-import type { Freeing } from "../space.ts";
+import type { EarlyRemoval } from "../space.ts";
 
 export function hasExpired(state: State, { day, untilMs }: Segment): boolean {
   return day < state.historyFromDay || (untilMs !== undefined && untilMs <= state.clockMs);
@@ -27,7 +27,7 @@ export function applyDropBodies(state: State, body: ByteReader): void {
 }
 
 export function applyFreeSpace(state: State, body: ByteReader, index: number): Reply {
-  const freeing = JSON.parse(body.string()) as Freeing;
+  const freeing = JSON.parse(body.string()) as EarlyRemoval;
   if (freeing.what === "bodies") state.segments.dropEarly(freeing.ranges);
   else applyDropHistory(state, freeing.throughDay + 1);
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
