@@ -33,7 +33,7 @@ export const bodies: readonly Mutant[] = [
     find: "if (!state.bodies.hasHoles && state.historySink.hole === undefined) return false;",
     put: "if (state.historySink.hole === undefined) return false;",
   }),
-  mutant("H34c", "a backup's pin doesn't keep files", storageTest, { file: store, find: "    if (this.pins > 0) return;\n", put: "" }),
+  mutant("H34c", "a backup's pin doesn't keep files", storageTest, { file: store, find: "    if (this.isPinned) return;\n", put: "" }),
   mutant("H34d", "a set takes the outline for the previous revision", jobsTest, {
     file: "src/jobs/earlier-revisions.ts",
     find: "if (outline === undefined && removal === undefined) return definition;",

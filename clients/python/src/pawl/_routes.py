@@ -1162,6 +1162,32 @@ class ClusterRoutes:
         call = Call("POST", "/api/v1/cluster/bodies/give-up", key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
+    def space(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.ClusterSpaceResponse:
+        """GET /api/v1/cluster/space
+
+        Shows how much disk space the payloads and results of each day's finished jobs take
+        """
+        call = Call("GET", "/api/v1/cluster/space", query={"consistency": consistency})
+        return self._caller.json(call)
+
+    def space_free(self, *, through: str, dry_run: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> types.ClusterSpaceFreeResponse:
+        """POST /api/v1/cluster/space/free
+
+        Permanently drops the payloads and results of the one-off jobs that finished up to a day. Their ids stay taken
+        """
+        call = Call("POST", "/api/v1/cluster/space/free", body=fields_body({"through": through}, {"dry_run": dry_run}),
+                key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+    def space_expire(self, *, dry_run: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.ClusterSpaceExpireResponse:
+        """POST /api/v1/cluster/space/expire
+
+        Permanently expires all runs and finished jobs that are past history.retention_days
+        """
+        call = Call("POST", "/api/v1/cluster/space/expire", body=fields_body({}, {"dry_run": dry_run}), key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
     def add(self, body: types.NewMember, *, idempotency_key: Optional[str] = None) -> types.Cluster:
         """POST /api/v1/cluster/members
 

@@ -2601,6 +2601,34 @@ class ClusterBodiesGiveUpResponse(TypedDict):
     given_up: Optional[ClusterBodiesResponseScarce]
 
 
+class ClusterSpaceResponseDaysItem(TypedDict):
+    day: str
+    jobs: int
+    bytes: int
+
+
+class ClusterSpaceResponse(TypedDict):
+    days: list[ClusterSpaceResponseDaysItem]
+    dropping_bytes: int
+    retention_days: int
+    overdue_days: int
+
+
+class ClusterSpaceFreeResponse(TypedDict):
+    status: Literal["dropped", "dry_run"]
+    through: str
+    jobs: int
+    bytes: int
+    kept: int
+
+
+class ClusterSpaceExpireResponse(TypedDict):
+    status: Literal["expired", "dry_run"]
+    today: str
+    through: str
+    days: int
+
+
 _ClusterHealthResponseProblemsItemRequired = TypedDict("_ClusterHealthResponseProblemsItemRequired", {
     "class": Literal["warning", "critical"],
     "code": str,
