@@ -127,6 +127,8 @@ export const introducedIn = {
   freeingSpace: 6,
   /** `large_values`, and workers that declare support for it. */
   largeValues: 6,
+  /** Members report damage and missing history, and only an operator gives history up. */
+  lostHistory: 6,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

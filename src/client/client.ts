@@ -301,7 +301,9 @@ function clusterCalls(caller: Caller, json: Json) {
     bodies: (read: ReadOptions = {}) => json<BodyHolders>({ method: "GET", path: path(`/bodies${queryOf(read)}`) }),
     /** Gives up those that no member has. */
     giveUpBodies: () =>
-      json<{ status: "changed"; given_up: BodySpan | null }>({ method: "POST", path: path("/bodies/give-up"), change: true }),
+      json<{ status: "changed"; given_up: BodySpan | null; given_up_runs?: number }>({
+        method: "POST", path: path("/bodies/give-up"), change: true,
+      }),
     /** Replaces the key that protects secrets; `secrets` says how many were sealed anew. */
     rotateKey: () => json<{ status: "replaced"; secrets: number }>({ method: "POST", path: path("/key"), change: true }),
     /** Nothing starts anywhere until it is resumed. */

@@ -44,6 +44,7 @@ import { BodyScrub } from "../storage/bodies.ts";
 import { supports } from "../base/state-versions.ts";
 import { Wiper, type WiperParts } from "./bodies/wiper.ts";
 import { Dropper } from "./bodies/dropper.ts";
+import { Repair } from "./bodies/repair.ts";
 import { Rewriter } from "./upkeep/rewriter.ts";
 import type { RetentionLag } from "../jobs/space.ts";
 import { retentionLag } from "../planner/retention.ts";
@@ -134,8 +135,8 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport };
   const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space };
-  const { wiper, dropper, rewriter } = removersOf(options, wiped, () => replica);
-  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper };
+  const { wiper, dropper, repair, rewriter } = removersOf(options, wiped, () => replica);
+  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair };
   const replica: Replica = new Replica(parts, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
@@ -168,7 +169,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
 }
 
 type WipedStores = Pick<WiperParts, "state" | "history" | "log" | "kv" | "stage"> & Pick<Assembled, "checkpointer" | "space">;
-type Removers = { readonly wiper: Wiper; readonly dropper: Dropper; readonly rewriter: Rewriter };
+type Removers = { readonly wiper: Wiper; readonly dropper: Dropper; readonly repair: Repair; readonly rewriter: Rewriter };
 
 function removersOf(options: AssembleOptions, stored: WipedStores, replica: () => Replica): Removers {
   const failed = (error: unknown): void => replica().fail(error);
@@ -180,7 +181,8 @@ function removersOf(options: AssembleOptions, stored: WipedStores, replica: () =
     waits: (reason) => replica().bodies.erasing.waits.set(options.id, reason),
     wiped: (index) => (replica().bodies.erasing.wipedIndex = index),
   });
-  return { wiper, dropper: new Dropper({ state: stored.state, bodies: stored.history.bodies, rewriter }), rewriter };
+  const repair = new Repair({ ...stored, rewriter, wake: () => replica().wake(), note: (message) => options.events.alarm(message) });
+  return { wiper, repair, dropper: new Dropper({ state: stored.state, bodies: stored.history.bodies, rewriter }), rewriter };
 }
 
 /** The rows are loaded while the node takes part already as far as it can. */

@@ -13,7 +13,7 @@ import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { isWorkflow } from "../jobs/waits.ts";
-import { StartAbouts, awaitsUpstream, whyAwaited, type RecordOf } from "../jobs/views/abouts.ts";
+import { StartAbouts, whyAwaited, type RecordOf } from "../jobs/views/abouts.ts";
 import { joinedWarnings, warnedText } from "../jobs/warnings.ts";
 import { formatDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
@@ -157,7 +157,8 @@ export class Assignments {
       if (assigned.token <= newest) continue;
       if (slots.length >= limit || bytes >= limits.takeAnswerBytes) break;
       const definition = this.isCancelling(assigned) ? undefined : pinned(state, assigned.slot);
-      if (definition === undefined || awaitsUpstream(state, assigned.slot, recordOf)) {
+      const aboutBytes = definition && (abouts ??= new StartAbouts(state, recordOf)).bytesOf(assigned.slot, definition);
+      if (definition === undefined || aboutBytes === undefined) {
         if (assigned.token <= doubtUpTo) return "in doubt";
         this.write(assigned, resultOutcome.notStarted, 0, definition === undefined ? "" : whyAwaited(state), clocks);
         bytes = Number.POSITIVE_INFINITY;
@@ -169,10 +170,9 @@ export class Assignments {
         assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
-      abouts ??= new StartAbouts(state, recordOf);
-      bytes += definition.specJson.length + abouts.bytesOf(assigned.slot, definition);
+      bytes += definition.specJson.length + aboutBytes;
     }
-    return abouts && startBatch(state, slots, definitions, 0, abouts);
+    return abouts === undefined || slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, abouts);
   }
 
   /** Reports attempts that timed out or missed a heartbeat, ignoring tokens above `newest`. It may report late, but never early. */

@@ -36,6 +36,7 @@ export type ReplicaParts = {
   placeOf(id: string, isAlone: boolean): Reached | undefined;
   readonly timings: Timings;
   readonly wiper?: { look(): void };
+  readonly repair?: { look(): void };
   readonly dropper?: { look(nowMs: number): void };
 };
 

@@ -99,20 +99,20 @@ export class Replica {
       send: (to, message) => this.send(to, { kind: "hash", message }),
       alarm: (message) => events.alarm(message),
     });
-    this.historyFetch = new HistoryFetch({
-      self: parts.id,
-      raft: parts.raft,
-      history: parts.snapshots.history,
-      send: (to, message) => this.send(to, { kind: "history", message }),
-      note: (message) => events.alarm(message),
-      failed: (error) => this.fail(error),
-    });
     this.bodies = new BodyKeeper({
       self: parts.id, raft: parts.raft, state: parts.state, store: parts.snapshots.history.bodies, system: parts.system,
       space: parts.space, cold: parts.housekeeping.cold, history: parts.snapshots.history,
       wake: () => this.wake(), failed: (error) => void (this.stopped || this.fail(error)),
       send: (to, message) => this.send(to, { kind: "bodies", message }),
       note: (message) => events.alarm(message),
+    });
+    this.historyFetch = new HistoryFetch({
+      self: parts.id,
+      raft: parts.raft,
+      history: this.bodies.intake,
+      send: (to, message) => this.send(to, { kind: "history", message }),
+      note: (message) => events.alarm(message),
+      failed: (error) => this.fail(error),
     });
     this.workers = new WorkerMail(this, parts.system, (to, frame) => this.send(to, frame));
     this.timer = new WakeTimer(parts.system, () => this.wake());
@@ -279,6 +279,7 @@ export class Replica {
     this.drain(nowMs);
     this.bodies.tick(nowMs);
     this.parts.wiper?.look();
+    this.parts.repair?.look();
     this.parts.dropper?.look(nowMs);
     if (this.leadership) this.bodies.erasing.tick(nowMs, this.leadership.desk);
     this.advanceWheel();

@@ -22,7 +22,17 @@ function fileOf(dataDir: string): string {
   return join(dataDir, "quarantined.json");
 }
 
+/** Earlier releases stopped for damage to bodies or history, which a running node now repairs (H48). */
+function isObsolete({ by, reason }: Standstill): boolean {
+  return by === "damage" && /^(bodies|history): .*\1\//.test(reason);
+}
+
 export function readStandstill(dataDir: string): Standstill | undefined {
+  const found = readStored(dataDir);
+  return found !== undefined && isObsolete(found) ? undefined : found;
+}
+
+function readStored(dataDir: string): Standstill | undefined {
   let text: string;
   try {
     text = readFileSync(fileOf(dataDir), "utf8");
@@ -63,8 +73,9 @@ const nextSteps: Readonly<Record<Standstill["by"], string>> = {
 
 /** Throws PawlError("quarantined") when no node may be started on the directory. */
 export function checkStandstill(dataDir: string): void {
-  const found = readStandstill(dataDir);
+  const found = readStored(dataDir);
   if (found === undefined) return;
+  if (isObsolete(found)) return clearStandstill(dataDir);
   const since = found.atMs === 0 ? "" : ` (blocked since ${new Date(found.atMs).toISOString()})`;
   throw new PawlError("quarantined", `refusing to start on ${dataDir}${since}: ${found.reason}; ${nextSteps[found.by]}`);
 }

@@ -14,9 +14,11 @@ export type BodyCommand =
   | { readonly kind: "moveBodies"; readonly jobIds: readonly string[] }
   /** Takes a job's previous revision back into the state, because its segment is about to expire. */
   | { readonly kind: "carryBody"; readonly jobId: string; readonly place: number; readonly definition: Uint8Array }
-  | ({ readonly kind: "giveUpBodies"; readonly ranges: Ranges } & Keyed);
+  | ({ readonly kind: "giveUpBodies"; readonly ranges: Ranges } & Keyed)
+  /** Gives up these history records, as well as the bodies. */
+  | ({ readonly kind: "giveUpHistory"; readonly ranges: Ranges; readonly records: Ranges } & Keyed);
 
-const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>(["dropBodies", "freeSpace", "moveBodies", "carryBody", "giveUpBodies"]);
+const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>(["dropBodies", "freeSpace", "moveBodies", "carryBody", "giveUpBodies", "giveUpHistory"]);
 
 export function isOfBodies(command: { readonly kind: string }): command is BodyCommand {
   return kinds.has(command.kind);
@@ -27,7 +29,8 @@ export function encodeBodyCommand(out: ByteWriter, command: BodyCommand): void {
   if (command.kind === "dropBodies") return out.string(JSON.stringify(command.segments));
   if (command.kind === "freeSpace") return out.string(JSON.stringify(command.freeing));
   if (command.kind === "moveBodies") return out.string(JSON.stringify(command.jobIds));
-  if (command.kind === "giveUpBodies") return out.string(JSON.stringify(command.ranges));
+  if (command.kind === "giveUpHistory") out.string(JSON.stringify(command.records));
+  if (command.kind === "giveUpBodies" || command.kind === "giveUpHistory") return out.string(JSON.stringify(command.ranges));
   out.string(command.jobId);
   out.f64(command.place);
   out.bytes(command.definition);

@@ -77,6 +77,7 @@ export const commandKind = {
   moveBodies: 131,
   carryBody: 132,
   giveUpBodies: 133,
+  giveUpHistory: 170,
   erase: 135,
   scrubRows: 136,
   beginWipe: 137,

@@ -1,7 +1,9 @@
 // A backup has the details of past runs, but not the records that say whose they are. After a restore nobody can read those details, and
-// an erasure can't tell which of them belong to its jobs, so it takes them all (H35h).
+// an erasure can't tell which of them belong to its jobs, so it takes them all (H35h). The same goes for history that was given up.
 
+import { union, type Ranges } from "../base/ranges.ts";
 import { supports } from "../base/state-versions.ts";
+import { limits } from "../limits.ts";
 import { decodeAbout, encodeAbout } from "./about.ts";
 import { branchOf } from "./lineage.ts";
 import type { State } from "./state.ts";
@@ -13,9 +15,24 @@ export function noteLostRuns(state: State): void {
   if (supports(state, "erasures")) state.settings.put(settingNames.lostRuns, String(state.lastSequence));
 }
 
+export function givenUpRecords({ settings }: State): Ranges {
+  return JSON.parse(settings.get(settingNames.lostRecords) || "[]") as Ranges;
+}
+
+/** Each member takes them out of its holes. If there are too many ranges, the state forgets the oldest of those it had. */
+export function giveUpRecords(state: State, records: Ranges): void {
+  state.settings.put(settingNames.lostRecords, JSON.stringify(union(givenUpRecords(state).slice(-limits.lostRangesMax), records)));
+  noteLostRuns(state);
+}
+
+/** The last run whose record may have been given up, or 0. */
+export function lastGivenUpSequence({ settings }: State): number {
+  return settings.get(settingNames.lostRecords) === "" ? 0 : Number(settings.get(settingNames.lostRuns));
+}
+
 /** The run whose details this row holds, if a restore may have taken its record. Only the history can tell whether it did. */
 export function possiblyLostRun(state: State, key: string, value: Uint8Array): number | undefined {
-  if (branchOf(state) === 0 || !key.startsWith(coldKeys.abouts)) return undefined;
+  if ((branchOf(state) === 0 && lastGivenUpSequence(state) === 0) || !key.startsWith(coldKeys.abouts)) return undefined;
   if (key > coldKeys.about(Number(state.settings.get(settingNames.lostRuns) || state.lastSequence))) return undefined;
   const sequence = Number.parseInt(key.slice(coldKeys.abouts.length), 16);
   return state.live.find(sequence) === 0 && withoutDetails(value) !== undefined ? sequence : undefined;

@@ -60,6 +60,7 @@ export const ownVersions: Versions = {
     .set(commandKind.erase, introducedIn.erasures).set(commandKind.scrubRows, introducedIn.erasures)
     .set(commandKind.beginWipe, introducedIn.erasures).set(commandKind.endWipe, introducedIn.erasures)
     .set(commandKind.carryBody, introducedIn.bodyFiles).set(commandKind.giveUpBodies, introducedIn.bodyFiles)
+    .set(commandKind.giveUpHistory, introducedIn.lostHistory)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
     .set(planType.paused, introducedIn.lifeCycleRules).set(planType.skip, introducedIn.lifeCycleRules),
@@ -225,6 +226,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "wake_job") needs.push({ version: introducedIn.wakeAnyWait, field: "waking a job" });
   if (change.kind === "erase") needs.push({ version: introducedIn.erasures, field: "erasing" });
   if (change.kind === "give_up_bodies") needs.push({ version: introducedIn.bodyFiles, field: "giving up bodies" });
+  if (change.kind === "give_up_bodies" && change.records) needs.push({ version: introducedIn.lostHistory, field: "giving up history" });
   if (change.kind === "summarize") needs.push({ version: introducedIn.groupActions, field: "summarizing again" });
   if (change.kind === "operate" && (change.action === "wake" || change.action === "put_aside")) {
     needs.push({ version: introducedIn.wakeAnyWait, field: "action", value: change.action });

@@ -114,7 +114,7 @@ type Asked =
   | { readonly kind: "grow"; readonly jobs: number }
   | { readonly kind: "free_space"; readonly freeing: EarlyRemoval }
   | ({ readonly kind: "erase" } & Erase)
-  | { readonly kind: "give_up_bodies"; readonly ranges: Ranges }
+  | { readonly kind: "give_up_bodies"; readonly ranges: Ranges; readonly records?: Ranges }
   | { readonly kind: "confirm_clock" } | { readonly kind: "lower_clock" };
 
 /** What a change was made from: only while the job still is that does the change find it. Released leaders do not look at it. */

@@ -42,6 +42,12 @@ export const retentionLimits = {
   lookupPagesMax: 64,
   /** How many bodies that readers have asked for are fetched ahead of the others. */
   bodiesWantedMax: 64,
+  /** How many ranges of history records one request gives up. */
+  lostRangesMax: 4_096,
+  /** How many of the jobs that a damaged file has lost are named in the log. */
+  damagedJobsLoggedMax: 256,
+  /** An erasure still applies to fetched data for this long after its end, because an answer can be slow. */
+  erasureRememberedMs: 600_000,
   /** How often the leader asks which bodies the members lack: while nobody lacks any, and otherwise. */
   holdingsCalmMs: 10_000,
   holdingsAskMs: 1_000,

@@ -80,6 +80,8 @@ export function planChange(
     return planManaging(change, key, (inner) => planChange(state, book, inner, undefined, nowMs, servedSinceMs));
   }
   if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, jobs: change.jobs, isUrgent: change.isUrgent } };
+  if (change.kind === "give_up_bodies" && change.records !== undefined)
+    return { settle: undefined, command: { kind: "giveUpHistory", key, ranges: change.ranges, records: change.records } };
   if (change.kind === "give_up_bodies") return { settle: undefined, command: { kind: "giveUpBodies", key, ranges: change.ranges } };
   if (change.kind === "grow" || change.kind === "free_space") return { settle: undefined, command: roomCommand(change, key) };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };

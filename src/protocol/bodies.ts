@@ -5,10 +5,13 @@ export type BodySpan = { jobs: number; from: string; to: string };
 
 export type BodyHolders = {
   /** `missing` is null if the member didn't answer. While it is `needed`, removing or resyncing it has to wait. */
-  members: { id: string; missing: number | null; needed: boolean }[];
+  members: { id: string; missing: number | null; needed: boolean; missing_runs?: number; repairing?: boolean }[];
   /** Fewer than a majority of members have these. */
   scarce: BodySpan | null;
   /** No member has these. */
   lost: BodySpan | null;
   given_up: BodySpan | null;
+  /** How many records of the run history no member has, and how many were given up. Left out if there are none. */
+  lost_runs?: number;
+  given_up_runs?: number;
 };

@@ -1,19 +1,20 @@
 // The bodies of finished jobs on this node's disk: one file for each segment of the state (H34). The files follow the rules of the history,
 // whose checkpoints they share (history.ts, T1 to T3): they are synced before a checkpoint names their lengths, cut to those lengths at a
 // start, and removed only once a checkpoint no longer names them.
-// - The state says which places exist. Those that this node lacks are its holes. Holes come only from snapshots and restores.
+// - The state says which places exist. Those that this node lacks are its holes. Holes come from snapshots, restores and damage.
 // - A pin keeps the files of dropped segments readable, for a backup of a state that still names them.
 
 import { PawlError } from "../base/errors.ts";
 import { Kept } from "../base/kept.ts";
 import type { Parts, Rewrite } from "../base/parts.ts";
-import { difference, intersection, rangeAt, type Range, type Ranges } from "../base/ranges.ts";
+import { difference, intersection, rangeAt, sizeOf, union, type Range, type Ranges } from "../base/ranges.ts";
 import { indexEntry, segmentOf, type Body, type BodyReader, type BodySink } from "../jobs/bodies.ts";
 import { rangeOf, type Segments } from "../jobs/tables/segments.ts";
 import { limits } from "../limits.ts";
 import { BodyFile, FOLDER, type IndexCache } from "./bodies/bodyfile.ts";
 import { encodeFrame, framesIn, type PackedFrame } from "./bodies/bodyframe.ts";
 import { lastUpTo } from "./bodies/bodyindex.ts";
+import { DamageLog } from "./damage.ts";
 import type { Files } from "./disk.ts";
 import type { BodyMark } from "./history/historymarks.ts";
 
@@ -28,6 +29,7 @@ export type DurableBodies = { readonly named: Ranges; readonly missing: Ranges }
 /** `changed` is asked about the bodies of the frames that `touches` selects. The new file has at least this `generation`. */
 export type BodyChange = { touches(frame: Range): boolean; changed(body: Body, place: number): Body; readonly generation?: number };
 
+const unchanged: BodyChange = { touches: () => false, changed: (body) => body };
 const noSegments: SegmentTable = { list: () => [], get: () => undefined, isOpen: () => false };
 
 export class BodyStore implements BodySink, BodyReader {
@@ -37,6 +39,10 @@ export class BodyStore implements BodySink, BodyReader {
   readonly wanted = new Set<number>();
   /** Bytes that were fetched since the last checkpoint began. */
   fetchedBytes = 0;
+  /** The history reports here too. */
+  readonly damage = new DamageLog();
+  /** Places that damage has taken, until somebody has logged them. */
+  readonly destroyed: Range[] = [];
   private marked = this.durable;
   private segments = noSegments;
   /** By segment. Includes given-up places that have no index entry yet. */
@@ -53,13 +59,12 @@ export class BodyStore implements BodySink, BodyReader {
   /** Something changed that no log entry will bring into a checkpoint. */
   private hasNews = false;
 
-  /** Throws PawlError("quarantined") if a file is shorter than its mark. */
   constructor(files: Files, marks: readonly BodyMark[] = []) {
     this.files = files;
-    for (const mark of marks) this.own.set(mark.segment, new BodyFile(files, this.indexes, mark));
+    for (const mark of marks) this.own.set(mark.segment, new BodyFile(files, this.indexes, this.damage, mark));
     const named = new Set([...this.own.values()].map(({ name }) => name));
     for (const name of files.list(FOLDER)) if (!named.has(name)) files.remove(name);
-    for (const file of this.own.values()) file.restore();
+    for (const file of this.own.values()) file.checkLength();
   }
 
   /** Compares the files with a state that was just loaded. */
@@ -96,7 +101,8 @@ export class BodyStore implements BodySink, BodyReader {
   }
 
   placesWith(segment: number, term: number): ArrayLike<number> | undefined {
-    return this.holes.has(segment) ? undefined : (this.own.get(segment)?.placesWith(term) ?? []);
+    const file = this.own.get(segment);
+    return this.holes.has(segment) ? undefined : file === undefined ? [] : file.placesWith(term);
   }
 
   get bytes(): number {
@@ -115,6 +121,16 @@ export class BodyStore implements BodySink, BodyReader {
 
   get hasHoles(): boolean {
     return this.holes.size > 0;
+  }
+
+  /** The segments whose files wait for a rewrite. Until then, nobody knows which of their bodies this node has. */
+  damagedSegments(): number[] {
+    return this.damage.found === 0 ? [] : [...this.own.values()].filter(({ health }) => health.isDamaged).map(({ segment }) => segment);
+  }
+
+  /** Whether any of these places, which lie within one segment, was given up. */
+  isGivenUp(range: Range): boolean {
+    return intersection([range], this.segments.get(segmentOf(range.from))?.lost ?? []).length > 0;
   }
 
   /** The places to fetch from other members, in order. */
@@ -162,10 +178,12 @@ export class BodyStore implements BodySink, BodyReader {
   }
 
   /** Takes the frames of a batch that fit into holes. Throws PawlError("invalid") if the bytes aren't frames. */
-  fill(bytes: Uint8Array): void {
+  fill(bytes: Uint8Array, { touches, changed }: BodyChange = unchanged): void {
     for (const frame of framesIn(bytes, invalidBatch)) {
-      const hole = this.holeAt(frame.head.from);
-      if (hole !== undefined && frame.head.to <= hole.to) this.fillWith(frame.bytes, frame.head);
+      const { from, to } = frame.head;
+      if (sizeOf(this.missingIn(frame.head)) < to - from) continue;
+      if (touches(frame.head)) this.fillFrom(from, frame.bodies.map((body, at) => changed(body, from + at)));
+      else this.fillWith(frame.bytes, frame.head);
     }
   }
 
@@ -197,43 +215,55 @@ export class BodyStore implements BodySink, BodyReader {
   /** Writes the index of one closed and complete segment. Returns undefined if there is none to write. */
   sealNext(): Parts | undefined {
     for (const [number, file] of this.own) {
-      if (!file.isSealed && !this.holes.has(number) && !this.segments.isOpen(number)) return this.sealing(file);
+      if (!file.isSealed && !file.health.isDamaged && !this.holes.has(number) && !this.segments.isOpen(number)) return this.sealing(file);
     }
     return undefined;
   }
 
   private *sealing(file: BodyFile): Parts {
     const parts = file.seal();
-    while (this.isInUse(file) && parts.next().done !== true) yield;
+    while (this.isInUse(file) && file.health.unlessDamaged(() => parts.next().done) === false) yield;
     this.hasNews = true;
   }
 
   /** Replaces a segment's file with its next generation, where these places have only index entries with the given terms (H35). */
   *erase(segment: number, erased: ReadonlyMap<number, readonly number[]>): Rewrite {
-    const places = [...erased.keys()].sort((a, b) => a - b);
     yield this.bytesOf(segment);
-    yield* this.rewrite(segment, {
-      touches: ({ from, to }) => (places[lastUpTo(places, to - 1)] ?? 0) >= from,
-      changed: (body, place) => (erased.has(place) ? indexEntry(body.jobId, erased.get(place) ?? []) : body),
-    });
+    yield* this.rewrite(segment, erasing(erased));
   }
 
+  *repair(segment: number): Rewrite {
+    yield this.bytesOf(segment);
+    yield* this.rewrite(segment, unchanged);
+  }
+
+  /** Bad frames are left behind, and their places become holes (H48). */
   *rewrite(segment: number, { touches, changed, generation: least = 0 }: BodyChange): Parts {
     const old = this.own.get(segment);
     if (old === undefined) return;
-    const generation = Math.max(least, old.generation + 1);
-    const file = new BodyFile(this.files, this.indexes, { segment, generation, length: 0, indexAt: 0, held: [] });
+    const file = this.newFile(segment, Math.max(least, old.generation + 1));
+    const copy = (places: Ranges, bodyAt: (place: number) => Body | undefined): void => {
+      for (const { from, to } of places) {
+        for (let place = from; place < to; place++) {
+          const body = bodyAt(place);
+          if (body !== undefined) file.append(place, changed(body, place));
+        }
+      }
+    };
     try {
       old.writeTail();
       for (const frame of old.frames()) {
-        const { from } = frame.head;
-        if (touches(frame.head)) for (const [at, body] of frame.bodies.entries()) file.append(from + at, changed(body, from + at));
-        else file.write(frame.bytes, frame.head);
+        if (frame !== undefined) {
+          // A file that was cut can have frames from before a crash, which the log has brought again.
+          const wanted = difference(intersection([frame.head], old.held), file.held);
+          if (sizeOf(wanted) === frame.head.terms.length && !touches(frame.head)) file.write(frame.bytes, frame.head);
+          else copy(wanted, (place) => frame.bodies[place - frame.head.from]);
+        }
         yield;
         if (!this.isInUse(old)) return;
       }
-      for (const { from, to } of difference(old.held, file.held))
-        for (let place = from; place < to; place++) file.append(place, old.inTail(place) as Body);
+      copy(difference(old.held, file.held), (place) => old.inTail(place));
+      this.lose(segment, difference(old.held, file.held));
       this.own.set(segment, file);
       this.dropped.push(old);
       this.near = undefined;
@@ -243,19 +273,28 @@ export class BodyStore implements BodySink, BodyReader {
     }
   }
 
+  /** The checkpoints that name these places are wrong about them. */
+  private lose(segment: number, places: Ranges): void {
+    this.setHoles(segment, union(this.holes.get(segment) ?? [], places));
+    const missing = places.flatMap((range) => this.missingIn(range));
+    this.destroyed.push(...missing);
+    this.durable = { ...this.durable, missing: union(this.durable.missing, missing) };
+    this.marked = { ...this.marked, missing: union(this.marked.missing, missing) };
+  }
+
   /** The returned function tells whether the files that are unneeded now have left the disk. */
   watchRemovals(): () => boolean {
     const unneeded = new Set([...this.dropped, ...this.removable]);
     return () => ![...this.dropped, ...this.removable].some((file) => unneeded.has(file));
   }
 
-  /** Reads all files again, and yields the size of each part. Throws PawlError("quarantined") at the first damage. */
+  /** Reads all files again, and yields the size of each part. It leaves a file at its first damage. */
   *check(): Generator<number, void> {
     for (const file of Array.from(this.own.values())) {
       const parts = file.check();
-      while (this.isInUse(file)) {
-        const part = parts.next();
-        if (part.done === true) break;
+      while (this.isInUse(file) && !file.health.isDamaged) {
+        const part = file.health.unlessDamaged(() => parts.next());
+        if (part === undefined || part.done === true) break;
         yield part.value;
       }
     }
@@ -299,7 +338,9 @@ export class BodyStore implements BodySink, BodyReader {
     const names: string[] = [];
     for (const file of this.own.values()) {
       file.writeTail();
-      if (file.isDirty) names.push(file.name);
+      if (!file.isDirty) continue;
+      file.checkLength();
+      names.push(file.name);
       file.isDirty = false;
     }
     return names;
@@ -329,11 +370,23 @@ export class BodyStore implements BodySink, BodyReader {
   }
 
   private fileOf(segment: number): BodyFile {
-    const file =
-      this.own.get(segment) ?? new BodyFile(this.files, this.indexes, { segment, generation: 0, length: 0, indexAt: 0, held: [] });
+    const file = this.own.get(segment) ?? this.newFile(segment, 0);
     this.own.set(segment, file);
     return file;
   }
+
+  private newFile(segment: number, generation: number): BodyFile {
+    return new BodyFile(this.files, this.indexes, this.damage, { segment, generation, length: 0, indexAt: 0, held: [] });
+  }
+}
+
+/** Leaves only index entries with the given terms at these places. */
+export function erasing(erased: ReadonlyMap<number, readonly number[]>): BodyChange {
+  const places = [...erased.keys()].sort((a, b) => a - b);
+  return {
+    touches: ({ from, to }) => (places[lastUpTo(places, to - 1)] ?? 0) >= from,
+    changed: (body, place) => (erased.has(place) ? indexEntry(body.jobId, erased.get(place) ?? []) : body),
+  };
 }
 
 function invalidBatch(what: string): PawlError {

@@ -61,10 +61,11 @@ export interface Files {
   readLater(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** 0 for a file that does not exist. */
   size(name: string): number;
+  /** A file that is shorter, or missing, is padded with zeros. */
   truncate(name: string, length: number): void;
   /** Names of the files in a folder ("history/0/"), sorted; empty when there is no such folder. */
   list(folder: string): string[];
-  /** A removed file may be back after a crash. */
+  /** A removed file may be back after a crash. It needn't exist. */
   remove(name: string): void;
 }
 

@@ -3,10 +3,12 @@
 // (T1) flush() writes what is in memory and syncs it; marks() taken in the same turn are what the state of that turn consists of.
 //      The files are synced before the checkpoint that names their length is written (checkpoint.ts).
 // (T2) At open each file is cut to its mark, and a file without one is removed: both are rows that the log will bring again. A file
-//      shorter than its mark has lost rows: quarantined.
+//      shorter than its mark is damaged.
 // (T3) A dropped day's file is removed only when a checkpoint that no longer names it is durable.
 // (T4) Records that were missing (historymarks.ts) go into files of their own, in order: a file's ordinals rise, and holes are filled from
 //      the first one on while new records come behind them. A read that needs what is missing is refused, never answered without it.
+// (T5) A rewrite merges the good records of a day's two files into one, which also makes way for filling earlier records. All that a bad
+//      block may have held becomes a hole in the same turn. narrow() then takes out what other files have, and nothing is filled before.
 
 import { assert, BugError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
@@ -19,7 +21,9 @@ import { findUp, scanDown, walkUp } from "./history/historysearch.ts";
 import { quarantined } from "./quarantine.ts";
 import type { Files } from "./disk.ts";
 import { GENERATIONS } from "./history/historymarks.ts";
-import type { Place } from "./history/historyday.ts";
+import { merge, rangesOf, Salvage } from "./history/salvage.ts";
+import { intersection, union, type Ranges } from "../base/ranges.ts";
+import { unlessMissing } from "../jobs/views/bodies.ts";
 import type { Parts, Rewrite } from "../base/parts.ts";
 import type { DayMark, HistoryMarks, Hole } from "./history/historymarks.ts";
 import type { FindAt, Found, HistoryPage, HistoryQuery, Searched } from "./history/historysearch.ts";
@@ -49,7 +53,16 @@ export class HistoryStore implements HistorySink {
   private readonly days = new Map<string, HistoryDay>();
   /** Of the files that were rewritten, by their first names. */
   private readonly generations = new Map<string, number>();
-  private holes = new Holes([]);
+  holes = new Holes([]);
+  /** False while the holes may include records that this node has (T5). */
+  isNarrowed = true;
+  /** The day that is being rewritten, and one that has to be before it can be filled. */
+  private rewriting: number | undefined;
+  blockedDay: number | undefined;
+  /** Rises when records may have come to lie behind a search. */
+  private moves = 0;
+  /** A file or a hole has changed, which no log entry will bring into a checkpoint. */
+  private hasNews = false;
   private readonly unsynced = new Set<string>();
   private readonly frames: FrameCache;
   /** The one that was appended to last. */
@@ -69,7 +82,7 @@ export class HistoryStore implements HistorySink {
     this.folder = `history/${shard}/`;
   }
 
-  /** Throws PawlError("quarantined") when the files do not hold what the marks say (T2). */
+  /** Throws PawlError("quarantined") when sound files hold more than the marks say. */
   static open(files: Files, shard: number, marks: HistoryMarks): HistoryStore {
     const store = new HistoryStore(files, shard, marks);
     for (const { day, isFilled, generation } of marks.days) {
@@ -77,13 +90,12 @@ export class HistoryStore implements HistorySink {
     }
     const named = new Set(marks.days.map(({ day, isFilled }) => store.nameOf(day, isFilled)));
     for (const name of files.list(store.folder)) if (!named.has(name)) files.remove(name);
-    for (const mark of marks.days) store.dayOf(mark.day, mark.isFilled).restore(mark);
+    for (const mark of marks.days) store.dayOf(mark.day, mark.isFilled).restore(mark, marks.nextOrdinal);
     store.nextOrdinal = marks.nextOrdinal;
     store.holes = new Holes(marks.holes);
     const last = Math.max(0, ...[...store.days.values()].map(({ lastOrdinal }) => lastOrdinal));
-    const filled = Math.max(0, ...[...store.days.values()].map((day) => (day.isFilled ? day.lastOrdinal : 0)));
-    const due = store.hole?.from ?? marks.nextOrdinal;
-    if (filled >= due) throw quarantined("history", `contains record ${filled}, but records from ${due} on are marked as missing`);
+    store.noteUnindexed();
+    store.isNarrowed = marks.holes.length === 0;
     if (last >= marks.nextOrdinal) throw quarantined("history", `contains record ${last}, but ${marks.nextOrdinal} should be next`);
     return store;
   }
@@ -96,12 +108,20 @@ export class HistoryStore implements HistorySink {
   }
 
   private put(row: HistoryRow, isFilled: boolean): void {
-    const number = Math.max(this.keptFrom, Math.floor(row.endAtMs / DAY_MS));
+    const number = this.dayNumberOf(row);
     // Nearly every record is of the day of the one before; to find it by the name of its file cost more than the rest of an append.
     let day = this.newest;
     if (day?.day !== number || day.isFilled !== isFilled) this.newest = day = this.dayOf(number, isFilled);
     if (!day.hasTail) this.closeOldestTail();
     if (day.append(row)) this.unsynced.add(day.name);
+  }
+
+  private dayNumberOf({ endAtMs }: HistoryRow): number {
+    return Math.max(this.keptFrom, Math.floor(endAtMs / DAY_MS));
+  }
+
+  get needsCheckpoint(): boolean {
+    return this.hasNews || this.bodies.needsCheckpoint;
   }
 
   /** Writes everything appended so far and syncs it, then calls `done` as Files.sync does. */
@@ -117,6 +137,7 @@ export class HistoryStore implements HistorySink {
     const days = [...this.days.values()];
     assert(days.every((day) => !day.hasTail), "marks() follows flush() in the same turn (T1)");
     this.removable.push(...this.dropped.splice(0));
+    this.hasNews = false;
     const bodies = this.bodies.marks();
     const records = { nextOrdinal: this.nextOrdinal, days: days.map((day) => this.markOf(day)), holes: this.holes.all };
     return bodies.length === 0 ? records : { ...records, bodies };
@@ -130,44 +151,91 @@ export class HistoryStore implements HistorySink {
   /** Replaces each file that has one of these records with its next generation, in which they have other notes (H35). */
   *rewriteNotes(ordinals: ReadonlySet<number>, noteFor: (note: string) => string): Rewrite {
     const changed = (row: HistoryRow): HistoryRow => (ordinals.has(row.ordinal) ? { ...row, note: noteFor(row.note) } : row);
-    const days = new Set<HistoryDay>();
+    const days = new Set<number>();
     for (const ordinal of ordinals) {
       for (const day of this.days.values()) {
-        const rows = days.has(day) ? undefined : day.near(ordinal);
-        const at = rows === undefined ? -1 : placeOf(rows, ordinal);
-        const note = rows === undefined || at < 0 ? undefined : rowAt(rows, at).note;
-        if (note !== undefined && note !== noteFor(note)) days.add(day);
+        const rows = days.has(day.day) ? undefined : unlessMissing(() => day.near(ordinal));
+        // Bad bytes may hold the note too.
+        if (day.health.isDamaged) days.add(day.day);
+        if (rows === undefined || rows === "missing") continue;
+        const at = placeOf(rows, ordinal);
+        const note = at < 0 ? undefined : rowAt(rows, at).note;
+        if (note !== undefined && note !== noteFor(note)) days.add(day.day);
       }
       yield;
     }
-    for (const day of days) {
-      yield day.length;
-      yield* this.rewrite(day, changed);
+    for (const day of days) yield* this.rewrite(day, changed);
+  }
+
+  /** Records that come meanwhile are copied too. The old files go as those of a dropped day do (T3, T5). */
+  *rewrite(number: number, changed = (row: HistoryRow): HistoryRow => row): Rewrite {
+    yield [...this.days.values()].reduce((sum, { day, length }) => (day === number ? sum + length : sum), 0);
+    if (number < this.keptFrom) return;
+    const olds = [this.dayOf(number, false), this.days.get(this.nameOf(number, true)) ?? []].flat();
+    const generationAfter = (isFilled: boolean): number => (this.generationOf(number, isFilled) % GENERATIONS) + 1;
+    const day = this.newDay(number, this.nameOf(number, false, generationAfter(false)), false);
+    const sources = olds.map((old) => new Salvage(old));
+    this.rewriting = number;
+    try {
+      for (const _ of merge(sources, (row) => day.append(changed(row)))) {
+        yield;
+        if (number < this.keptFrom) return;
+      }
+      for (const old of olds) {
+        this.forget(old);
+        this.generations.set(this.nameOf(number, old.isFilled, 0), generationAfter(old.isFilled));
+      }
+      this.days.set(day.name, day);
+      if (day.length > 0) this.unsynced.add(day.name);
+      this.suspect(number, union(sources.flatMap((source) => source.suspects()), []));
+      this.hasNews = true;
+      this.moves++;
+    } finally {
+      this.rewriting = undefined;
+      if (!this.days.has(day.name)) this.files.remove(day.name);
     }
   }
 
-  /** Records that come meanwhile are copied too. The old file goes as that of a dropped day does (T3). */
-  private *rewrite(old: HistoryDay, changed: (row: HistoryRow) => HistoryRow): Parts {
-    const generation = (this.generationOf(old.day, old.isFilled) % GENERATIONS) + 1;
-    const day = new HistoryDay(old.day, this.nameOf(old.day, old.isFilled, generation), old.isFilled, this.files, this.frames);
-    let isCopied = false;
-    try {
-      for (let next = 1; this.days.has(old.name) && next <= old.lastOrdinal; yield) {
-        const place = old.oldest(next) as Place;
-        if (place.rows !== undefined) for (let at = place.at; at < place.rows.count; at++) day.append(changed(rowAt(place.rows, at)));
-        next = (place.rows === undefined ? place.passed : day.lastOrdinal) + 1;
-        if (next > old.lastOrdinal) break;
+  /** A day's ordinals overlap only with those of its neighbours, so what precedes a still older day has expired. */
+  private suspect(number: number, ordinals: Ranges): void {
+    const days = [...this.days.values()];
+    const hasOlder = days.some(({ day, firstOrdinal, unindexed }) => day < number - 1 && firstOrdinal !== undefined && !unindexed);
+    const from = hasOlder && this.keptFrom > 0 ? Math.min(...days.map(({ firstOrdinal }) => firstOrdinal ?? Infinity)) : 1;
+    this.holes.add(intersection(ordinals, [{ from, to: this.nextOrdinal }]));
+    this.isNarrowed &&= ordinals.length === 0;
+  }
+
+  /** Takes the records that the files have out of the holes (T5). It gives way to damage and to rewrites. */
+  *narrow(): Parts {
+    const { moves } = this;
+    for (const day of Array.from(this.days.values())) {
+      for (let next = 1, hole = this.holes.from(next); hole !== undefined && day.day >= this.keptFrom; hole = this.holes.from(next)) {
+        const from = Math.max(next, hole.from);
+        const place = unlessMissing(() => day.oldest(from));
+        if (place === "missing" || day.health.isDamaged) return;
+        if (place?.rows === undefined) break;
+        const held = rangesOf(place.rows);
+        this.holes.remove(held);
+        next = (held.at(-1) as Hole).to;
+        yield;
+        if (this.moves !== moves) return;
       }
-      isCopied = this.days.has(old.name);
-    } finally {
-      if (!isCopied) this.frames.drop(day.name);
-      if (!isCopied && day.length > 0) this.files.remove(day.name);
     }
-    if (!isCopied) return;
-    this.forget(old);
-    this.generations.set(this.nameOf(old.day, old.isFilled, 0), generation);
-    this.days.set(day.name, day);
-    if (day.length > 0) this.unsynced.add(day.name);
+    this.isNarrowed = true;
+  }
+
+  /** The days whose files are damaged. */
+  damagedDays(): number[] {
+    return this.bodies.damage.found === 0 ? [] : [...this.days.values()].filter(({ health }) => health.isDamaged).map(({ day }) => day);
+  }
+
+  /** Whether the holes are exactly what this node lacks. */
+  get knowsHoles(): boolean {
+    return this.isNarrowed && this.damagedDays().length === 0;
+  }
+
+  private noteUnindexed(): void {
+    this.holes.unindexed = [...this.days.values()].flatMap(({ unindexed }) => unindexed ?? []);
   }
 
   /** The checkpoint with the newest marks is durable: files that it does not name are removed (T3). */
@@ -187,6 +255,8 @@ export class HistoryStore implements HistorySink {
     this.days.delete(name);
     this.unsynced.delete(name);
     this.frames.drop(name);
+    this.noteUnindexed();
+    if (this.blockedDay === day.day) this.blockedDay = undefined;
     if (this.newest === day) this.newest = undefined;
     if (day.length > 0) this.dropped.push(name);
   }
@@ -196,7 +266,7 @@ export class HistoryStore implements HistorySink {
     return this.days.size === 0 ? undefined : Math.min(...[...this.days.values()].map(({ day }) => day));
   }
 
-  /** The oldest records that are missing; undefined when there are none. */
+  /** The oldest records that this node waits for; undefined when there are none. */
   get hole(): Hole | undefined {
     return this.holes.first;
   }
@@ -219,24 +289,40 @@ export class HistoryStore implements HistorySink {
 
   /** What another node lacks of [from, to); bounded work. */
   batch(from: number, to: number): HistoryBatch {
+    const notYet = { rows: [], upTo: from };
+    if (!this.knowsHoles) return notYet;
     const hole = this.holes.from(from);
     if (hole !== undefined && hole.from <= from) return { rows: [], upTo: from, lackingTo: hole.to };
     const end = Math.min(to, this.nextOrdinal, hole?.from ?? Number.POSITIVE_INFINITY);
-    return end <= from ? { rows: [], upTo: from } : walkUp(this.searched, from, end);
+    const batch = end <= from ? notYet : unlessMissing(() => walkUp(this.searched, from, end));
+    return batch === "missing" ? notYet : batch;
   }
 
-  /** Takes the batch that begins where the first hole does, and ends in it. */
+  /** Takes the batch that begins where the first hole does, and ends in it. It stops at a day that must first be rewritten (T5). */
   fill({ rows, upTo }: HistoryBatch): void {
-    for (const row of rows) this.put(row, true);
-    this.holes.filled(upTo);
+    const { hole } = this;
+    assert(hole !== undefined && upTo >= hole.from && upTo <= hole.to, "holes are filled from the first one on");
+    let to = upTo;
+    for (const row of rows) {
+      const number = this.dayNumberOf(row);
+      const day = this.newest?.isFilled === true && this.newest.day === number ? this.newest : this.days.get(this.nameOf(number, true));
+      if (row.ordinal <= (day?.lastOrdinal ?? 0)) this.blockedDay = number;
+      if (number === this.blockedDay || number === this.rewriting) {
+        to = row.ordinal;
+        break;
+      }
+      this.put(row, true);
+    }
+    this.holes.remove([{ from: hole.from, to }]);
+    this.hasNews = true;
+    if (this.hole === undefined) this.moves++;
   }
 
   /**
-   * The record, or undefined when there is none or it has aged out. Reads throw PawlError: "quarantined" on damage, "history_incomplete"
-   * when they need what is missing (T4). Each reads a bounded number of frames; `reads` counts them.
+   * The record, or undefined when there is none or it has aged out. Reads throw PawlError("history_incomplete") when they need what is
+   * missing or damaged (T4). Each reads a bounded number of frames; `reads` counts them.
    */
   record(ordinal: number): HistoryRow | undefined {
-    this.holes.check(ordinal, ordinal + 1);
     const again = this.near === undefined ? -1 : placeOf(this.near, ordinal);
     if (this.near !== undefined && again >= 0) return rowAt(this.near, again);
     for (const day of this.days.values()) {
@@ -246,15 +332,16 @@ export class HistoryStore implements HistorySink {
       this.near = rows;
       return rowAt(rows, at);
     }
+    this.holes.check(ordinal, ordinal + 1);
     return undefined;
   }
 
   /** The record of an execution, or the next part of its search. */
   find(sequence: number, from?: FindAt): Found {
     if (sequence === 0) return undefined;
-    const found = findUp(this.searched, sequence, from);
+    const found = findUp(this.searched, sequence, from?.moves === this.moves ? from : undefined);
     if (found === undefined) this.holes.check(0, this.nextOrdinal);
-    return found;
+    return found !== undefined && "goOn" in found ? { goOn: { ...found.goOn, moves: this.moves } } : found;
   }
 
   /** Newest first by ordinal. */
@@ -284,10 +371,14 @@ export class HistoryStore implements HistorySink {
     const name = this.nameOf(number, isFilled);
     let day = this.days.get(name);
     if (day === undefined) {
-      day = new HistoryDay(number, name, isFilled, this.files, this.frames);
+      day = this.newDay(number, name, isFilled);
       this.days.set(name, day);
     }
     return day;
+  }
+
+  private newDay(number: number, name: string, isFilled: boolean): HistoryDay {
+    return new HistoryDay(number, name, isFilled, this.files, this.frames, this.bodies.damage);
   }
 
   private generationOf(day: number, isFilled: boolean): number {

@@ -1,5 +1,6 @@
 // Owns: what is said when stored data fails its checks, and the seal that stored values carry.
-// (Q1) Damage is never repaired or cut away: it is named, and the node is resynchronised from the others.
+// (Q1) Damage to the log or the state is never repaired or cut away: it is named, and the node is resynchronised from the others.
+//      The files of bodies and history catch this error (damage.ts).
 // (Q2) A seal is a CRC over key and value, so that a valid value under another key is noticed too.
 
 import { smallBytes } from "../base/bytes.ts";

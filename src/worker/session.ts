@@ -339,7 +339,7 @@ export class WorkerSession {
       const isNamed = isStartable && this.state.version > 2 && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
       const definition = isNeeded || isNamed ? pinned(this.state, slot) : undefined;
       const bytes = isNeeded ? abouts.bytesOf(slot, definition, roomBytes <= 0) : 0;
-      if (isStartable && (definition !== undefined || !isNeeded) && (bytes === 0 || roomBytes > 0)) {
+      if (isStartable && (definition !== undefined || !isNeeded) && bytes !== undefined && (bytes === 0 || roomBytes > 0)) {
         roomBytes -= bytes;
         const row = this.running.put(sequence, token, isNamed ? definition?.jobId : "");
         this.running.void[row] = 0;
@@ -356,11 +356,11 @@ export class WorkerSession {
   private takeOver(slot: number, alive: boolean, notAfterMs: number): void {
     const { state, running } = this;
     const [sequence, token] = [state.live.sequence[slot] as number, state.live.token[slot] as number];
-    const declines = !alive || holds(running, sequence, token) || awaitsUpstream(state, slot, this.recordOf);
+    const abouts = new StartAbouts(state, this.recordOf);
+    const declines = !alive || holds(running, sequence, token) || abouts.bytesOf(slot, pinned(state, slot)) === undefined;
     if (declines) return this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
     const row = running.put(sequence, token);
     running.void[row] = 0;
-    const abouts = new StartAbouts(state, this.recordOf);
     this.io.start({ ...startBatch(state, [slot], [pinned(state, slot)], notAfterMs, abouts), isAdoption: true });
   }
 

@@ -404,7 +404,7 @@ class SimFiles implements Files {
   }
 
   truncate(name: string, length: number): void {
-    this.disk.mustLive();
+    this.append(name, new Uint8Array(Math.max(0, length - this.size(name))));
     this.storage.files.get(name)?.truncate(length);
   }
 

@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { formatCount } from "../../base/values.ts";
 import type { Client } from "../../client/index.ts";
-import { CopyProgress, spanText } from "../../jobs/health/holders-view.ts";
+import { CopyProgress, recordsText, spanText } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { BodyHolders, BodySpan } from "../../protocol/bodies.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -17,7 +17,7 @@ export function addBodies(cluster: Command, context: Context): void {
   cluster
     .command("bodies")
     .description("show which members have the payloads and results of finished jobs")
-    .option("--give-up", "permanently give up those that no member has")
+    .option("--give-up", "permanently give up the bodies and run history that no member has")
     .action((_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly giveUp?: boolean }>();
       return options.giveUp === true ? giveUp(options, context) : show(options, context);
@@ -28,18 +28,23 @@ async function show(options: GlobalOptions, context: Context): Promise<void> {
   const { out } = context;
   const holders = await context.connect(options).cluster.bodies();
   if (options.json) return out.json(holders);
-  for (const { id, missing } of holders.members) {
-    out.line(`${plain(id)} ${missing === null ? "didn't answer" : missing === 0 ? "has all bodies" : `lacks ${formatCount(missing)}`}`);
+  for (const { id, missing, missing_runs: runs, repairing } of holders.members) {
+    const unknown = repairing === true ? "is repairing a damaged file" : "didn't answer";
+    out.line(`${plain(id)} ${missing === null ? unknown : missing === 0 ? "has all bodies" : `lacks ${formatCount(missing)}`}`);
+    if (runs !== undefined) out.line(`${plain(id)} lacks ${recordsText(runs)}`);
   }
   if (holders.scarce !== null) out.line(`fewer than a majority have those of ${inWords(holders.scarce)}`);
   if (holders.lost !== null) out.line(`no member has those of ${inWords(holders.lost)}; add one that does, or use --give-up`);
   if (holders.given_up !== null) out.line(`given up: those of ${inWords(holders.given_up)}`);
+  if (holders.lost_runs !== undefined) out.line(`no member has ${recordsText(holders.lost_runs)}; add one that does, or use --give-up`);
+  if (holders.given_up_runs !== undefined) out.line(`given up: ${recordsText(holders.given_up_runs)}`);
 }
 
 async function giveUp(options: GlobalOptions, context: Context): Promise<void> {
   const answer = await context.connect(options).cluster.giveUpBodies();
   if (options.json) return context.out.json(answer);
   context.out.line(answer.given_up === null ? "no bodies are lost" : `gave up the bodies of ${inWords(answer.given_up)}`);
+  if (answer.given_up_runs !== undefined) context.out.line(`gave up ${recordsText(answer.given_up_runs)}`);
 }
 
 export function inWords({ jobs, from, to }: BodySpan): string {

@@ -8,6 +8,7 @@ import { sharedRows } from "../../jobs/apply/applyerasures.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { ErasureView } from "../../jobs/erasure-commands.ts";
 import type { HealthFacts } from "../../jobs/health/facts.ts";
+import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planScrub } from "../answers/erasure-plans.ts";
@@ -121,8 +122,8 @@ export class Erasing {
     }
     const range = { gt: search.after || prefix, lt: `${prefix}\u007f`, limit: limits.forgetKeysMax, maxBytes: limits.agingPageBytes };
     const rows = await cold.page(range);
-    const scrub = planScrub(state, history, rows);
-    if (scrub === undefined) return erasureLimits.pollMs;
+    const scrub = unlessMissing(() => planScrub(state, history, rows));
+    if (scrub === undefined || scrub === "missing") return erasureLimits.pollMs;
     const found = scrub.keys.length + scrub.lostRuns.length;
     if (found > 0) lead.propose({ kind: "scrubRows", ...scrub });
     search.found += found;

@@ -8,6 +8,7 @@ import { PawlError } from "../../base/errors.ts";
 import { difference, type Range } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import type { BodyFrame } from "./frames.ts";
+import type { Intake } from "./intake.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
 /** `peers` haven't been asked for this range yet. Those that have all lack it up to `lackedTo`. */
@@ -15,6 +16,7 @@ type Request = { readonly range: Range; readonly peers: string[]; lackedTo: numb
 
 export class BodyFetch {
   private readonly parts: BodyParts;
+  private readonly intake: Intake;
   /** What is left of this round. The last range is next. */
   private round: Range[] = [];
   private request: Request | undefined;
@@ -24,7 +26,8 @@ export class BodyFetch {
   private isIdle = true;
   private wasWhole = true;
 
-  constructor(parts: BodyParts) {
+  constructor(parts: BodyParts, intake: Intake) {
+    this.intake = intake;
     this.parts = parts;
   }
 
@@ -44,15 +47,15 @@ export class BodyFetch {
     request.asked = undefined;
     this.dueAtMs = nowMs + limits.bodyFetchPaceMs;
     if (frame.kind === "lacks") request.lackedTo = Math.min(request.lackedTo, Math.max(frame.to, frame.from + 1));
-    else if (this.fill(peer, frame.bytes) && this.parts.store.holeAt(frame.from) === undefined) {
+    else if (this.fill(peer, request.range, frame.bytes) && this.parts.store.holeAt(frame.from) === undefined) {
       this.helper = peer;
       this.request = undefined;
     }
   }
 
-  private fill(peer: string, bytes: Uint8Array): boolean {
+  private fill(peer: string, range: Range, bytes: Uint8Array): boolean {
     try {
-      this.parts.store.fill(bytes);
+      this.intake.fillBodies(range, bytes);
       return true;
     } catch (error) {
       if (!(error instanceof PawlError) || error.code !== "invalid") throw error;

@@ -16,29 +16,37 @@ export type BodyFrame =
   | { readonly kind: "wiped"; readonly poll: number; readonly index: number; readonly waits?: string | undefined }
   | ({ readonly kind: "report" } & HoldingsReport);
 
-export type HoldingsReport = { readonly atMs: number; readonly missing: Ranges };
+/** From state version 6. While a member `isRepairing` a file, it doesn't know what it lacks. */
+export type DamageReport = { readonly records: Ranges; readonly isRepairing: boolean };
+export type HoldingsReport = { readonly atMs: number; readonly missing: Ranges; readonly damage?: DamageReport };
 
 export function encodeBodyFrame(frame: BodyFrame): unknown[] {
   if (frame.kind === "batch") return [frame.kind, frame.from, frame.bytes];
   if (frame.kind === "ask_wiped") return [frame.kind, frame.poll];
   if (frame.kind === "wiped") return [frame.kind, frame.poll, frame.index, ...(frame.waits === undefined ? [] : [frame.waits])];
   if (frame.kind === "poll") return [frame.kind, frame.index, frame.atMs];
-  if (frame.kind === "report") return [frame.kind, frame.atMs, frame.missing.flatMap(({ from, to }) => [from, to])];
-  return [frame.kind, frame.from, frame.to];
+  if (frame.kind !== "report") return [frame.kind, frame.from, frame.to];
+  const { damage } = frame;
+  return [frame.kind, frame.atMs, flat(frame.missing), ...(damage ? [flat(damage.records), damage.isRepairing] : [])];
 }
 
-export function decodeBodyFrame([kind, first, second, third]: readonly unknown[]): BodyFrame {
+export function decodeBodyFrame([kind, first, second, third, fourth]: readonly unknown[]): BodyFrame {
   if (kind === "ask" || kind === "lacks") return { kind, from: whole(first), to: whole(second) };
   if (kind === "batch" && second instanceof Uint8Array) return { kind, from: whole(first), bytes: second };
   if (kind === "ask_wiped") return { kind, poll: whole(first) };
   if (kind === "wiped") return { kind, poll: whole(first), index: whole(second), ...(typeof third === "string" && { waits: third }) };
   if (kind === "poll") return { kind, index: whole(first), atMs: whole(second) };
   if (kind !== "report" || !Array.isArray(second)) throw invalid();
-  const missing = Array.from({ length: Math.ceil(second.length / 2) }, (_, at) => ({
-    from: whole(second[2 * at]),
-    to: whole(second[2 * at + 1]),
-  }));
-  return { kind, atMs: whole(first), missing };
+  const damage = Array.isArray(third) && { records: rangesIn(third), isRepairing: fourth === true };
+  return { kind, atMs: whole(first), missing: rangesIn(second), ...(damage && { damage }) };
+}
+
+function flat(ranges: Ranges): number[] {
+  return ranges.flatMap(({ from, to }) => [from, to]);
+}
+
+function rangesIn(ends: readonly unknown[]): Ranges {
+  return Array.from({ length: Math.ceil(ends.length / 2) }, (_, at) => ({ from: whole(ends[2 * at]), to: whole(ends[2 * at + 1]) }));
 }
 
 function whole(value: unknown): number {

@@ -1,8 +1,10 @@
-// Finds out which bodies each member lacks. The leader asks all the time, for health and for removals. Any member asks for an operator.
+// Finds out which bodies and records each member lacks. The leader keeps asking, for health and removals. Any member asks for an operator.
 // - A member answers only once it has applied what the asker had, so its report covers every body that the asker knows of.
 // - A report is as of the member's last checkpoint, and its age counts from the question. So it never says more than is true.
+// - A member with a damaged file counts as silent until it knows what it has lost: it is no copy, and nothing is given up without it.
 
 import type { Ranges } from "../../base/ranges.ts";
+import { supports } from "../../base/state-versions.ts";
 import { holdersView, neededOf, type HolderReports } from "../../jobs/health/holders.ts";
 import { spanText, type HoldersView } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
@@ -10,6 +12,11 @@ import type { BodyFrame, HoldingsReport } from "./frames.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
 type Poll = Extract<BodyFrame, { kind: "poll" }>;
+
+function isWhole(report: HoldingsReport | undefined): boolean {
+  const { records = [], isRepairing = false } = report?.damage ?? {};
+  return report?.missing.length === 0 && records.length === 0 && !isRepairing;
+}
 
 export class Holdings {
   private readonly parts: BodyParts;
@@ -30,15 +37,29 @@ export class Holdings {
   }
 
   tick(nowMs: number): void {
-    const { state, store, raft } = this.parts;
+    const { state, raft } = this.parts;
     for (const [peer, { index, atMs }] of this.polls) {
       if (state.appliedIndex < index) continue;
       this.polls.delete(peer);
-      this.parts.send(peer, { kind: "report", atMs, missing: store.durable.missing });
+      const { missing, damage } = this.own();
+      if (supports(state, "lostHistory")) this.parts.send(peer, { kind: "report", atMs, missing, damage });
+      else if (!damage.isRepairing) this.parts.send(peer, { kind: "report", atMs, missing });
     }
-    if (nowMs < this.askedAtMs + limits.holdingsAskMs || state.segments.size === 0 || raft.status().role !== "leader") return;
-    const isCalm = membersOf(this.parts).every((id) => id === this.parts.self || this.reports.get(id)?.missing.length === 0);
+    if (nowMs < this.askedAtMs + limits.holdingsAskMs || this.hasNothingToAsk || raft.status().role !== "leader") return;
+    const isCalm = membersOf(this.parts).every((id) => id === this.parts.self || isWhole(this.reports.get(id)));
     if (!isCalm || nowMs >= this.askedAtMs + limits.holdingsCalmMs) this.ask(nowMs);
+  }
+
+  private own(): Required<HoldingsReport> {
+    const { store, history } = this.parts;
+    const isRepairing = store.damagedSegments().length > 0 || (store.damage.found > 0 && !history.knowsHoles);
+    return { atMs: Infinity, missing: store.durable.missing, damage: { records: history.knowsHoles ? history.holes.all : [], isRepairing } };
+  }
+
+  /** Records can be lost only if this node lacks them too. */
+  private get hasNothingToAsk(): boolean {
+    const { state } = this.parts;
+    return state.segments.size === 0 && (!supports(state, "lostHistory") || isWhole(this.own()));
   }
 
   private ask(nowMs: number): void {
@@ -51,10 +72,15 @@ export class Holdings {
 
   /** By the reports that were asked for since then. */
   reported(sinceMs: number = this.parts.system.monotonicMs() - 2 * limits.holdingsCalmMs): HolderReports {
-    const { self, store, raft } = this.parts;
-    const missing = new Map<string, Ranges>([[self, store.durable.missing]]);
-    for (const [id, report] of this.reports) if (report.atMs >= sinceMs) missing.set(id, report.missing);
-    return { members: membersOf(this.parts), voters: [...new Set(raft.membership().membership.voters.flat())], missing };
+    const { self, raft } = this.parts;
+    const [missing, records, repairing] = [new Map<string, Ranges>(), new Map<string, Ranges>(), [] as string[]];
+    for (const [id, report] of [...this.reports, [self, this.own()] as const]) {
+      if (report.atMs < sinceMs) continue;
+      if (report.damage?.isRepairing === true) repairing.push(id);
+      else missing.set(id, report.missing);
+      if (report.damage?.isRepairing === false) records.set(id, report.damage.records);
+    }
+    return { members: membersOf(this.parts), voters: [...new Set(raft.membership().membership.voters.flat())], missing, records, repairing };
   }
 
   /** Asks all members, and waits a moment for their answers. */
@@ -63,9 +89,9 @@ export class Holdings {
   }
 
   private poll(): Promise<HolderReports> {
-    const { system, state } = this.parts;
+    const { system } = this.parts;
     const sinceMs = system.monotonicMs();
-    if (state.segments.size === 0) {
+    if (this.hasNothingToAsk) {
       const holders = this.reported();
       return Promise.resolve({ ...holders, missing: new Map(holders.members.map((id) => [id, []])) });
     }

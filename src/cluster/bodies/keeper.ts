@@ -9,11 +9,13 @@ import { Erasing } from "./erasing.ts";
 import { BodyFetch } from "./fetch.ts";
 import type { BodyFrame } from "./frames.ts";
 import { Holdings } from "./holdings.ts";
+import { Intake } from "./intake.ts";
 import type { BodyParts } from "./parts.ts";
 
 export class BodyKeeper {
   readonly holdings: Holdings;
   readonly erasing: Erasing;
+  readonly intake: Intake;
   private readonly fetch: BodyFetch;
   private readonly parts: BodyParts;
   private work: Parts | undefined;
@@ -23,10 +25,11 @@ export class BodyKeeper {
     this.parts = parts;
     this.holdings = new Holdings(parts);
     this.erasing = new Erasing(parts);
-    this.fetch = new BodyFetch(parts);
+    this.intake = new Intake(parts);
+    this.fetch = new BodyFetch(parts, this.intake);
   }
 
-  /** Throws if this node's files are damaged, or can't be written. */
+  /** Throws if this node's files can't be written. */
   receive(from: string, frame: BodyFrame, nowMs: number): void {
     if (frame.kind === "ask") this.fetch.answer(from, frame);
     else if (frame.kind === "batch" || frame.kind === "lacks") this.fetch.take(from, frame, nowMs);
@@ -36,6 +39,7 @@ export class BodyKeeper {
 
   /** Called in every turn. */
   tick(nowMs: number): void {
+    this.intake.tick(nowMs);
     this.fetch.tick(nowMs);
     this.holdings.tick(nowMs);
     if (nowMs < this.dueAtMs) return;

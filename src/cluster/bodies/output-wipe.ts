@@ -4,7 +4,9 @@
 import { DAY_MS } from "../../base/duration.ts";
 import type { Parts } from "../../base/parts.ts";
 import { lastInheritedSequence } from "../../jobs/apply/applyrestored.ts";
+import { lastGivenUpSequence } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
+import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { OutputErasure } from "../../worker/types.ts";
 import { recordOfRun } from "../answers/erasure-plans.ts";
@@ -24,7 +26,7 @@ export async function wipeOutput(
   erased: readonly number[],
   limit: number = erasureLimits.lostOutputBatch,
 ): Promise<void> {
-  const inherited = lastInheritedSequence(state);
+  const inherited = Math.max(lastInheritedSequence(state), lastGivenUpSequence(state));
   const upTo = state.historyFromDay > 0 ? state.lastSequence : inherited;
   const taken = [...erased];
   let after = 0;
@@ -34,7 +36,9 @@ export async function wipeOutput(
     for (const sequence of listed) {
       yield;
       if (state.live.find(sequence) !== 0) continue;
-      const record = recordOfRun(history, sequence);
+      const record = unlessMissing(() => recordOfRun(history, sequence));
+      // The search has met damage, so the next one begins with this run.
+      if (record === "missing") return void (after = sequence - 1);
       if (record === undefined) taken.push(sequence);
       // This run was created within the history, so all later ones still have their records.
       else if (sequence > inherited && Math.min(record.scheduledAtMs, record.startAtMs) >= (state.historyFromDay + 1) * DAY_MS) {

@@ -3,8 +3,9 @@
 import type { State } from "../../jobs/state.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
+import type { HistoryStore } from "../../storage/history.ts";
 import type { System } from "../../system.ts";
-import type { ColdPages, HistoryReader } from "../answers/stores.ts";
+import type { ColdPages } from "../answers/stores.ts";
 import type { BodyFrame } from "./frames.ts";
 
 export type BodyParts = {
@@ -15,7 +16,7 @@ export type BodyParts = {
   readonly system: Pick<System, "monotonicMs" | "wallMs" | "random" | "after">;
   readonly space: { readonly isLow: boolean };
   readonly cold: ColdPages;
-  readonly history: Pick<HistoryReader, "find">;
+  readonly history: HistoryStore;
   /** Returns false if the frame was dropped. */
   send(to: string, frame: BodyFrame): boolean;
   wake(): void;

@@ -74,8 +74,7 @@ export class Wiper {
     const { bodies } = this.parts.history;
     const erased = erasures.flatMap((each) => each.bodies);
     for (const [segment, own] of Map.groupBy(erased, ([place]) => segmentOf(place))) {
-      // A body that is fetched later could come from a member that hasn't wiped it.
-      await this.untilFetched(() => own.every(([place]) => bodies.holeAt(place) === undefined));
+      // What this member lacks is erased when it arrives (intake.ts).
       await this.rewrite(() => bodies.erase(segment, new Map(own)));
     }
     const isGone = bodies.watchRemovals();
@@ -88,15 +87,13 @@ export class Wiper {
   private async wipeHistory(erasures: readonly Erasure[]): Promise<void> {
     const { history } = this.parts;
     const ordinals = new Set(erasures.flatMap((each) => each.ordinals));
-    await this.untilFetched(() => ordinals.size === 0 || history.hole === undefined);
     await this.rewrite(() => history.rewriteNotes(ordinals, erasedNote));
     await this.rewriter.checkpoint();
   }
 
   private wipeOutput(erasures: readonly Erasure[]): Promise<void> {
     const { state, history } = this.parts;
-    const search = (parts: Parts): Promise<void> =>
-      this.untilFetched(() => history.hole === undefined).then(() => this.rewriter.read(parts));
+    const search = (parts: Parts): Promise<void> => this.untilFetched(() => history.knowsHoles && history.hole === undefined).then(() => this.rewriter.read(parts));
     const erased = erasures.flatMap((each) => each.sequences);
     return wipeOutput({ state, history, search, erase: (erasure) => this.eraseOutput(erasure) }, erased);
   }

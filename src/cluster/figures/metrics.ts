@@ -225,6 +225,7 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
     .gauge("pawl_bodies_bytes", "Size of the files with the payloads and results of finished jobs.", history.bodies.bytes)
     .gauge("pawl_bodies_missing", "Finished jobs whose bodies this node still has to fetch.", sizeOf(history.bodies.missing()))
     .gauge("pawl_erasures_pending", "Erasures that some member has yet to wipe from its disk.", replica.state.erasures.rows.size)
+    .gauge("pawl_damaged_files", "Files of bodies or history found damaged since this node loaded its data.", history.bodies.damage.found)
     .gauge("pawl_scrub_rounds", "Completed passes of rereading and verifying all stored data.", scrubber.rounds)
     .gauge("pawl_disk_free_bytes", "Free space on the data directory's disk.", space.free.bytes)
     .gauge(

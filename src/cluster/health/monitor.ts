@@ -1,9 +1,10 @@
 // Gathers the facts that one replica has about the cluster's health, and has them judged. Only the leader has them all.
 
 import type { DiskOutlook } from "../../base/freespace.ts";
+import { sizeOf } from "../../base/ranges.ts";
 import { judgeHealth } from "../../jobs/health/conditions.ts";
-import { judgeHolders } from "../../jobs/health/holders.ts";
-import { spanText } from "../../jobs/health/holders-view.ts";
+import { judgeHolders, lostRecords } from "../../jobs/health/holders.ts";
+import { recordsText, spanText } from "../../jobs/health/holders-view.ts";
 import type { HealthFacts, HealthReport, MemberFacts, NodeSettings } from "../../jobs/health/facts.ts";
 import { stateFacts, waitFacts, type WaitFacts } from "../../jobs/health/state-facts.ts";
 import { StuckRunWatch, type SlotWait } from "../../jobs/health/stuck-runs.ts";
@@ -58,7 +59,9 @@ export class HealthMonitor {
     const members = this.members().map((each): MemberFacts => (each.id === silent ? { ...each, state: "unreachable" } : each));
     const nowMs = system.wallMs();
     void this.secrets.refresh();
-    const { scarce, lost } = replica.leads ? judgeHolders(replica.state, replica.bodies.holdings.reported()) : {};
+    const holders = replica.leads ? replica.bodies.holdings.reported() : undefined;
+    const { scarce, lost } = holders ? judgeHolders(replica.state, holders) : {};
+    const lostRuns = holders ? sizeOf(lostRecords(replica.state, holders)) : 0;
     const findings = judgeHealth({
       ...stateFacts(replica.state),
       ...this.waits(),
@@ -69,6 +72,8 @@ export class HealthMonitor {
       settings: new Map(members.map(({ id }) => [id, sources?.settingsOf(id)?.shared ?? {}])),
       scarceBodies: scarce && spanText(scarce),
       lostBodies: lost && spanText(lost),
+      lostHistory: lostRuns === 0 ? undefined : recordsText(lostRuns),
+      repairing: holders?.repairing,
       unreadableSecrets: this.secrets.unreadable,
       erasure: replica.bodies.erasing.oldest(replica.leads),
       overdueDays: this.parts.lag().overdueDays,

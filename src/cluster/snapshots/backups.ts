@@ -3,7 +3,7 @@
 // (B1) A backup holds at least what the node had applied when it was asked: a checkpoint is made first if there is none so new.
 // (B2) One chunk is on its way at a time, and only when it was asked for: who reads slowly delays nobody else. So many backups at once.
 //      One that nobody asks on for is given up after a while, and not begun again in its middle.
-// (B3) Damage that shows while a copy is made is this node's own: it ends as if it had been found at a start.
+// (B3) Damage to the state that shows while a copy is made is this node's own: it ends as if it had been found at a start.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -67,7 +67,7 @@ export class Backups {
       if (backup.copy === undefined) await this.parts.checkpointed();
       if (backup.isOver) return;
       const state = (): StateCopy => new StateCopy(this.parts.store, `${this.parts.name}.${id}`);
-      backup.copy ??= bodies === undefined ? state() : new BodyCopy(state(), bodies);
+      backup.copy ??= bodies === undefined ? state() : new BodyCopy(state(), bodies, () => this.fetched(bodies, backup));
       const chunk = await backup.copy.next();
       backup.busy = undefined;
       if (backup.isOver) backup.copy.end();
@@ -85,9 +85,12 @@ export class Backups {
   /** Waits for as long as this node is gaining the bodies that it lacks (H34). */
   private async fetched(bodies: BodyStore, backup: Backup): Promise<void> {
     let [fewest, stalledMs] = [Number.POSITIVE_INFINITY, 0];
-    for (let missing = sizeOf(bodies.missing()); missing > 0 && !backup.isOver; missing = sizeOf(bodies.missing())) {
+    while (!backup.isOver) {
+      const missing = bodies.damagedSegments().length > 0 ? Number.POSITIVE_INFINITY : sizeOf(bodies.missing());
+      if (missing === 0) return;
       [fewest, stalledMs] = missing < fewest ? [missing, 0] : [fewest, stalledMs + limits.heartbeatMs];
-      const why = `can't fetch the bodies of ${missing} finished jobs; see \`pawl cluster bodies\`, or leave bodies out of the backup`;
+      const count = Number.isFinite(missing) ? missing : "some";
+      const why = `can't fetch the bodies of ${count} finished jobs; see \`pawl cluster bodies\`, or leave bodies out of the backup`;
       if (stalledMs >= limits.backupFetchStallMs) throw new PawlError("history_incomplete", why);
       await new Promise<void>((resolve) => this.parts.after(limits.heartbeatMs, resolve));
     }

@@ -4,6 +4,7 @@
 //      lost on the way is asked for again.
 // (G2) The leader is asked first, then the other members in turn. Ordinals are equal on all replicas, files and blocks are not.
 // (G3) What no member has is given up, by name, once every one of them has said so: there is nobody left who could have it.
+//      From state version 6, reads pass over it, but it stays a hole until an operator gives it up (H48).
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -22,6 +23,9 @@ export type HistoryFrame =
 
 export interface FetchedHistory {
   readonly hole: Hole | undefined;
+  readonly knowsHoles: boolean;
+  readonly missing: number;
+  giveUp(hole: Hole): void;
   batch(from: number, to: number): HistoryBatch;
   fill(batch: HistoryBatch): void;
 }
@@ -33,7 +37,7 @@ export type HistoryIo = {
   /** False when the frame was dropped. */
   send(to: string, frame: HistoryFrame): boolean;
   note(message: string): void;
-  /** What is stored here is damaged: the replica must not go on. */
+  /** The disk has failed: the replica must not go on. */
   failed(error: unknown): void;
 };
 
@@ -44,6 +48,8 @@ export class HistoryFetch {
   /** Who has not answered this question, and who lacks the same, up to where. */
   private silent = new Set<string>();
   private readonly lacking = new Map<string, number>();
+  /** Where the hole began that they were asked about. Damage can open an earlier one. */
+  private holeFrom = 0;
   private wasWhole = true;
 
   constructor(io: HistoryIo) {
@@ -56,6 +62,7 @@ export class HistoryFetch {
     const { hole } = this.io.history;
     if (!asked || asked.peer !== from || asked.from !== frame.from || hole?.from !== frame.from) return;
     this.asked = undefined;
+    if (!this.io.history.knowsHoles) return;
     if (frame.kind === "rows") this.take(from, frame, hole, nowMs);
     else if (frame.to > frame.from) this.lacking.set(from, frame.to);
     else this.silent.add(from);
@@ -74,7 +81,8 @@ export class HistoryFetch {
   private take(peer: string, { from, upTo, bytes }: Extract<HistoryFrame, { kind: "rows" }>, hole: Hole, nowMs: number): void {
     try {
       if (upTo <= from || upTo > hole.to) throw new PawlError("invalid", "a history batch has an invalid range");
-      this.goOn({ rows: decodeBatch(bytes, from, upTo), upTo }, nowMs);
+      this.io.history.fill({ rows: decodeBatch(bytes, from, upTo), upTo });
+      this.goOn(nowMs);
     } catch (error) {
       if (!(error instanceof PawlError) || error.code !== "invalid") throw error;
       this.io.note(`${peer}: ${error.message}`);
@@ -82,8 +90,7 @@ export class HistoryFetch {
     }
   }
 
-  private goOn(batch: HistoryBatch, nowMs: number): void {
-    this.io.history.fill(batch);
+  private goOn(nowMs: number): void {
     this.dueAtMs = nowMs + limits.historyFetchPaceMs;
     this.silent.clear();
     this.lacking.clear();
@@ -102,12 +109,15 @@ export class HistoryFetch {
   }
 
   private whole(): void {
-    if (!this.wasWhole) this.io.note("the run history is complete again");
+    if (!this.wasWhole && this.io.history.missing === 0) this.io.note("the run history is complete again");
     this.wasWhole = true;
     this.asked = undefined;
   }
 
   private ask({ from, to }: Hole, nowMs: number): void {
+    if (!this.io.history.knowsHoles) return this.goOn(nowMs);
+    if (from !== this.holeFrom) this.lacking.clear();
+    this.holeFrom = from;
     const others = this.others();
     if (others.length > 0 && others.every((peer) => this.lacking.has(peer))) return this.giveUp(from, to, nowMs);
     const peer = others.find((each) => !this.lacking.has(each) && !this.silent.has(each));
@@ -127,7 +137,8 @@ export class HistoryFetch {
   private giveUp(from: number, to: number, nowMs: number): void {
     const upTo = Math.min(to, ...this.lacking.values());
     this.io.note(`history records ${from} to ${upTo - 1} are lost: no member has them`);
-    this.goOn({ rows: [], upTo }, nowMs);
+    this.io.history.giveUp({ from, to: upTo });
+    this.goOn(nowMs);
   }
 
   /** (G2) */

@@ -108,7 +108,7 @@ export class Checkpointer {
 
   /** Fetched bodies change what a checkpoint names, although nothing was applied. */
   private get isCurrent(): boolean {
-    return !this.isHurried && this.state.appliedIndex === this.takenIndex && !this.history.bodies.needsCheckpoint;
+    return !this.isHurried && this.state.appliedIndex === this.takenIndex && !this.history.needsCheckpoint;
   }
 
   /** The loop stood still for so long (M4). */

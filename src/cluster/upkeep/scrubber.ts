@@ -3,7 +3,7 @@
 // (W1) A step reads a bounded number of bytes, and the next one comes a while later: a round takes hours, and delays nothing. The first
 //      round of a process is quicker: a start has not looked at cold rows and history, and what is damaged there should be known soon.
 //      It takes a fiftieth of the time at most, so that it is slower on a node that has much to do.
-// (W2) Damage ends the node as if it had been found at a start. So does a disk that cannot be read.
+// (W2) Damage to the log or the state ends the node as if it had been found at a start. So does a disk that cannot be read.
 // (W3) Before a database is closed the step under way is waited for, and there is no next one.
 
 import { limits } from "../../limits.ts";
@@ -21,7 +21,7 @@ const FIRST_ROUND_REST = 49;
 type ScrubPace = Pick<Pace, "scrubFirstStepMs" | "scrubStepMs" | "scrubRestMs">;
 
 export class Scrubber {
-  /** Over all stores, without damage. */
+  /** Over all stores. */
   rounds = 0;
   private readonly system: System;
   private readonly pace: ScrubPace;

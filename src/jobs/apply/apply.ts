@@ -30,7 +30,7 @@ import { applyRestored } from "./applyrestored.ts";
 import { applyLowerClock, applyRedue } from "./applyclock.ts";
 import { applyDropHistory, applyForget } from "./applyretention.ts";
 import { applyBeginWipe, applyEndWipe, applyErase, applyScrubRows } from "./applyerasures.ts";
-import { applyCarryBody, applyDropBodies, applyFreeSpace, applyGiveUpBodies, applyMoveBodies } from "./applybodies.ts";
+import { applyCarryBody, applyDropBodies, applyFreeSpace, applyGiveUpBodies, applyGiveUpHistory, applyMoveBodies } from "./applybodies.ts";
 import { archiveFinished } from "../tables/endedrows.ts";
 import { storeGoneWorker } from "../tables/gone-workers.ts";
 import { keysAreFull, rememberKey, seenKey, turnKeys } from "../tables/keys.ts";
@@ -87,6 +87,7 @@ const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.erase, applyErase],
   [commandKind.freeSpace, applyFreeSpace],
   [commandKind.giveUpBodies, applyGiveUpBodies],
+  [commandKind.giveUpHistory, applyGiveUpHistory],
   [commandKind.redrive, applyRedrive],
   [commandKind.aside, applyAside],
   [commandKind.mute, applyMute],

@@ -3,6 +3,7 @@
 import { ByteWriter, type ByteReader } from "../../base/bytes.ts";
 import type { Ranges } from "../../base/ranges.ts";
 import { decodeDefinition } from "../definition.ts";
+import { giveUpRecords } from "../lost-runs.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -53,6 +54,11 @@ export function applyCarryBody(state: State, body: ByteReader): void {
   row.f64(place);
   row.bytes(definition);
   state.cold.put(coldKeys.carried(jobId), row.take());
+}
+
+export function applyGiveUpHistory(state: State, body: ByteReader, index: number): Reply {
+  giveUpRecords(state, JSON.parse(body.string()) as Ranges);
+  return applyGiveUpBodies(state, body, index);
 }
 
 export function applyGiveUpBodies(state: State, body: ByteReader, index: number): Reply {

@@ -41,6 +41,16 @@ export const conditions = {
     command: "pawl cluster bodies",
     find: ({ scarceBodies }) => when(scarceBodies !== undefined, `too few members have the payloads and results of ${scarceBodies}`),
   },
+  history_lost: {
+    class: "critical",
+    command: "pawl cluster bodies",
+    find: ({ lostHistory }) => when(lostHistory !== undefined, `no member has ${lostHistory}`),
+  },
+  files_damaged: {
+    class: "warning",
+    command: commands.readLog,
+    find: (facts) => eachMember(({ id }) => when(facts.repairing?.includes(id) === true, `${id} has a damaged file to repair`))(facts),
+  },
   disk_full: { class: "critical", command: commands.showDisk, find: eachMember(diskFull) },
   disk_low: { class: "warning", command: commands.showDisk, find: eachMember(diskLow) },
   disk_filling: { class: "warning", command: "df -h", find: eachMember(diskFilling) },

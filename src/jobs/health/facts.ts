@@ -102,6 +102,9 @@ export type HealthFacts = {
   /** Describes the finished jobs whose bodies fewer than a majority of members have, and those that none has. */
   readonly scarceBodies?: string | undefined;
   readonly lostBodies?: string | undefined;
+  readonly lostHistory?: string | undefined;
+  /** The members that have a damaged file of bodies or history. */
+  readonly repairing?: readonly string[] | undefined;
 };
 
 /**

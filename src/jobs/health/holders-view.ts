@@ -16,6 +16,9 @@ type Holder = {
   readonly isNeeded: boolean;
   /** What it may have, and all the others that answered lack. */
   readonly sole?: JobSpan;
+  readonly missingRecords?: number;
+  /** It has a damaged file, and doesn't know yet what it lacks. */
+  readonly isRepairing?: boolean;
 };
 
 export type HoldersView = {
@@ -25,7 +28,15 @@ export type HoldersView = {
   /** What no member has. Undefined unless every member has answered. */
   readonly lost: (JobSpan & { readonly ranges: Ranges }) | undefined;
   readonly givenUp: JobSpan | undefined;
+  /** The history records that no member has, and how many were given up. */
+  readonly lostRecords?: Ranges;
+  readonly givenUpRecords?: number;
 };
+
+/** A hole in the history can include records that had expired anyway. */
+export function recordsText(count: number): string {
+  return `the history of ${count === 1 ? "1 run" : `up to ${formatCount(count)} runs`}`;
+}
 
 /** For example, "1,200 jobs that finished from 2027-01-03 to 2027-01-05". */
 export function spanText({ jobs, fromMs, toMs }: JobSpan): string {

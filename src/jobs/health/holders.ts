@@ -3,6 +3,7 @@
 import { DAY_MS } from "../../base/duration.ts";
 import { difference, intersection, sizeOf, union, type Ranges } from "../../base/ranges.ts";
 import { segmentOf } from "../bodies.ts";
+import { givenUpRecords } from "../lost-runs.ts";
 import type { State } from "../state.ts";
 import type { HoldersView, JobSpan } from "./holders-view.ts";
 
@@ -11,6 +12,9 @@ export type HolderReports = {
   readonly members: readonly string[];
   readonly voters: readonly string[];
   readonly missing: ReadonlyMap<string, Ranges>;
+  /** The same for history records. */
+  readonly records?: ReadonlyMap<string, Ranges>;
+  readonly repairing?: readonly string[];
 };
 
 function majorityOf(voters: readonly string[]): number {
@@ -46,6 +50,13 @@ export function judgeHolders(state: State, { members, voters, missing }: HolderR
   return { scarce: spanOf(state, difference(heldByFewer(majorityOf(voters), places, holes), ranges)), lost: lost && { ...lost, ranges } };
 }
 
+/** The history records that every member says it lacks. */
+export function lostRecords(state: State, { members, records }: HolderReports): Ranges {
+  const [first = [], ...others] = members.map((id) => records?.get(id) ?? []);
+  const lost = others.reduce(intersection, first);
+  return lost.length === 0 ? lost : difference(lost, givenUpRecords(state));
+}
+
 export function holdersView(state: State, reports: HolderReports): HoldersView {
   const all = state.segments.named();
   const members = reports.members.map((id) => {
@@ -53,10 +64,15 @@ export function holdersView(state: State, reports: HolderReports): HoldersView {
     const isNeeded = neededOf(state, reports, id) !== undefined;
     // Without voters, a majority is one copy.
     const sole = neededOf(state, { ...reports, voters: [] }, id);
-    return { id, missing: holes && sizeOf(intersection(all, holes)), isNeeded, ...(sole && { sole }) };
+    const missingRecords = sizeOf(reports.records?.get(id) ?? []);
+    const damage = { ...(missingRecords > 0 && { missingRecords }), ...(reports.repairing?.includes(id) && { isRepairing: true }) };
+    return { id, missing: holes && sizeOf(intersection(all, holes)), isNeeded, ...(sole && { sole }), ...damage };
   });
+  const [lost, givenUp] = [lostRecords(state, reports), sizeOf(givenUpRecords(state))];
   return {
     members,
+    ...(lost.length > 0 && { lostRecords: lost }),
+    ...(givenUp > 0 && { givenUpRecords: givenUp }),
     ...judgeHolders(state, reports),
     givenUp: spanOf(
       state,

@@ -34,5 +34,5 @@ export function resumeRoomOf(queue: string): string {
 
 /** Whether the setting is a cold row. There can be many of these, or they can be large, and the rest is rewritten in every checkpoint. */
 export function isStoredApart(name: string): boolean {
-  return /^(?:(?:queue|halt|drain|namespace)\/|(?:scoped-)?types$)/.test(name);
+  return /^(?:(?:queue|halt|drain|namespace)\/|(?:scoped-)?types$|lost-records$)/.test(name);
 }

@@ -38,8 +38,10 @@ export const settingNames = {
   branches: "branches",
   /** The value of the fencing token counter right after the last restore or recovery. */
   inheritedTokens: "inherited-tokens",
-  /** The last run that a restore may have left without a record (lost-runs.ts). */
+  /** The last run that a restore or damage may have left without a record (lost-runs.ts). */
   lostRuns: "lost-runs",
+  /** The history records that an operator has given up. */
+  lostRecords: "lost-records",
   /** Set when a restored cluster is paused after being active, to tell this pause from the pause that follows a restore (lineage.ts). */
   activeBranch: "active-branch",
   /** When an upgrade from state version 4 began to store the keys of outbox rows for all callers (outbox-rows.ts). */

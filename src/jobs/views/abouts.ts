@@ -66,8 +66,8 @@ export function awaitsUpstream(state: State, slot: number, recordOf: RecordOf): 
 }
 
 /** The reason for handing back a run that `awaitsUpstream`. */
-export function whyAwaited({ bodies }: State): string {
-  return bodies.hasHoles ? "the member hasn't fetched an upstream job's result yet; see `pawl cluster bodies`" : "";
+export function whyAwaited({ bodies, historySink }: State): string {
+  return bodies.hasHoles || historySink.hole !== undefined ? "the member hasn't fetched an upstream job's result yet; see `pawl cluster bodies`" : "";
 }
 
 /** The executor's extra context as JSON: upstream runs, alert events, secrets, checkpoint, inputs, steps and pod. Usually "". */
@@ -113,14 +113,18 @@ export class StartAbouts {
     };
   }
 
-  /** About the size of a context, which can reach megabytes, or 0 for a small one. Once the batch `isFull`, no more results are read. */
-  bytesOf(slot: number, definition: Definition | undefined, isFull = false): number {
+  /**
+   * About the size of a context, which can reach megabytes, or 0 for a small one. Once the batch `isFull`, no more results are read.
+   * Returns undefined if it meets damage, which `awaitsUpstream` can't know of beforehand.
+   */
+  bytesOf(slot: number, definition: Definition | undefined, isFull = false): number | undefined {
     const { state } = this;
     // A hook has its run's steps in its payload.
     if (state.hooks.has(state.live.job[slot] as number)) return (definition?.specJson.length ?? 0) + stepBytesAtStart(state, slot);
     if (definition === undefined || !isUntimed(definition.specJson)) return stepBytesAtStart(state, slot);
     if (isFull) return Number.POSITIVE_INFINITY;
-    const text = this.textOf(slot, definition);
+    const text = unlessMissing(() => this.textOf(slot, definition));
+    if (text === "missing") return undefined;
     (this.measured ??= new Map()).set(slot, text);
     return text.length > SMALL_ABOUT_CHARS ? utf8Length(text) : 0;
   }

@@ -34,7 +34,7 @@ function removalAt({ segments, erasures }: State, place: number): Removal | unde
 
 export function bodiesIncomplete(): PawlError {
   const why = "this node is still fetching the payloads and results of finished jobs";
-  return new PawlError("history_incomplete", `${why}; retry shortly, or try another node`);
+  return new PawlError("history_incomplete", `${why}; retry shortly, or try another node. If it lasts, see \`pawl cluster bodies\``);
 }
 
 /** The same as `wholeDefinition(...).removal`, without reading the body. */

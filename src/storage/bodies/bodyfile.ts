@@ -7,6 +7,7 @@ import type { Parts } from "../../base/parts.ts";
 import { rangeAt, union, type Ranges } from "../../base/ranges.ts";
 import { firstPlaceOf, type Body } from "../../jobs/bodies.ts";
 import { limits } from "../../limits.ts";
+import { FileHealth, type DamageLog } from "../damage.ts";
 import type { Files } from "../disk.ts";
 import type { BodyMark } from "../history/historymarks.ts";
 import { quarantined } from "../quarantine.ts";
@@ -26,6 +27,7 @@ export class BodyFile {
   readonly segment: number;
   readonly generation: number;
   readonly name: string;
+  readonly health: FileHealth;
   /** Bytes written, synced or not. */
   length: number;
   /** Whether it was written since it was last synced. */
@@ -39,10 +41,11 @@ export class BodyFile {
   private readonly files: Files;
   private readonly cache: IndexCache;
 
-  constructor(files: Files, cache: IndexCache, { segment, generation, length, indexAt, held }: BodyMark) {
+  constructor(files: Files, cache: IndexCache, log: DamageLog, { segment, generation, length, indexAt, held }: BodyMark) {
     this.segment = segment;
     this.generation = generation;
     this.name = `${FOLDER}${String(segment).padStart(10, "0")}.${generation}`;
+    this.health = new FileHealth(files, this.name, log);
     this.length = length;
     this.indexAt = indexAt;
     this.framed = held;
@@ -51,11 +54,9 @@ export class BodyFile {
     this.cache = cache;
   }
 
-  /** Cuts off what no checkpoint has named. */
-  restore(): void {
-    const size = this.files.size(this.name);
-    if (size < this.length) throw quarantined(STORE, `${this.name} has ${size} bytes, but a checkpoint recorded ${this.length}`);
-    if (size > this.length) this.files.truncate(this.name, this.length);
+  /** At a start, this cuts off what no checkpoint has named. */
+  checkLength(): void {
+    this.health.fitTo(this.length);
   }
 
   /** Leaves out the tail. */
@@ -102,18 +103,22 @@ export class BodyFile {
     return this.tail?.bodies[place - this.tail.from];
   }
 
-  /** Returns undefined if this place isn't in a frame. */
+  /** Returns undefined if this place isn't in a good frame. */
   frameOf(place: number): PackedFrame | undefined {
     if (rangeAt(this.framed, place) === undefined) return undefined;
-    const offset = this.index().offsetOf(place - firstPlaceOf(this.segment));
-    const frame = offset === undefined ? undefined : this.frameAt(offset);
-    if (frame === undefined || place < frame.head.from || place >= frame.head.to) throw quarantined(STORE, `${this.name} lacks a body`);
-    return frame;
+    return this.health.unlessDamaged(() => {
+      const offset = this.index().offsetOf(place - firstPlaceOf(this.segment));
+      const frame = offset === undefined ? undefined : this.frameAt(offset);
+      if (frame === undefined || place < frame.head.from || place >= frame.head.to) throw quarantined(STORE, `${this.name} lacks a body`);
+      return frame;
+    });
   }
 
-  placesWith(term: number): Float64Array {
+  /** Returns undefined if the index is damaged. */
+  placesWith(term: number): Float64Array | undefined {
     const first = firstPlaceOf(this.segment);
-    const framed = this.index().indexesWith(term);
+    const framed = this.health.unlessDamaged(() => this.index().indexesWith(term));
+    if (framed === undefined) return undefined;
     for (let at = 0; at < framed.length; at++) framed[at] = (framed[at] as number) + first;
     const { from = 0, bodies = [] } = this.tail ?? {};
     const others = bodies.flatMap(({ terms }, at) => (terms.includes(term) ? [from + at] : []));
@@ -124,18 +129,19 @@ export class BodyFile {
     return all.sort();
   }
 
-  /** In the order of the file, and checked. */
-  *frames(): Generator<PackedFrame, void> {
+  /** The good frames, in the order of the file. It yields undefined for each stretch of bad bytes. */
+  *frames(): Generator<PackedFrame | undefined, void> {
     for (let offset = 0; offset < (this.indexAt || this.length);) {
-      const frame = this.frameAt(offset);
-      offset += frame.bytes.length;
+      const frame = this.health.unlessDamaged(() => this.frameAt(offset));
+      offset = frame === undefined ? this.health.offsetAfter(offset, "PWB1", this.length) : offset + frame.bytes.length;
       yield frame;
     }
   }
 
   /** Reads everything from the disk again, and yields the size of each part. */
   *check(): Generator<number, void> {
-    for (const frame of this.frames()) yield frame.bytes.length;
+    this.checkLength();
+    for (const frame of this.frames()) yield frame?.bytes.length ?? 0;
     if (this.isSealed) yield* this.readIndex().check();
   }
 

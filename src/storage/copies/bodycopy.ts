@@ -1,10 +1,10 @@
 // A copy of the state with every body that it names, for a backup (H34). The bodies come after the state, as further chunks whose keys a
 // state never has. So the file keeps its form, and the `pawl backup` of earlier releases can still download and verify it.
 
-import { assert, PawlError } from "../../base/errors.ts";
+import { PawlError } from "../../base/errors.ts";
 import type { Range } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
-import type { BodyStore } from "../bodies.ts";
+import type { BodyBatch, BodyStore } from "../bodies.ts";
 import type { KvOp } from "../disk.ts";
 import { opBytes, type Chunk, type CopyEnd } from "../state/copychunk.ts";
 import type { StateCopy } from "./statecopy.ts";
@@ -24,9 +24,11 @@ export class BodyCopy {
   private readonly unpin: () => void;
   private rest: Rest | undefined;
   private isAborted = false;
+  private readonly repaired: () => Promise<void>;
 
-  /** The node must lack no body. */
-  constructor(state: StateCopy, bodies: BodyStore) {
+  /** `repaired` waits until the node lacks no body, after the copy has met damage. */
+  constructor(state: StateCopy, bodies: BodyStore, repaired: () => Promise<void> = () => Promise.resolve()) {
+    this.repaired = repaired;
     this.state = state;
     this.bodies = bodies;
     this.unpin = bodies.pin(() => (this.isAborted = true));
@@ -44,11 +46,13 @@ export class BodyCopy {
     return ranges.length === 0 ? chunk : { ...chunk, end: undefined };
   }
 
-  private nextBodies(rest: Rest): Chunk | undefined {
+  private async nextBodies(rest: Rest): Promise<Chunk | undefined> {
     const range = rest.ranges.pop();
     if (range === undefined) return void this.end();
-    const batch = this.bodies.batch(range, limits.copyChunkBytes);
-    assert(batch !== undefined, "a pinned body is still there");
+    const read = (): BodyBatch | undefined => this.bodies.batch(range, limits.copyChunkBytes);
+    const batch = read() ?? (await this.repaired().then(read));
+    if (batch === undefined || this.isAborted || this.bodies.isGivenUp(range))
+      throw new PawlError("history_incomplete", "the bodies of some finished jobs were lost during the backup; start a new one");
     if (batch.to < range.to) rest.ranges.push({ from: batch.to, to: range.to });
     const op = { put: KEY, value: batch.bytes };
     rest.end = { ...rest.end, ops: rest.end.ops + 1, bytes: rest.end.bytes + opBytes(op) };

@@ -138,6 +138,7 @@ export class PosixFiles implements Files {
     assert(file === undefined || file.busy === 0, "a file is not removed while it is synced");
     if (file !== undefined) closeSync(file.fd);
     this.open.delete(name);
+    if (statSync(join(this.root, name), { throwIfNoEntry: false }) === undefined) return;
     const freed = `${name}.removed`;
     renameSync(join(this.root, name), join(this.root, freed));
     this.removed.add(freed);

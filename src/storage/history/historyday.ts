@@ -2,7 +2,7 @@
 // file is historyindex.ts's; which day a row belongs to, when files are synced and which are dropped is the business of history.ts.
 // (Y1) Ordinals rise within a day, from block to block and into the tail; they need not be without gaps.
 // (Y2) A page of the index stands right behind the blocks that make it due. So a start reads one page and the headers behind it, fewer
-//      than FAN, however large the day is.
+//      than FAN, however large the day is. A damaged file gets no more pages, so that the next start finds what this one found.
 
 import { assert } from "../../base/errors.ts";
 import type { PawlError } from "../../base/errors.ts";
@@ -12,11 +12,13 @@ import { HEADER_BYTES, anything, checkFrame, decodeHeader, field, summaryIn } fr
 import { HistoryIndex, IndexPage } from "./historyindex.ts";
 import { Tail } from "./historytail.ts";
 import { quarantined } from "../quarantine.ts";
+import { FileHealth, type DamageLog } from "../damage.ts";
+import { incomplete } from "./historyholes.ts";
 import type { Files } from "../disk.ts";
 import type { Block, Rows } from "./historyblock.ts";
 import type { Filter } from "./historyframe.ts";
 import type { Entry } from "./historyindex.ts";
-import type { DayMark } from "./historymarks.ts";
+import type { DayMark, Hole } from "./historymarks.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
 
 /** Frames that were read, of all days. */
@@ -36,19 +38,23 @@ export class HistoryDay {
   /** Bytes written, synced or not. */
   length = 0;
   lastOrdinal = 0;
+  readonly health: FileHealth;
+  /** The ordinals that may lie behind the damage that the start met. */
+  unindexed: Hole | undefined;
   private readonly files: Files;
   private readonly frames: Frames;
   private readonly index: HistoryIndex;
   private indexAt = 0;
   private tail: Tail | undefined;
 
-  constructor(day: number, name: string, isFilled: boolean, files: Files, frames: Frames) {
+  constructor(day: number, name: string, isFilled: boolean, files: Files, frames: Frames, log: DamageLog) {
     this.day = day;
     this.name = name;
     this.isFilled = isFilled;
     this.files = files;
     this.frames = frames;
-    this.index = new HistoryIndex((offset, length) => frames.page(name, offset, length));
+    this.health = new FileHealth(files, name, log);
+    this.index = new HistoryIndex((offset, length) => this.sound(() => frames.page(name, offset, length)));
   }
 
   get mark(): DayMark {
@@ -56,10 +62,16 @@ export class HistoryDay {
   }
 
   /** Reads what is needed of the first `length` bytes of the file (Y2), and cuts what follows: it was never part of the state. */
-  restore({ length, indexAt }: DayMark): void {
-    const size = this.files.size(this.name);
-    if (size < length) throw quarantined("history", `${this.name} has ${size} bytes, but a checkpoint recorded ${length}`);
-    if (size > length) this.files.truncate(this.name, length);
+  restore(mark: DayMark, nextOrdinal: number): void {
+    this.health.fitTo(mark.length);
+    this.health.unlessDamaged(() => this.readIndex(mark));
+    if (!this.health.isDamaged) return;
+    this.unindexed = { from: this.lastOrdinal + 1, to: nextOrdinal };
+    this.length = mark.length;
+    this.indexAt = mark.indexAt;
+  }
+
+  private readIndex({ length, indexAt }: DayMark): void {
     if (indexAt > 0) this.restoreIndex(indexAt);
     while (this.length < length) {
       const bytes = this.files.read(this.name, this.length, HEADER_BYTES);
@@ -87,11 +99,22 @@ export class HistoryDay {
     this.lastOrdinal = summaryIn(offset, header)[field.last] as number;
   }
 
-  /** Reads the frame that begins at this byte, and checks it; its length, or undefined at the end of the file. */
+  /** Reads the frame that begins at this byte, and checks it; its length, or undefined at the end of the file or after damage. */
   check(offset: number): number | undefined {
-    if (offset >= this.length) return undefined;
-    const { length } = decodeHeader(this.name, offset, this.files.read(this.name, offset, HEADER_BYTES));
-    return checkFrame(this.name, offset, this.files.read(this.name, offset, length)).length;
+    if (offset === 0) this.health.fitTo(this.length);
+    if (offset >= this.length || this.health.isDamaged) return undefined;
+    return this.health.unlessDamaged(() => {
+      const { length } = decodeHeader(this.name, offset, this.read(offset, HEADER_BYTES));
+      return checkFrame(this.name, offset, this.read(offset, length)).length;
+    });
+  }
+
+  read(offset: number, length: number): Uint8Array {
+    return this.files.read(this.name, offset, length);
+  }
+
+  get unwritten(): Rows | undefined {
+    return this.tail;
   }
 
   get hasTail(): boolean {
@@ -113,9 +136,11 @@ export class HistoryDay {
     if (tail === undefined) return false;
     this.tail = undefined;
     const { bytes, summary } = encodeBlock(this.end, tail);
+    // A block is valid only at its own offset.
+    this.health.fitTo(this.length);
     this.files.append(this.name, bytes);
     this.add(summary);
-    if (this.index.isPageDue) this.writePage();
+    if (this.index.isPageDue && !this.health.isDamaged) this.writePage();
     return true;
   }
 
@@ -173,6 +198,12 @@ export class HistoryDay {
   }
 
   private block({ list, row }: Entry): Block {
-    return this.frames.block(this.name, list.at(row, field.offset), list.at(row, field.length));
+    return this.sound(() => this.frames.block(this.name, list.at(row, field.offset), list.at(row, field.length)));
+  }
+
+  private sound<Frame>(read: () => Frame): Frame {
+    const frame = this.health.unlessDamaged(read);
+    if (frame === undefined) throw incomplete();
+    return frame;
   }
 }

@@ -1,14 +1,19 @@
 // Owns: the holes of a running node's history: which records it lacks, and that nobody is answered as if there were none. Where holes come
 // from is historymarks.ts's; who fills them is src/cluster.
 
-import { assert, PawlError } from "../../base/errors.ts";
+import { PawlError } from "../../base/errors.ts";
+import { difference, union, type Ranges } from "../../base/ranges.ts";
 import type { Hole } from "./historymarks.ts";
 
 export class Holes {
+  /** What a damaged file may hold without its index knowing. It isn't a hole yet, but reads can't do without it. */
+  unindexed: Ranges = [];
   private holes: readonly Hole[];
+  /** The holes that somebody may still fill. Reads pass over the others, which every other member lacks too. */
+  private awaited: readonly Hole[];
 
   constructor(holes: readonly Hole[]) {
-    this.holes = holes;
+    this.holes = this.awaited = holes;
   }
 
   get all(): readonly Hole[] {
@@ -17,7 +22,7 @@ export class Holes {
 
   /** The one that is to be filled first. */
   get first(): Hole | undefined {
-    return this.holes[0];
+    return this.awaited[0];
   }
 
   /** How many records are missing, as far as they have not aged out. */
@@ -30,21 +35,33 @@ export class Holes {
     return this.holes.find(({ to }) => to > ordinal);
   }
 
-  /** Everything before `ordinal` is there now, or will never be. */
-  filled(ordinal: number): void {
-    const first = this.first;
-    assert(first !== undefined && ordinal >= first.from && ordinal <= first.to, "holes are filled from the first one on");
-    const rest = this.holes.slice(1);
-    this.holes = ordinal === first.to ? rest : [{ from: ordinal, to: first.to }, ...rest];
+  add(ranges: Ranges): void {
+    this.holes = union(this.holes, ranges);
+    this.awaited = union(this.awaited, ranges);
+  }
+
+  /** These are there now, or will never be. */
+  remove(ranges: Ranges): void {
+    this.holes = difference(this.holes, ranges);
+    this.passOver(ranges);
+  }
+
+  passOver(ranges: Ranges): void {
+    this.awaited = difference(this.awaited, ranges);
+  }
+
+  awaitAll(): void {
+    this.awaited = this.holes;
   }
 
   /** Throws unless everything in [from, to) is there. */
   check(from: number, to: number): void {
-    if (this.holes.some((hole) => hole.from < to && hole.to > from)) throw incomplete();
+    const isNeeded = (hole: Hole): boolean => hole.from < to && hole.to > from;
+    if (this.awaited.some(isNeeded) || this.unindexed.some(isNeeded)) throw incomplete();
   }
 }
 
-function incomplete(): PawlError {
-  const why = "this node installed a snapshot and is still fetching the history of finished runs";
-  return new PawlError("history_incomplete", `${why}; retry shortly, or try another node`);
+export function incomplete(): PawlError {
+  const why = "this node is still fetching the history of finished runs";
+  return new PawlError("history_incomplete", `${why}; retry shortly, or try another node. If it lasts, see \`pawl cluster bodies\``);
 }

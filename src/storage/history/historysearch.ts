@@ -34,8 +34,8 @@ export type HistoryPage = { readonly rows: readonly HistoryRow[]; readonly next:
 /** All rows of [from, upTo), oldest first. */
 export type HistoryWalk = { readonly rows: readonly HistoryRow[]; readonly upTo: number };
 
-/** Where a search for an execution goes on. */
-export type FindAt = { readonly name: string; readonly ordinal: number };
+/** Where a search for an execution goes on, unless records have moved between files since (`moves`). */
+export type FindAt = { readonly name: string; readonly ordinal: number; readonly moves?: number };
 
 /** The record of an execution, or where its search goes on; undefined when there is none. */
 export type Found = { readonly row: HistoryRow } | { readonly goOn: FindAt } | undefined;
@@ -61,7 +61,7 @@ export function scanDown({ days, holes, nextOrdinal, frames }: Searched, query: 
   const heads = headsOf(days, (day) => Math.min(before - 1, day.lastOrdinal));
   for (;;) {
     const { first, second } = foremost(heads, 1);
-    holes.check((first?.ordinal ?? 0) + 1, before);
+    holes.check((first?.ordinal ?? 0) + 1, begin);
     if (first === undefined) return { rows, next: undefined };
     if (first.rows === undefined) {
       if (frames.reads >= readsMax && first.ordinal + 1 < begin) return { rows, next: first.ordinal + 1 };
@@ -73,11 +73,14 @@ export function scanDown({ days, holes, nextOrdinal, frames }: Searched, query: 
     }
     const floor = second?.ordinal ?? 0;
     const matches = matcherOf(first.rows, query, filter);
+    // A block that was rewritten can span a hole.
     let { at } = first;
     for (; at >= 0 && first.rows.value(column.ordinal, at) > floor; at--) {
       if (!matches(at)) continue;
       rows.push(rowAt(first.rows, at));
-      if (rows.length === query.limit) return { rows, next: first.rows.value(column.ordinal, at) };
+      if (rows.length !== query.limit) continue;
+      holes.check(first.rows.value(column.ordinal, at), begin);
+      return { rows, next: first.rows.value(column.ordinal, at) };
     }
     before = at < 0 ? first.rows.value(column.ordinal, 0) : floor + 1;
     if (at >= 0) take(first, first.rows, at);

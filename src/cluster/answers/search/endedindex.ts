@@ -8,6 +8,7 @@ import type { Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import { rangeOf } from "../../../jobs/tables/segments.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
+import { bodiesIncomplete } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";
 import { lastUpTo } from "../../../storage/bodies/bodyindex.ts";
 import type { Read } from "../slices.ts";
@@ -15,8 +16,8 @@ import type { Read } from "../slices.ts";
 /** Either every id that may match, in order, or a test that spares a scan from reading the bodies that can't. */
 export type Lookup = { readonly ids: readonly string[] } | { readonly ids?: undefined; mayMatch(row: Ended): boolean };
 
-/** `ends` has the first place of each segment that didn't exist yet when it was looked at. */
-type Found = { readonly places: number[]; readonly ends: ReadonlyMap<number, number> };
+/** `ends` has the first place of each segment that didn't exist yet when it was looked at. It leaves out segments without an index. */
+type Found = { readonly places: number[]; readonly ends: ReadonlyMap<number, number>; readonly isWhole: boolean };
 
 /** Reading a match costs about as much as passing over this many rows. */
 const ROWS_PER_MATCH = 8;
@@ -31,8 +32,8 @@ export async function lookUp(state: State, read: Read, filter: JobFilter, wanted
     const most = isTrait && test === undefined ? Math.max(fewMax, Math.min(limits.lookupPlacesMax, endedJobs / ROWS_PER_MATCH)) : fewMax;
     const found = await placesWith(state, read, terms, most);
     if (found === undefined) continue;
-    if (found.places.length <= fewMax) return { ids: await idsAt(state, read, found.places) };
-    test = { mayMatch: ({ outline }) => outline === undefined || mayHave(found, outline.body) };
+    if (found.isWhole && found.places.length <= fewMax) return { ids: await idsAt(state, read, found.places) };
+    if (isTrait) test ??= { mayMatch: ({ outline }) => outline === undefined || mayHave(found, outline.body) };
   }
   return test;
 }
@@ -54,7 +55,7 @@ function choicesFor({ label, owner, jobType, queue, namespaces }: JobFilter): { 
   ];
 }
 
-/** Returns undefined if there are more than `most`, or if this node lacks a part of the index. With one term, the places are in order. */
+/** Returns undefined if there are more than `most`. With one term, the places are in order. */
 export async function placesWith(
   { segments, bodies }: State,
   read: Read,
@@ -62,7 +63,7 @@ export async function placesWith(
   most: number,
 ): Promise<Found | undefined> {
   const left = segments.list().reverse();
-  const found = { places: [] as number[], ends: new Map<number, number>() };
+  const found = { places: [] as number[], ends: new Map<number, number>(), isWhole: true };
   let isUseless = false;
   await read.runToEnd(() => {
     const segment = left.pop();
@@ -70,8 +71,13 @@ export async function placesWith(
     found.ends.set(segment.number, rangeOf(segment).to);
     for (const term of terms) {
       const places = bodies.placesWith(segment.number, term);
-      isUseless = places === undefined || found.places.length + places.length > most;
-      if (places === undefined || isUseless) return true;
+      if (places === undefined) {
+        found.ends.delete(segment.number);
+        found.isWhole = false;
+        break;
+      }
+      isUseless = found.places.length + places.length > most;
+      if (isUseless) return true;
       for (let at = 0; at < places.length; at++) found.places.push(places[at] as number);
     }
     return false;
@@ -83,13 +89,16 @@ function mayHave({ places, ends }: Found, place: number): boolean {
   return place >= (ends.get(segmentOf(place)) ?? 0) || places[lastUpTo(places, place)] === place;
 }
 
-async function idsAt({ bodies }: State, read: Read, places: readonly number[]): Promise<string[]> {
+async function idsAt({ bodies, segments }: State, read: Read, places: readonly number[]): Promise<string[]> {
   const ids = new Set<string>();
   let at = 0;
   await read.runToEnd(() => {
-    // A segment may have expired since.
-    const jobId = at < places.length ? bodies.body(places[at++] as number)?.jobId : undefined;
+    const place = places[at++];
+    if (place === undefined) return true;
+    const jobId = bodies.body(place)?.jobId;
     if (jobId !== undefined) ids.add(jobId);
+    // A segment may have expired since.
+    else if (segments.get(segmentOf(place)) !== undefined) throw bodiesIncomplete();
     return at === places.length;
   });
   return [...ids].sort();
