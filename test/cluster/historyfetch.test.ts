@@ -36,6 +36,9 @@ class Bench {
           return bench.hole;
         },
         batch,
+        knowsHoles: true,
+        missing: 0,
+        giveUp: ({ to }) => io.history.fill({ rows: [], upTo: to }),
         fill: ({ rows, upTo }) => {
           this.filled.push(...rows.map(({ ordinal }) => ordinal));
           this.hole = upTo === 20 ? undefined : { from: upTo, to: 20 };
@@ -127,7 +130,7 @@ test("words of others, of earlier questions and beyond the hole change nothing",
   assert.deepEqual([bench.hole, bench.filled], [{ from: 10, to: 20 }, []]);
 });
 
-test("a question is answered with what there is; damage met on the way ends the node", () => {
+test("a question is answered with what there is; a disk that fails on the way ends the node", () => {
   const rows = [{ ...emptyHistoryRow(), ordinal: 4 }];
   const bench = new Bench((from, to) => (from === 4 ? { rows, upTo: to } : { rows: [], upTo: from, lackingTo: 9 }));
   bench.hole = undefined;

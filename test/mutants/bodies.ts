@@ -14,8 +14,8 @@ export const bodies: readonly Mutant[] = [
     put: "this.bodies.flush();\n    const names = [...this.unsynced];",
   }),
   mutant("H34a", "a start keeps what no checkpoint named", storageTest, {
-    file: "src/storage/bodies/bodyfile.ts",
-    find: "if (size > this.length) this.files.truncate(",
+    file: "src/storage/damage.ts",
+    find: "if (size !== length) this.files.truncate(",
     put: "if (size < 0) this.files.truncate(",
   }),
   mutant("H34b", "a missing body counts as expired", jobsTest, {

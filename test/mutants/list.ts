@@ -46,6 +46,7 @@ import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
 import { bodies } from "./bodies.ts";
+import { damage } from "./damage.ts";
 import { erasure } from "./erasure.ts";
 import { backups } from "./backups.ts";
 import { lifeCycle } from "./life-cycle.ts";
@@ -102,6 +103,7 @@ export const mutants: readonly Mutant[] = [
   ...adoption,
   ...backups,
   ...bodies,
+  ...damage,
   ...erasure,
   ...actions,
   ...keptCounts,

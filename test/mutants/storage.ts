@@ -358,7 +358,7 @@ export const storage: readonly Mutant[] = [
   }),
   mutant("H10e", "a node with missing history answers that there was none", storageHistoryholes, {
     file: "src/storage/history/historyholes.ts",
-    find: "if (this.holes.some((hole) => hole.from < to && hole.to > from)) throw",
-    put: "if (this.holes.some((hole) => hole.from < to && hole.to > from && to < 0)) throw",
+    find: "this.awaited.some(isNeeded) || ",
+    put: "",
   }),
 ];

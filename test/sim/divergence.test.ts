@@ -74,16 +74,17 @@ test("H8f: a bit flips in a cold row that nobody asks for: the scrubber comes to
   for (const { assembled, lost } of simulation.nodes) assert.ok(lost || (assembled?.scrubber.rounds ?? 0) >= 2, "rounds go on");
 });
 
-test("H8f: a bit flips in the history, where nobody reads: the scrubber comes to it, and the node ends", async () => {
+test("H8f: a bit flips in the history, where nobody reads: the scrubber comes to it, and the node repairs it", async () => {
   const simulation = await calmCluster(25);
   const victim = simulation.nodes.find((node) => node !== simulation.leader());
   assert.ok(victim);
-  const stored = (): SimFile | undefined => [...victim.storage.files.values()].find(({ synced }) => synced > 40);
+  const stored = (): SimFile | undefined =>
+    [...victim.storage.files].find(([name, { synced }]) => name.startsWith("history/") && synced > 40)?.[1];
   for (let ms = 0; stored() === undefined && ms < 12_000; ms += 500) await simulation.until(simulation.world.nowMs + 500);
   const file = stored();
   assert.ok(file, "records were stored");
   file.data[40] = (file.data[40] as number) ^ 1;
-  victim.damaged = true;
   await simulation.until(simulation.world.nowMs + 10_000);
-  assert.deepEqual(simulation.nodes.filter((node) => node.lost).map(({ id }) => id), [victim.id]);
+  const { history } = victim.assembled ?? assert.fail("it runs");
+  assert.deepEqual([history.bodies.damage.found, history.missing, history.record(1)?.ordinal], [1, 0, 1]);
 });

@@ -187,7 +187,7 @@ export class Simulation implements Field {
 
   private drawn(names: readonly string[] | undefined): readonly Fault[] {
     const { world } = this;
-    const drawn = menu.filter(({ name, chance }) => names?.includes(name) ?? world.chance(chance));
+    const drawn = menu.filter(({ name, chance }) => names?.includes(name) ?? (chance > 0 && world.chance(chance)));
     this.tell(`faults: ${drawn.map(({ name }) => name).join(", ")}`);
     return drawn.map((each) => each.draw(world));
   }
@@ -329,6 +329,7 @@ export class Simulation implements Field {
   private died(node: SimNode, error: Error): void {
     const isPower = node.isPowerless(error);
     const isDisk = error instanceof PawlError && error.code === "io";
+    demand(!/^(?:bodies|history): /.test(error.message), "I87", `${node.id} ended: ${error.message}`);
     const isDamage = error instanceof PawlError && error.code === "quarantined" && node.damaged;
     if (!isPower && !isDisk && !isDamage && !this.mayEnd(error)) this.failure ??= error;
     this.note(isPower ? "power gone at an operation" : isDamage ? "damage found" : "ended by its disk", node);

@@ -15,7 +15,6 @@ import { MemoryRows } from "../../src/testing/memory.ts";
 import { sized } from "../support/depth.ts";
 import { SimStorage, type SimDisk } from "../support/simdisk.ts";
 import { seeds } from "../support/seeds.ts";
-import { isQuarantine } from "./bench.ts";
 
 const NOW = { clockMs: 0, lastSequence: 0 };
 
@@ -196,12 +195,14 @@ test("H8: any flipped bit of a file is found by the scrub, a short file at the s
   for (let at = 0; at < file.length; at += at < 200 || at > file.length - 400 ? 3 : 499) {
     const bit = 1 << Math.floor(random() * 8);
     file.data[at]! ^= bit;
-    assert.throws(() => new BodyScrub(node.store).step(Infinity), isQuarantine(/bodies/), `byte ${at}`);
+    const store = new BodyStore(node.disk.files, node.marks);
+    new BodyScrub(store).step(Infinity);
+    assert.deepEqual(store.damagedSegments(), [1], `byte ${at}`);
     file.data[at]! ^= bit;
   }
-  assert.equal(new BodyScrub(node.store).step(Infinity), true);
+  assert.deepEqual([new BodyScrub(node.store).step(Infinity), node.store.damagedSegments()], [true, []]);
   const { bytes } = node.store.batch(rangeOf(segments.list()[0]!))!;
   assert.throws(() => node.store.fill(bytes.subarray(0, -1)), { code: "invalid" });
   node.disk.files.truncate("bodies/0000000001.0", file.length - 1);
-  assert.throws(() => new BodyStore(node.disk.files, node.marks), isQuarantine(/but a checkpoint recorded/));
+  assert.deepEqual(new BodyStore(node.disk.files, node.marks).damagedSegments(), [1]);
 });

@@ -235,9 +235,9 @@ describe("damage of the history is known (H8)", () => {
   test("a file shorter than its mark, or none", () => {
     const { files } = crashable.disk;
     files.truncate(name, files.size(name) - 1);
-    assert.throws(reopened, isQuarantine(/has \d+ bytes, but a checkpoint recorded/));
+    assert.equal(reopened().damagedDays().length, 1);
     files.remove(name);
-    assert.throws(reopened, isQuarantine(/has 0 bytes/));
+    assert.equal(reopened().damagedDays().length, 1);
   });
 
   test("a flipped bit, at open or at read", () => {
@@ -245,7 +245,7 @@ describe("damage of the history is known (H8)", () => {
     for (let at = 0; at < (marks.days[0]?.length as number); at += 3) {
       file[at] = (file[at] as number) ^ 4;
       const read = (): unknown => scanned(reopened(), {}, 100);
-      assert.throws(read, isQuarantine(/no valid block|fails its checksum/), `byte ${at}`);
+      assert.throws(read, { code: "history_incomplete" }, `byte ${at}`);
       file[at] = (file[at] as number) ^ 4;
     }
     assert.equal(scanned(reopened(), {}, 100).length, 90);
@@ -259,9 +259,9 @@ describe("damage of the history is known (H8)", () => {
     assert.throws(reopened, isQuarantine(/contains record 90, but 90 should be next/));
     const first = file.slice(0, third);
     file.set(first, third);
-    assert.throws(reopened, isQuarantine(/no valid block/));
+    assert.equal(reopened().damagedDays().length, 1);
     marks = { ...marks, nextOrdinal: 91, days: [{ ...whole, length: third - 1 }] };
-    assert.throws(reopened, isQuarantine(/is out of sequence/));
+    assert.equal(reopened().damagedDays().length, 1);
   });
 });
 
@@ -304,7 +304,7 @@ describe("history and checkpoint (P1, P2)", () => {
       replica.store.commit(() => undefined);
       crashable.storage.store("state").commit(crashable.storage.store("state").inFlight ?? []);
       crashable.crash();
-      await openAll(crashable).catch((error: unknown) => (noticed += isQuarantine(/a checkpoint recorded/)(error) ? 1 : 0));
+      noticed += (await openAll(crashable)).history.damagedDays().length;
     }
     assert.ok(noticed > 10, `${noticed} of 20`);
   });

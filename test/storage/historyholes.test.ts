@@ -12,7 +12,7 @@ import { decodeBatch, encodeBatch } from "../../src/storage/history/historybatch
 import { noHistory, ownAfterSnapshot } from "../../src/storage/history/historymarks.ts";
 import type { HistoryMarks } from "../../src/storage/history/historymarks.ts";
 import { seeds } from "../support/seeds.ts";
-import { Crashable, isQuarantine, randomOf } from "./bench.ts";
+import { Crashable, randomOf } from "./bench.ts";
 
 const DAY_MS = 86_400_000;
 const START_MS = Date.UTC(2026, 10, 20);
@@ -200,7 +200,7 @@ test("a node with too many holes begins its history anew", () => {
   assert.deepEqual(ownAfterSnapshot(own, 20_000), { days: [], holes: [{ from: 1, to: 20_000 }] });
 });
 
-test("a file that holds what are marked as missing is damage", () => {
+test("records that are marked as missing, but are in a file, aren't fetched again", () => {
   const node = new Node(7);
   node.install(100);
   const other = new Node(8);
@@ -208,5 +208,8 @@ test("a file that holds what are marked as missing is damage", () => {
   node.fetch(other.store);
   node.checkpoint();
   node.marks = { ...node.marks, holes: [{ from: 50, to: 100 }] };
-  assert.throws(() => node.crash(), isQuarantine(/are marked as missing/));
+  node.crash();
+  assert.equal(node.store.knowsHoles, false);
+  Array.from(node.store.narrow());
+  assert.deepEqual([node.store.knowsHoles, node.store.missing], [true, 0]);
 });

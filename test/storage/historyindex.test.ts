@@ -12,7 +12,7 @@ import { noHistory } from "../../src/storage/history/historymarks.ts";
 import type { HistoryMarks } from "../../src/storage/history/historymarks.ts";
 import type { FindAt, HistoryQuery } from "../../src/storage/history/historysearch.ts";
 import { sized } from "../support/depth.ts";
-import { Crashable, isQuarantine, randomOf } from "./bench.ts";
+import { Crashable, randomOf } from "./bench.ts";
 
 const DAY_MS = 86_400_000;
 const START_MS = Date.UTC(2026, 10, 21);
@@ -214,8 +214,8 @@ test("a mark that names another page of the index, or none, is damage", () => {
   assert.ok(day && day.indexAt > 0);
   for (const indexAt of [0, 1, day.length]) {
     model.marks = { ...marks, days: [{ ...day, indexAt }] };
-    assert.throws(() => model.opened(), isQuarantine(/out of sequence|no valid block|expected an index page/), `indexAt ${indexAt}`);
+    assert.equal(model.opened().damagedDays().length, 1, `indexAt ${indexAt}`);
   }
   model.marks = { ...marks, days: [{ ...day, length: day.indexAt }] };
-  assert.throws(() => model.opened(), isQuarantine(/out of sequence|no valid block/));
+  assert.equal(model.opened().damagedDays().length, 1);
 });

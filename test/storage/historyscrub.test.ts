@@ -6,7 +6,7 @@ import { emptyHistoryRow } from "../../src/jobs/history.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { HistoryScrub } from "../../src/storage/history/historyscrub.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
-import { Crashable, isQuarantine } from "./bench.ts";
+import { Crashable } from "./bench.ts";
 
 const DAY_MS = 86_400_000;
 const START_MS = Date.UTC(2026, 10, 21);
@@ -50,15 +50,21 @@ test("a flipped bit anywhere is found, and a file that was cut", () => {
   const crashable = new Crashable(2);
   const store = written(crashable);
   assert.equal(crashable.storage.files.size, 4);
+  const marks = store.marks();
+  const foundAfter = (harm: () => void): number => {
+    const opened = HistoryStore.open(crashable.disk.files, 0, marks);
+    harm();
+    round(new HistoryScrub(opened));
+    return opened.damagedDays().length;
+  };
   for (const [name, file] of crashable.storage.files) {
     for (let at = 0; at < file.length; at += 7) {
-      file.data[at] = (file.data[at] as number) ^ 2;
-      assert.throws(() => round(new HistoryScrub(store)), isQuarantine(/no valid block|fails its checksum/), `byte ${at} of ${name}`);
-      file.data[at] = (file.data[at] as number) ^ 2;
+      const flip = (): void => void (file.data[at] = (file.data[at] as number) ^ 2);
+      assert.equal(foundAfter(flip), 1, `byte ${at} of ${name}`);
+      flip();
     }
   }
-  round(new HistoryScrub(store));
+  assert.equal(foundAfter(() => undefined), 0);
   const [[, file] = assert.fail()] = crashable.storage.files;
-  file.truncate(file.length - 1);
-  assert.throws(() => round(new HistoryScrub(store)), isQuarantine(/fails its checksum/));
+  assert.equal(foundAfter(() => file.truncate(file.length - 1)), 1);
 });

@@ -10,6 +10,7 @@ import { forwarders } from "./forwarders.ts";
 import { handOvers, memberChurn } from "./members.ts";
 import { longPauses, pauses, slowTurns } from "./pauses.ts";
 import { aimedCrashes, crashes, crashLoops, fuses, lastWords, outages, powerCuts } from "./power.ts";
+import { rot } from "./rot.ts";
 import { snapshotCrashes } from "./snapshots.ts";
 import { fullDisks } from "./space.ts";
 import { weathers } from "./weather.ts";
@@ -36,6 +37,7 @@ export const menu: readonly FaultClass[] = [
   failingDisks,
   fullDisks,
   damages,
+  rot,
   snapshotCrashes,
   memberChurn,
   handOvers,

@@ -1,0 +1,57 @@
+// Mutants for damage to bodies and history (H48).
+
+import { mutant, type Mutant } from "./mutant.ts";
+
+const storageTest = "test/storage/damage.test.ts";
+const plays = "test/sim/repair.test.ts";
+const intake = "src/cluster/bodies/intake.ts";
+
+export const damage: readonly Mutant[] = [
+  mutant("H48a", "a frame is served without a look at its checksum", storageTest, {
+    file: "src/storage/bodies/bodyframe.ts",
+    find: "!== this.head.contentChecksum)",
+    put: "=== 0.5)",
+  }),
+  mutant("H48a", "records behind a bad header count as expired", storageTest, {
+    file: "src/storage/history/historyholes.ts",
+    find: " || this.unindexed.some(isNeeded)",
+    put: "",
+  }),
+  mutant("H48a", "a member with a damaged file tells others that records don't exist", storageTest, {
+    file: "src/storage/history.ts",
+    find: "    if (!this.knowsHoles) return notYet;\n",
+    put: "",
+  }),
+  mutant("H48a", "a page of runs passes over a hole within a block", storageTest, {
+    file: "src/storage/history/historysearch.ts",
+    find: "      holes.check(first.rows.value(column.ordinal, at), begin);\n",
+    put: "",
+  }),
+  mutant("H48b", "a repair drops the frames after a bad one", storageTest, {
+    file: "src/storage/damage.ts",
+    find: "return Math.min(end, offset",
+    put: "return Math.max(end, offset",
+  }),
+  mutant("H48b", "new records go to the wrong offset of a cut file", storageTest, {
+    file: "src/storage/damage.ts",
+    find: "if (size !== length)",
+    put: "if (size > length)",
+  }),
+  mutant("H48c", "a member counts as a copy of what it has lost", storageTest, {
+    file: "src/storage/bodies.ts",
+    find: "union(this.durable.missing, missing)",
+    put: "this.durable.missing",
+  }),
+  mutant("H48d", "a repair brings an erased body back", plays, { file: intake, find: "erasure.touches(frame) || ", put: "" }),
+  mutant("H48d", "a repair brings an erased error back", plays, { file: intake, find: "note: erasedNote(row.note)", put: "note: row.note" }),
+  mutant("H48d", "a wipe leaves an error text in a bad block", storageTest, {
+    file: "src/storage/history.ts",
+    find: "        if (day.health.isDamaged) days.add(day.day);\n",
+    put: "",
+  }),
+  mutant("H48e", "members give up history by themselves", plays, {
+    file: intake,
+    find: "history.holes.passOver([hole])",
+    put: "history.holes.remove([hole])",
+  }),
+];
