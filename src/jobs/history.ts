@@ -1,5 +1,7 @@
 // Owns: what a history record holds. src/storage keeps the records in blocks; the state machine appends them in completion order.
 
+import type { Ranges } from "../base/ranges.ts";
+
 /** One ended execution, or one range of due times that were not run. Flat, so that one reused object serves all appends. */
 export type HistoryRow = {
   /** Position in the shard's history, counted in apply from 1. */
@@ -50,6 +52,8 @@ export function emptyHistoryRow(): HistoryRow {
 export interface HistorySink {
   /** Set while this node lacks records. Apply must not look at it. */
   readonly hole?: object | undefined;
+  /** Nor at this. */
+  readonly holes?: { readonly all: Ranges };
   append(row: HistoryRow): void;
   /** Days before this one, counted from 1970-01-01 UTC, are aged out: their records go, and no new one is put into them. */
   dropBefore(day: number): void;

@@ -1,7 +1,7 @@
 // A backup has the details of past runs, but not the records that say whose they are. After a restore nobody can read those details, and
 // an erasure can't tell which of them belong to its jobs, so it takes them all (H35h). The same goes for history that was given up.
 
-import { union, type Ranges } from "../base/ranges.ts";
+import { rangeAt, union, type Ranges } from "../base/ranges.ts";
 import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 import { decodeAbout, encodeAbout } from "./about.ts";
@@ -17,6 +17,11 @@ export function noteLostRuns(state: State): void {
 
 export function givenUpRecords({ settings }: State): Ranges {
   return JSON.parse(settings.get(settingNames.lostRecords) || "[]") as Ranges;
+}
+
+/** Of a record that the history doesn't return: whether it was lost, rather than expired. Its job may then have earlier ones. */
+export function isLostRecord(state: State, ordinal: number): boolean {
+  return ordinal !== 0 && [state.historySink.holes?.all ?? [], givenUpRecords(state)].some((lost) => rangeAt(lost, ordinal) !== undefined);
 }
 
 /** Each member takes them out of its holes. If there are too many ranges, the state forgets the oldest of those it had. */

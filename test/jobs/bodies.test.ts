@@ -9,7 +9,7 @@ import { decodePlaced, encodePlaced } from "../../src/jobs/endedrow.ts";
 import { judgeHolders, neededOf } from "../../src/jobs/health/holders.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { rangeOf } from "../../src/jobs/tables/segments.ts";
-import { awaitsUpstream, startAbout } from "../../src/jobs/views/abouts.ts";
+import { awaitsUpstream, startAbout, StartAbouts } from "../../src/jobs/views/abouts.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { queriesOf } from "../cluster/answering.ts";
@@ -319,6 +319,8 @@ test("H34b: a missing body is refused and holds back a dependant; one that was g
   assert.match(upstream(), /result of first/);
   counting(play).hasHoles = true;
   assert.equal(awaitsUpstream(machine.state, machine.only("second"), recordOf), true);
+  const definition = definitionOf(machine.state, machine.job("second"));
+  assert.equal(new StartAbouts(machine.state, recordOf).bytesOf(machine.only("second"), definition), undefined, "H48f");
   for (const read of [() => play.job("first"), () => play.outcome("first"), () => play.execution(sequence), () => play.list({})])
     await assert.rejects(read, { code: "history_incomplete" });
   machine.one({ kind: "giveUpBodies", key: undefined, ranges: machine.state.segments.list().map(rangeOf) });

@@ -54,4 +54,14 @@ export const damage: readonly Mutant[] = [
     find: "history.holes.passOver([hole])",
     put: "history.holes.remove([hole])",
   }),
+  mutant("H48f", "a dependent that meets damage starts anyway", "test/jobs/bodies.test.ts", {
+    file: "src/jobs/views/abouts.ts",
+    find: 'if (text === "missing") return undefined;',
+    put: 'if (text === "missing") return 0;',
+  }),
+  mutant("H48g", "a lost record passes for the end of its job's runs", "test/jobs/lost-history.test.ts", {
+    file: "src/jobs/lost-runs.ts",
+    find: "return ordinal !== 0 && [",
+    put: "return ordinal < 0 && [",
+  }),
 ];

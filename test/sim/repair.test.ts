@@ -83,7 +83,7 @@ test("H48d: a member that has wiped an erasure doesn't get the data back from th
 });
 
 for (const count of [1, 3]) {
-  test(`H48e, H48g: what all of ${count} members have lost is named until it is given up, while jobs run`, async () => {
+  test(`H48c, H48e: what all of ${count} members have lost is named until it is given up, while jobs run`, async () => {
     const simulation = await withFinishedJob(52, count);
     const { nodes, world } = simulation;
     const { state } = simulation.judge.reference;

@@ -9,6 +9,7 @@ import { findJob } from "../../jobs/apply/applychanges.ts";
 import { settingsOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
 import { isTimed } from "../../definition/spec.ts";
+import { isLostRecord } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { DueTimesAsked, DueTimesView } from "../../jobs/manyjobs.ts";
@@ -71,6 +72,10 @@ async function coveredTimes(
   let ordinal = jobs.history(job);
   await slices.whole(() => {
     const record = ordinal === 0 ? undefined : history.record(ordinal);
+    if (record === undefined && isLostRecord(state, ordinal)) {
+      const hint = 'start later, or run all of them with "only": "all"';
+      throw new PawlError("unprocessable", `from: some of the job's history was lost, so its runs are unknown; ${hint}`, { field: "from" });
+    }
     // Stop at the first run that ended before the range began. That run was due before the range, and so were all older runs.
     if (record === undefined || record.endAtMs < fromMs) return true;
     if (record.ending === COMPLETED) ran.add(record.scheduledAtMs);

@@ -11,17 +11,19 @@ import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
+import { isLostRecord } from "../../jobs/lost-runs.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { withAbout, type RecordOf } from "../../jobs/views/abouts.ts";
+import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { showHook } from "../../jobs/views/hooks.ts";
 import { liveStatesOf } from "../../jobs/views/jobscan.ts";
 import { nodeOfRecord, showLive, showRecord } from "../../jobs/views/show.ts";
 import type { State } from "../../jobs/state.ts";
 import type { ExecutionFilter, ExecutionView, Page } from "../../jobs/views.ts";
 import { recordBits, WARNED_BIT } from "../../jobs/warnings.ts";
-import type { Found } from "../../storage/history/historysearch.ts";
+import type { Found, HistoryPage } from "../../storage/history/historysearch.ts";
 import { cursorOf } from "./cursor.ts";
 import type { Owners } from "./owners.ts";
 import type { HistoryReader } from "./stores.ts";
@@ -38,7 +40,7 @@ const RECORDS = 128;
 const ANY = -1;
 
 /** The next record of a chain, and below which ordinal the index is to be asked for one that fits (E3). */
-type ChainAt = { ordinal: number; below: number };
+type ChainAt = { ordinal: number; below: number; job: number };
 
 export class ExecutionList {
   private readonly state: State;
@@ -182,9 +184,10 @@ export class ExecutionList {
     if (endingMask === 0) return { items };
     const [ordinal = at.newest, below = Number.MAX_SAFE_INTEGER] = part === "h" ? (place as string).split(".").map(Number) : [];
     if (part === "h") await this.checkChain(jobId, ordinal);
-    const to = { ordinal, below };
+    const to = { ordinal, below, job: at.job };
     const isInTable = at.job !== 0 && !this.state.jobs.has(at.job, jobFlags.revived);
-    await this.chain(read, { jobId, isInTable }, filter, limit, endingMask, to, items);
+    do await this.chain(read, { jobId, isInTable }, filter, limit, endingMask, to, items);
+    while (await this.crossGap(read, jobId, to));
     return to.ordinal === 0 ? { items } : { items, cursor: `h:${to.ordinal}.${Math.min(to.below, to.ordinal + 1)}` };
   }
 
@@ -243,11 +246,30 @@ export class ExecutionList {
     let byIndex = isInTable;
     await read.run(() => {
       const row = to.ordinal === 0 ? undefined : this.history.record(to.ordinal);
+      if (row === undefined && isLostRecord(this.state, to.ordinal)) return true;
       to.ordinal = row?.previous ?? 0;
+      to.job = row?.job ?? 0;
       if (row && recordFits(row, filter, endingMask) && this.passes(row, filter)) items.push(showRecord(this.state, row, jobId));
       else if (row && to.ordinal !== 0 && byIndex) byIndex = this.skip(row.job, filter, endingMask, to);
       return to.ordinal === 0 || items.length >= limit;
     });
+  }
+
+  /** A lost record breaks its job's chain (H48). If `to` is at one, this moves it to the job's newest record before that. */
+  private async crossGap(read: Read, jobId: string, to: ChainAt): Promise<boolean> {
+    const { state, history, owners } = this;
+    if (!isLostRecord(state, to.ordinal) || unlessMissing(() => history.record(to.ordinal)) !== undefined) return false;
+    let page: HistoryPage = { rows: [], next: to.ordinal };
+    await read.runToEnd(() => {
+      if (to.job !== 0) page = history.scan({ job: to.job, beforeOrdinal: page.next, limit: 1 });
+      return to.job === 0 || page.rows.length > 0 || page.next === undefined;
+    });
+    const [[found], job, ended] = [page.rows, findJob(state, jobId), findEnded(state, jobId)];
+    // An earlier job may have had both this number and this id.
+    const { createdAtMs = Infinity } = (job === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, job)) ?? {};
+    const isOwn = found !== undefined && found.endAtMs >= createdAtMs && (owners.known(found) ?? (await owners.at(found))) === jobId;
+    to.ordinal = isOwn ? found.ordinal : 0;
+    return isOwn;
   }
 
   /** Moves `to` on by the index (E3). False when only the chain tells: what was found may be of an earlier holder of the job's number. */

@@ -1,0 +1,65 @@
+// What reads make of a job whose chain of records is broken by history that was given up (H48g).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
+import { Queries } from "../../src/cluster/answers/queries.ts";
+import { coldKeys } from "../../src/jobs/tables/cold.ts";
+import { HistoryStore } from "../../src/storage/history.ts";
+import { noHistory } from "../../src/storage/history/historymarks.ts";
+import { realSystem } from "../../src/system.ts";
+import { coldOf } from "../cluster/answering.ts";
+import { Crashable } from "../storage/bench.ts";
+import { BodyPlay } from "./bodyplay.ts";
+import { everySecond, NOON, SECOND, spec } from "./machine.ts";
+
+/** The job "tick" has run six times, once a second. */
+function withLostRuns(from: number, to: number): { play: BodyPlay; queries: Queries; history: HistoryStore } {
+  const play = new BodyPlay(6);
+  const { machine } = play;
+  machine.create("tick", spec(everySecond, {}, { keepsResult: true }), NOON + SECOND);
+  for (let run = 1; run <= 6; run++) {
+    machine.clockMs = NOON + run * SECOND;
+    machine.fire("tick", machine.clockMs + SECOND, 1);
+    machine.result(machine.only("tick"), "completed", 0, '"done"');
+  }
+  machine.one({ kind: "giveUpHistory", key: undefined, ranges: [], records: [{ from, to }] });
+  play.restart();
+  const history = HistoryStore.open(new Crashable(1).disk.files, 0, { ...noHistory, nextOrdinal: 7, holes: [{ from: 1, to: 7 }] });
+  history.fill({ rows: machine.history.filter(({ ordinal }) => ordinal < from || ordinal >= to), upTo: 7 });
+  return { play, history, queries: new Queries(play.machine.state, history, coldOf(play.machine), realSystem) };
+}
+
+async function runsOf(queries: Queries, limit: number, cursor?: string): Promise<number[]> {
+  const answer = await queries.answer({ kind: "executions", filter: { jobId: "tick" }, limit, cursor });
+  assert.ok(answer.kind === "executions");
+  const runs = answer.page.items.map(({ scheduledAtMs }) => (scheduledAtMs - NOON) / SECOND);
+  return answer.page.cursor === undefined ? runs : [...runs, ...(await runsOf(queries, limit, answer.page.cursor))];
+}
+
+test("a job's list of runs goes on beyond the lost ones", async () => {
+  for (const limit of [1, 2, 10]) {
+    const { play, queries } = withLostRuns(3, 5);
+    assert.deepEqual(await runsOf(queries, limit), [6, 5, 2, 1]);
+    play.cancel("tick");
+    assert.deepEqual(await runsOf(queries, limit), [6, 5, 2, 1]);
+    assert.deepEqual(await runsOf(withLostRuns(4, 7).queries, limit), [3, 2, 1]);
+    assert.deepEqual(await runsOf(withLostRuns(1, 4).queries, limit), [6, 5, 4]);
+  }
+});
+
+test("a backfill doesn't take lost runs for missed ones", async () => {
+  const { queries } = withLostRuns(3, 5);
+  const from = (fromMs: number): Promise<unknown> => queries.answer({ kind: "due_times", jobId: "tick", fromMs, toMs: Infinity, isAll: false });
+  await assert.rejects(from(NOON), /history was lost/);
+  await from(NOON + 6 * SECOND);
+});
+
+test("an erasure takes the results of lost runs, and warns about the runs before them", async () => {
+  const { play, queries, history } = withLostRuns(3, 5);
+  play.cancel("tick");
+  const rows = await coldOf(play.machine).page({ gt: coldKeys.abouts, lt: `${coldKeys.abouts}~`, limit: 10 });
+  assert.deepEqual(planScrub(play.machine.state, history, rows)?.lostRuns, [3, 4]);
+  const answer = await queries.answer({ kind: "erasure_plans", jobIds: ["tick"] });
+  assert.match(JSON.stringify(answer), /history of tick was lost/);
+});
