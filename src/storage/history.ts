@@ -95,7 +95,8 @@ export class HistoryStore implements HistorySink {
     store.holes = new Holes(marks.holes);
     const last = Math.max(0, ...[...store.days.values()].map(({ lastOrdinal }) => lastOrdinal));
     store.noteUnindexed();
-    store.isNarrowed = marks.holes.length === 0;
+    const spans = [...store.days.values()].map(({ firstOrdinal = 1, lastOrdinal }) => ({ from: firstOrdinal, to: lastOrdinal + 1 }));
+    store.isNarrowed = marks.holes.length === 0 || (store.knowsHoles && intersection(union(spans, []), marks.holes).length === 0);
     if (last >= marks.nextOrdinal) throw quarantined("history", `contains record ${last}, but ${marks.nextOrdinal} should be next`);
     return store;
   }

@@ -73,7 +73,11 @@ async function finishJobs(cluster: RealCluster, rounds: number): Promise<void> {
 /** Asks only this node, until it refuses nothing. */
 async function pastOf({ api, id }: RealNode): Promise<Past> {
   const client = createClient({ servers: [api], token: TOKEN });
-  const read = async (): Promise<Past> => ({ jobs: await listed(client.jobs), runs: await listed(client.executions) });
+  const read = async (): Promise<Past> => {
+    const jobs = [];
+    for (const { job_id: jobId } of await listed(client.jobs)) jobs.push(await client.jobs.get(jobId));
+    return { jobs, runs: await listed(client.executions) };
+  };
   return until(`${id} answers`, WITHIN_MS, () => read().catch(ignoreErrors("history_incomplete"))).finally(() => client.close());
 }
 
@@ -113,7 +117,7 @@ test("a single node loses only what was damaged, and says what, even if an earli
     return holders.lost !== null && holders.lost_runs !== undefined && holders;
   });
   assert.ok(lost !== null && lost.jobs <= 16 && runs <= JOBS);
-  assert.match(await pawl(cluster, "health"), /no member has the payloads[^]*no member has the history/);
+  assert.match(await pawl(cluster, "cluster", "status"), /no member has the payloads[^]*no member has the history/);
   assert.match(await pawl(cluster, "cluster", "bodies", "--give-up"), /gave up the bodies of \d+ job.*\ngave up the history of/);
   const after = await pastOf(node);
   const gone = after.jobs.filter(({ removed }) => removed === "lost").map(({ job_id: id }) => id);

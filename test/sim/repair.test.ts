@@ -40,7 +40,7 @@ async function withFinishedJob(seed: number, count: number): Promise<Simulation>
   const leader = simulation.leader() as SimNode;
   await simulation.askedAt(leader, 0, { kind: "grow", jobs: ROOM_MIN });
   const once = spec(at(Math.floor(world.wallMs) + 500), { hasPayload: true }, { payload: SECRET });
-  await simulation.askedAt(leader, 0, { kind: "create", jobId: "secret", spec: once });
+  assert.equal(await simulation.askedAt(leader, 300, { kind: "create", jobId: "secret", spec: once }), "submitted");
   await until(simulation, "it is filed", () => nodes.every((node) => placesOf(SECRET, node).some((name) => name.startsWith("bodies/"))));
   return simulation;
 }
@@ -84,7 +84,7 @@ test("H48d: a member that has wiped an erasure doesn't get the data back from th
 
 for (const count of [1, 3]) {
   test(`H48c, H48e: what all of ${count} members have lost is named until it is given up, while jobs run`, async () => {
-    const simulation = await withFinishedJob(52, count);
+    const simulation = await withFinishedJob(42, count);
     const { nodes, world } = simulation;
     const { state } = simulation.judge.reference;
     const leader = simulation.leader() as SimNode;

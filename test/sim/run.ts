@@ -329,7 +329,7 @@ export class Simulation implements Field {
   private died(node: SimNode, error: Error): void {
     const isPower = node.isPowerless(error);
     const isDisk = error instanceof PawlError && error.code === "io";
-    demand(!/^(?:bodies|history): /.test(error.message), "I87", `${node.id} ended: ${error.message}`);
+    if (/^(?:bodies|history): /.test(error.message)) this.failure ??= new Error(`I87: ${node.id} ended: ${error.message}`);
     const isDamage = error instanceof PawlError && error.code === "quarantined" && node.damaged;
     if (!isPower && !isDisk && !isDamage && !this.mayEnd(error)) this.failure ??= error;
     this.note(isPower ? "power gone at an operation" : isDamage ? "damage found" : "ended by its disk", node);

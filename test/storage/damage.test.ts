@@ -110,9 +110,9 @@ class Member implements SegmentTable {
   repair(meanwhile = (): void => undefined): void {
     const { history } = this;
     for (const scrub of [new HistoryScrub(history), new BodyScrub(history.bodies)]) scrub.step(Infinity);
-    for (const day of [history.damagedDays(), history.blockedDay ?? []].flat()) history.rewrite(day).forEach(meanwhile);
-    for (const segment of history.bodies.damagedSegments()) history.bodies.repair(segment).forEach(meanwhile);
-    history.narrow().forEach(meanwhile);
+    for (const day of [history.damagedDays(), history.blockedDay ?? []].flat()) Array.from(history.rewrite(day), meanwhile);
+    for (const segment of history.bodies.damagedSegments()) Array.from(history.bodies.repair(segment), meanwhile);
+    Array.from(history.narrow(), meanwhile);
   }
 
   fetch(from: HistoryStore, most: number): void {

@@ -15,6 +15,7 @@ import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { selectsDeadLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
+import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { settleItems } from "../../planner/changes.ts";
 import type { Served } from "../../planner/misfire.ts";
@@ -123,7 +124,12 @@ export class OperationRunner {
     if (operation === undefined) return;
     this.last = operation.number;
     this.computedAtMs = this.gathered === undefined ? clockMs : Math.max(this.computedAtMs, clockMs);
-    this.lot = this.lotOf(operation, nowMs, clockMs);
+    const lot = unlessMissing(() => this.lotOf(operation, nowMs, clockMs));
+    // A search for an error text needs a record that this node has yet to fetch (H48).
+    if (lot === "missing") {
+      this.gathered = undefined;
+      this.waits.set(operation.number, nowMs + limits.historyAskMs);
+    } else this.lot = lot;
     this.lookedMs = this.system.monotonicMs() - nowMs;
     this.restsUntilMs = nowMs + this.lookedMs + pauseAfterMs(this.lookedMs);
   }
