@@ -18,7 +18,14 @@ export type BodyCommand =
   /** Gives up these history records, as well as the bodies. */
   | ({ readonly kind: "giveUpHistory"; readonly ranges: Ranges; readonly records: Ranges } & Keyed);
 
-const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>(["dropBodies", "freeSpace", "moveBodies", "carryBody", "giveUpBodies", "giveUpHistory"]);
+const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>([
+  "dropBodies",
+  "freeSpace",
+  "moveBodies",
+  "carryBody",
+  "giveUpBodies",
+  "giveUpHistory",
+]);
 
 export function isOfBodies(command: { readonly kind: string }): command is BodyCommand {
   return kinds.has(command.kind);

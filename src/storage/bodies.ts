@@ -182,7 +182,11 @@ export class BodyStore implements BodySink, BodyReader {
     for (const frame of framesIn(bytes, invalidBatch)) {
       const { from, to } = frame.head;
       if (sizeOf(this.missingIn(frame.head)) < to - from) continue;
-      if (touches(frame.head)) this.fillFrom(from, frame.bodies.map((body, at) => changed(body, from + at)));
+      if (touches(frame.head))
+        this.fillFrom(
+          from,
+          frame.bodies.map((body, at) => changed(body, from + at)),
+        );
       else this.fillWith(frame.bytes, frame.head);
     }
   }

@@ -8,6 +8,7 @@ import { Queries } from "../../src/cluster/answers/queries.ts";
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
+import { incomplete } from "../../src/storage/history/historyholes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { amounts, Play } from "../jobs/copyplay.ts";
 import { at, HOUR, hourly, Machine, NOON, plainClass, spec } from "../jobs/machine.ts";
@@ -83,8 +84,10 @@ class Cluster {
     const { state } = machine;
     machine.entry(this.play.commands({ kind: "operate", action: "pause", select: { search, isWide: true } }));
     const parts = { state, cold: coldOf(machine), history: historyOf(machine) };
+    // The first leader lacks the history, and must wait (H48f).
+    const lacking = { ...parts, history: { record: () => assert.fail(incomplete()) } };
     for (let steps = 0; steps < 50 && state.operations.running > 0; steps++) {
-      const runner = new OperationRunner(parts, new ScheduleBook(state), { monotonicMs: () => 0 }, assert.ifError);
+      const runner = new OperationRunner(steps === 0 ? lacking : parts, new ScheduleBook(state), { monotonicMs: () => 0 }, assert.ifError);
       runner.tick(0, machine.clockMs);
       machine.entry(runner.take(machine.clockMs, 0));
     }

@@ -27,7 +27,8 @@ export const remedies: Readonly<Partial<Record<ErrorCode, string>>> = {
   capacity: "Delete what you don't need, or raise the namespace's or [the cluster's limit](capacity.md#more-than-10-million-jobs)",
   disk_full: "[Free some space](outages.md)",
   no_quorum: "Try another node, or [start the missing ones](troubleshooting.md#the-cluster-has-no-majority)",
-  history_incomplete: "Ask another node. This one is catching up after a long absence, or has [a damaged file](outages.md#bodies-or-history-are-damaged)",
+  history_incomplete:
+    "Ask another node. This one is catching up after a long absence, or has [a damaged file](outages.md#bodies-or-history-are-damaged)",
   unavailable: "Retry, or ask another node",
   timeout: "Retry with the same `Idempotency-Key`",
 };

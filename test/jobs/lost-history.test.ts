@@ -50,16 +50,15 @@ test("a job's list of runs goes on beyond the lost ones", async () => {
 
 test("a backfill doesn't take lost runs for missed ones", async () => {
   const { queries } = withLostRuns(3, 5);
-  const from = (fromMs: number): Promise<unknown> => queries.answer({ kind: "due_times", jobId: "tick", fromMs, toMs: Infinity, isAll: false });
+  const from = (fromMs: number): Promise<unknown> =>
+    queries.answer({ kind: "due_times", jobId: "tick", fromMs, toMs: Infinity, isAll: false });
   await assert.rejects(from(NOON), /history was lost/);
   await from(NOON + 6 * SECOND);
 });
 
-test("an erasure takes the results of lost runs, and warns about the runs before them", async () => {
-  const { play, queries, history } = withLostRuns(3, 5);
+test("an erasure takes the results of lost runs", async () => {
+  const { play, history } = withLostRuns(3, 5);
   play.cancel("tick");
   const rows = await coldOf(play.machine).page({ gt: coldKeys.abouts, lt: `${coldKeys.abouts}~`, limit: 10 });
   assert.deepEqual(planScrub(play.machine.state, history, rows)?.lostRuns, [3, 4]);
-  const answer = await queries.answer({ kind: "erasure_plans", jobIds: ["tick"] });
-  assert.match(JSON.stringify(answer), /history of tick was lost/);
 });

@@ -43,7 +43,11 @@ export const damage: readonly Mutant[] = [
     put: "this.durable.missing",
   }),
   mutant("H48d", "a repair brings an erased body back", plays, { file: intake, find: "erasure.touches(frame) || ", put: "" }),
-  mutant("H48d", "a repair brings an erased error back", plays, { file: intake, find: "note: erasedNote(row.note)", put: "note: row.note" }),
+  mutant("H48d", "a repair brings an erased error back", plays, {
+    file: intake,
+    find: "note: erasedNote(row.note)",
+    put: "note: row.note",
+  }),
   mutant("H48d", "a wipe leaves an error text in a bad block", storageTest, {
     file: "src/storage/history.ts",
     find: "        if (day.health.isDamaged) days.add(day.day);\n",

@@ -109,7 +109,11 @@ test("a single node loses only what was damaged, and says what, even if an earli
   const before = await pastOf(node);
   await restart(nodes, () => {
     damage(node, flipAt(0.5));
-    writeStandstill(node.dataDir, { atMs: 1, by: "damage", reason: "bodies: what begins at byte 0 of bodies/0000000001.0 fails its checksum" });
+    writeStandstill(node.dataDir, {
+      atMs: 1,
+      by: "damage",
+      reason: "bodies: what begins at byte 0 of bodies/0000000001.0 fails its checksum",
+    });
   });
   assert.equal(existsSync(join(node.dataDir, "quarantined.json")), false);
   const { lost, lost_runs: runs = 0 } = await until("the loss is known", WITHIN_MS, async () => {
@@ -123,7 +127,8 @@ test("a single node loses only what was damaged, and says what, even if an earli
   const gone = after.jobs.filter(({ removed }) => removed === "lost").map(({ job_id: id }) => id);
   const logged = /finished jobs?: ([\w -]+)/.exec(`${node.process?.stdout}${node.process?.stderr}`)?.[1]?.split(" ");
   assert.deepEqual([gone.length, gone.sort()], [lost.jobs, logged?.sort()]);
-  const payloads = ({ jobs }: Past): unknown[] => jobs.flatMap((job) => (gone.includes(job.job_id) ? [] : ["payload" in job && job.payload]));
+  const payloads = ({ jobs }: Past): unknown[] =>
+    jobs.flatMap((job) => (gone.includes(job.job_id) ? [] : ["payload" in job && job.payload]));
   assert.deepEqual(payloads(after), payloads(before));
   assert.equal(after.runs.length, before.runs.length - runs);
   assert.ok(after.runs.filter((run) => !before.runs.some((each) => isDeepStrictEqual(each, run))).length <= lost.jobs);

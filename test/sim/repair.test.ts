@@ -70,7 +70,10 @@ test("H48d: a member that has wiped an erasure doesn't get the data back from th
   // The others have no room for their rewrites.
   for (const node of simulation.nodes) if (node !== victim) partsOf(node).space.freeBytesNow = async () => 0;
   // As if its run had left an error text.
-  const jobs = (await planOf(simulation)).jobs.map((job) => ({ ...job, runs: job.runs.map(([ordinal, run]) => [ordinal, run, 1] as const) }));
+  const jobs = (await planOf(simulation)).jobs.map((job) => ({
+    ...job,
+    runs: job.runs.map(([ordinal, run]) => [ordinal, run, 1] as const),
+  }));
   assert.equal(await simulation.askedAt(leader, 300, { kind: "erase", jobs, isUrgent: true }), "changed");
   await until(simulation, "it has wiped", () => replica.bodies.erasing.wipedIndex > 0);
   deleteFiles(victim);
@@ -107,7 +110,10 @@ for (const count of [1, 3]) {
     await simulation.until(world.nowMs + 12_000);
     assert.equal(problems(simulation), "");
     for (const { history } of nodes.map(partsOf))
-      assert.deepEqual([history.missing, history.bodies.hasHoles, history.record(findEnded(state, "secret")?.ordinal ?? 0)], [0, false, undefined]);
+      assert.deepEqual(
+        [history.missing, history.bodies.hasHoles, history.record(findEnded(state, "secret")?.ordinal ?? 0)],
+        [0, false, undefined],
+      );
   });
 }
 

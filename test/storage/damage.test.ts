@@ -228,7 +228,10 @@ test("a backup that meets damage waits for the repair, and fails without one", a
     return [await copy.next(), await copy.next()];
   };
   member.flip(FIRST_SEGMENT, 200);
-  await assert.rejects(backUp(member, () => member.repair()), { code: "history_incomplete" });
+  await assert.rejects(
+    backUp(member, () => member.repair()),
+    { code: "history_incomplete" },
+  );
   assert.deepEqual(await backUp(member, () => member.fetch(whole.history, 100)), await backUp(whole, assert.fail));
 });
 
@@ -246,7 +249,8 @@ test("H48: damage, repairs, fetches and power cuts in any order leave everything
     const one = (moves: readonly (() => unknown)[]): void => void moves[Math.floor(random() * moves.length)]?.();
     const repair = (): void => member.repair(() => (random() < 0.03 ? one(anyTime) : undefined));
     assert.doesNotThrow(() => {
-      for (let step = 0; step < 80; step++) one([...anyTime, ...anyTime.slice(0, 3), repair, () => member.restart(), () => member.refusals(23)]);
+      for (let step = 0; step < 80; step++)
+        one([...anyTime, ...anyTime.slice(0, 3), repair, () => member.restart(), () => member.refusals(23)]);
       member.repair();
       for (let round = 0; member.lacks.some((count) => count > 0); round++) {
         assert.ok(round < 500);

@@ -56,11 +56,18 @@ export function bodyRoutes(backend: Backend): readonly Route[] {
     route({
       ...changes("POST", `${PREFIX}/cluster/bodies/give-up`, "cluster:admin", "cluster"),
       summary: "Gives up the payloads, results and history that no member has. Every member must answer",
-      answers: { 200: Type.Object({ status: Type.Literal("changed"), given_up: spanOf("The jobs that this call gave up"), given_up_runs: runs("this call gave up") }) },
+      answers: {
+        200: Type.Object({
+          status: Type.Literal("changed"),
+          given_up: spanOf("The jobs that this call gave up"),
+          given_up_runs: runs("this call gave up"),
+        }),
+      },
       handle: async ({ origin }) => {
         const { members, lost, lostRecords } = (await read(backend, "itself", { kind: "bodies" }, "linearizable")).answer.holders;
         const repairing = members.find(({ isRepairing }) => isRepairing);
-        if (repairing) throw new PawlError("not_ready", `${repairing.id} is still repairing a damaged file; try again once it has finished`);
+        if (repairing)
+          throw new PawlError("not_ready", `${repairing.id} is still repairing a damaged file; try again once it has finished`);
         const silent = members.filter(({ missing }) => missing === undefined).map(({ id }) => id);
         if (silent.length > 0)
           throw new PawlError("not_ready", `${silent.join(", ")} didn't answer, and may have them; start or remove it first`);
@@ -74,7 +81,13 @@ export function bodyRoutes(backend: Backend): readonly Route[] {
 
 function presentHolders({ members, scarce, lost, givenUp, lostRecords, givenUpRecords }: HoldersView): BodyHolders {
   return {
-    members: members.map(({ id, missing, isNeeded, missingRecords, isRepairing }) => ({ id, missing: missing ?? null, needed: isNeeded, ...(missingRecords !== undefined && { missing_runs: missingRecords }), ...(isRepairing && { repairing: true }) })),
+    members: members.map(({ id, missing, isNeeded, missingRecords, isRepairing }) => ({
+      id,
+      missing: missing ?? null,
+      needed: isNeeded,
+      ...(missingRecords !== undefined && { missing_runs: missingRecords }),
+      ...(isRepairing && { repairing: true }),
+    })),
     scarce: presentSpan(scarce),
     lost: presentSpan(lost),
     given_up: presentSpan(givenUp),

@@ -53,7 +53,11 @@ export class Holdings {
   private own(): Required<HoldingsReport> {
     const { store, history } = this.parts;
     const isRepairing = store.damagedSegments().length > 0 || (store.damage.found > 0 && !history.knowsHoles);
-    return { atMs: Infinity, missing: store.durable.missing, damage: { records: history.knowsHoles ? history.holes.all : [], isRepairing } };
+    return {
+      atMs: Infinity,
+      missing: store.durable.missing,
+      damage: { records: history.knowsHoles ? history.holes.all : [], isRepairing },
+    };
   }
 
   /** Records can be lost only if this node lacks them too. */
@@ -80,7 +84,13 @@ export class Holdings {
       else missing.set(id, report.missing);
       if (report.damage?.isRepairing === false) records.set(id, report.damage.records);
     }
-    return { members: membersOf(this.parts), voters: [...new Set(raft.membership().membership.voters.flat())], missing, records, repairing };
+    return {
+      members: membersOf(this.parts),
+      voters: [...new Set(raft.membership().membership.voters.flat())],
+      missing,
+      records,
+      repairing,
+    };
   }
 
   /** Asks all members, and waits a moment for their answers. */

@@ -56,7 +56,7 @@ export class Repair {
     let count = 0;
     for (const { from, to } of places) {
       count += to - from;
-      for (let place = from; place < to && jobIds.length < limits.damagedJobsLoggedMax; ) {
+      for (let place = from; place < to && jobIds.length < limits.damagedJobsLoggedMax;) {
         const listed = this.parts.state.segments.idsFrom(place).slice(0, Math.min(to - place, limits.damagedJobsLoggedMax - jobIds.length));
         if (listed.length === 0) break;
         jobIds.push(...listed);
@@ -64,6 +64,7 @@ export class Repair {
       }
     }
     const named = jobIds.length === 0 ? "" : `${jobIds.length < count ? ", including" : ":"} ${jobIds.join(" ")}`;
-    if (count > 0) this.parts.note(`this node has lost its copy of the bodies of ${count} finished ${count === 1 ? "job" : "jobs"}${named}`);
+    if (count > 0)
+      this.parts.note(`this node has lost its copy of the bodies of ${count} finished ${count === 1 ? "job" : "jobs"}${named}`);
   }
 }

@@ -93,7 +93,8 @@ export class Wiper {
 
   private wipeOutput(erasures: readonly Erasure[]): Promise<void> {
     const { state, history } = this.parts;
-    const search = (parts: Parts): Promise<void> => this.untilFetched(() => history.knowsHoles && history.hole === undefined).then(() => this.rewriter.read(parts));
+    const search = (parts: Parts): Promise<void> =>
+      this.untilFetched(() => history.knowsHoles && history.hole === undefined).then(() => this.rewriter.read(parts));
     const erased = erasures.flatMap((each) => each.sequences);
     return wipeOutput({ state, history, search, erase: (erasure) => this.eraseOutput(erasure) }, erased);
   }

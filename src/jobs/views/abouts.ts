@@ -67,7 +67,9 @@ export function awaitsUpstream(state: State, slot: number, recordOf: RecordOf): 
 
 /** The reason for handing back a run that `awaitsUpstream`. */
 export function whyAwaited({ bodies, historySink }: State): string {
-  return bodies.hasHoles || historySink.hole !== undefined ? "the member hasn't fetched an upstream job's result yet; see `pawl cluster bodies`" : "";
+  return bodies.hasHoles || historySink.hole !== undefined
+    ? "the member hasn't fetched an upstream job's result yet; see `pawl cluster bodies`"
+    : "";
 }
 
 /** The executor's extra context as JSON: upstream runs, alert events, secrets, checkpoint, inputs, steps and pod. Usually "". */

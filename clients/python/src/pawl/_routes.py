@@ -1157,7 +1157,7 @@ class ClusterRoutes:
     def bodies_give_up(self, *, idempotency_key: Optional[str] = None) -> types.ClusterBodiesGiveUpResponse:
         """POST /api/v1/cluster/bodies/give-up
 
-        Gives up the payloads and results that no member has. Every member must answer
+        Gives up the payloads, results and history that no member has. Every member must answer
         """
         call = Call("POST", "/api/v1/cluster/bodies/give-up", key=key_or_new(idempotency_key))
         return self._caller.json(call)

@@ -2583,22 +2583,48 @@ class ClusterGrowResponse(TypedDict):
     jobs_max: int
 
 
-class ClusterBodiesResponseMembersItem(TypedDict):
+class _ClusterBodiesResponseMembersItemRequired(TypedDict):
     id: str
     missing: Optional[int]
     needed: bool
 
 
-class ClusterBodiesResponse(TypedDict):
+class _ClusterBodiesResponseMembersItemOptional(TypedDict, total=False):
+    missing_runs: int
+    repairing: bool
+
+
+class ClusterBodiesResponseMembersItem(_ClusterBodiesResponseMembersItemRequired, _ClusterBodiesResponseMembersItemOptional):
+    pass
+
+
+class _ClusterBodiesResponseRequired(TypedDict):
     members: list[ClusterBodiesResponseMembersItem]
     scarce: Optional[ClusterBodiesResponseScarce]
     lost: Optional[ClusterBodiesResponseScarce]
     given_up: Optional[ClusterBodiesResponseScarce]
 
 
-class ClusterBodiesGiveUpResponse(TypedDict):
+class _ClusterBodiesResponseOptional(TypedDict, total=False):
+    lost_runs: int
+    given_up_runs: int
+
+
+class ClusterBodiesResponse(_ClusterBodiesResponseRequired, _ClusterBodiesResponseOptional):
+    pass
+
+
+class _ClusterBodiesGiveUpResponseRequired(TypedDict):
     status: Literal["changed"]
     given_up: Optional[ClusterBodiesResponseScarce]
+
+
+class _ClusterBodiesGiveUpResponseOptional(TypedDict, total=False):
+    given_up_runs: int
+
+
+class ClusterBodiesGiveUpResponse(_ClusterBodiesGiveUpResponseRequired, _ClusterBodiesGiveUpResponseOptional):
+    pass
 
 
 class ClusterSpaceResponseDaysItem(TypedDict):
