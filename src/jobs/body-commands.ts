@@ -27,6 +27,10 @@ const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>([
   "giveUpHistory",
 ]);
 
+export function givingUp({ ranges, records }: { readonly ranges: Ranges; readonly records?: Ranges }, key: Keyed["key"]): BodyCommand {
+  return records === undefined ? { kind: "giveUpBodies", key, ranges } : { kind: "giveUpHistory", key, ranges, records };
+}
+
 export function isOfBodies(command: { readonly kind: string }): command is BodyCommand {
   return kinds.has(command.kind);
 }

@@ -4,6 +4,7 @@
 // (G2) A change that names what it was made from finds no job when that has become another one since: so apply refuses it, after it has
 //      looked for the key. Whoever asked reads the job again, and knows.
 
+import { givingUp } from "../jobs/body-commands.ts";
 import { parseExecutionId } from "../base/token.ts";
 import { dropsOldRuns } from "../definition/misfire.ts";
 import { hashText } from "../base/checksum.ts";
@@ -80,9 +81,7 @@ export function planChange(
     return planManaging(change, key, (inner) => planChange(state, book, inner, undefined, nowMs, servedSinceMs));
   }
   if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, jobs: change.jobs, isUrgent: change.isUrgent } };
-  if (change.kind === "give_up_bodies" && change.records !== undefined)
-    return { settle: undefined, command: { kind: "giveUpHistory", key, ranges: change.ranges, records: change.records } };
-  if (change.kind === "give_up_bodies") return { settle: undefined, command: { kind: "giveUpBodies", key, ranges: change.ranges } };
+  if (change.kind === "give_up_bodies") return { settle: undefined, command: givingUp(change, key) };
   if (change.kind === "grow" || change.kind === "free_space") return { settle: undefined, command: roomCommand(change, key) };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };
   if (change.kind === "principal") {

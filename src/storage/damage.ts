@@ -56,7 +56,7 @@ export class FileHealth {
     }
   }
 
-  /** Cuts a longer file. A shorter one is padded with zeros, so that new frames get the right offsets, and a restart finds the damage too. */
+  /** Cuts a longer file. A shorter one is padded with zeros, so that new frames get the right offsets, and a restart notices too. */
   fitTo(length: number): void {
     const size = this.files.size(this.name);
     if (size < length) this.report(size === 0 ? `${this.name} is missing or empty` : `${this.name} has ${size} of its ${length} bytes`);

@@ -54,6 +54,7 @@ export const timelines: readonly string[] = [
   ...lettered("H45", "e"),
   ...lettered("H46", "e"),
   ...lettered("H47", "e"),
+  ...lettered("H48", "g"),
 ];
 
 /** Why there is nothing to put back. */

@@ -12,7 +12,7 @@ import type { Segment } from "../../src/jobs/tables/segments.ts";
 import { unlessMissing } from "../../src/jobs/views/bodies.ts";
 import { BodyScrub, type SegmentTable } from "../../src/storage/bodies.ts";
 import { BodyCopy } from "../../src/storage/copies/bodycopy.ts";
-import type { StateCopy } from "../../src/storage/copies/statecopy.ts";
+import type { CopyEnd } from "../../src/storage/state/copychunk.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { HistoryScrub } from "../../src/storage/history/historyscrub.ts";
@@ -222,9 +222,9 @@ test("H48d: a wipe that meets damage removes the bad bytes too", () => {
 
 test("a backup that meets damage waits for the repair, and fails without one", async () => {
   const [member, whole] = [new Member(30, 10), new Member(30, 10)];
-  const state = { next: async () => ({ copy: "c", number: 0, ops: [], end: { ops: 0, bytes: 0 } }), end: () => undefined };
+  const state = { next: async () => ({ copy: "c", number: 0, ops: [], end: { ops: 0, bytes: 0 } as CopyEnd }), end: () => undefined };
   const backUp = async ({ history }: Member, repaired: () => void): Promise<unknown> => {
-    const copy = new BodyCopy(state as unknown as StateCopy, history.bodies, async () => repaired());
+    const copy = new BodyCopy(state, history.bodies, async () => repaired());
     return [await copy.next(), await copy.next()];
   };
   member.flip(FIRST_SEGMENT, 200);

@@ -8,7 +8,7 @@ import { PawlError } from "../../base/errors.ts";
 import { difference, type Range } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import type { BodyFrame } from "./frames.ts";
-import type { Intake } from "./intake.ts";
+import type { FetchIntake } from "./intake.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
 /** `peers` haven't been asked for this range yet. Those that have all lack it up to `lackedTo`. */
@@ -16,7 +16,7 @@ type Request = { readonly range: Range; readonly peers: string[]; lackedTo: numb
 
 export class BodyFetch {
   private readonly parts: BodyParts;
-  private readonly intake: Intake;
+  private readonly intake: FetchIntake;
   /** What is left of this round. The last range is next. */
   private round: Range[] = [];
   private request: Request | undefined;
@@ -26,7 +26,7 @@ export class BodyFetch {
   private isIdle = true;
   private wasWhole = true;
 
-  constructor(parts: BodyParts, intake: Intake) {
+  constructor(parts: BodyParts, intake: FetchIntake) {
     this.intake = intake;
     this.parts = parts;
   }

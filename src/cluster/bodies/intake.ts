@@ -13,7 +13,7 @@ import type { HistoryBatch } from "../../storage/history.ts";
 import type { FetchedHistory } from "../snapshots/historyfetch.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
-export class Intake implements FetchedHistory {
+export class FetchIntake implements FetchedHistory {
   private readonly parts: BodyParts;
   /** By log entry. */
   private readonly remembered = new Map<number, { readonly erasure: Erasure; readonly atMs: number }>();

@@ -9,13 +9,13 @@ import { Erasing } from "./erasing.ts";
 import { BodyFetch } from "./fetch.ts";
 import type { BodyFrame } from "./frames.ts";
 import { Holdings } from "./holdings.ts";
-import { Intake } from "./intake.ts";
+import { FetchIntake } from "./intake.ts";
 import type { BodyParts } from "./parts.ts";
 
 export class BodyKeeper {
   readonly holdings: Holdings;
   readonly erasing: Erasing;
-  readonly intake: Intake;
+  readonly intake: FetchIntake;
   private readonly fetch: BodyFetch;
   private readonly parts: BodyParts;
   private work: Parts | undefined;
@@ -25,7 +25,7 @@ export class BodyKeeper {
     this.parts = parts;
     this.holdings = new Holdings(parts);
     this.erasing = new Erasing(parts);
-    this.intake = new Intake(parts);
+    this.intake = new FetchIntake(parts);
     this.fetch = new BodyFetch(parts, this.intake);
   }
 

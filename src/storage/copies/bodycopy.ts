@@ -19,7 +19,7 @@ export function isBodies(op: KvOp): op is Extract<KvOp, { put: string }> {
 type Rest = { readonly copy: string; readonly ranges: Range[]; number: number; end: CopyEnd };
 
 export class BodyCopy {
-  private readonly state: StateCopy;
+  private readonly state: Pick<StateCopy, "next" | "end">;
   private readonly bodies: BodyStore;
   private readonly unpin: () => void;
   private rest: Rest | undefined;
@@ -27,7 +27,7 @@ export class BodyCopy {
   private readonly repaired: () => Promise<void>;
 
   /** `repaired` waits until the node lacks no body, after the copy has met damage. */
-  constructor(state: StateCopy, bodies: BodyStore, repaired: () => Promise<void> = () => Promise.resolve()) {
+  constructor(state: Pick<StateCopy, "next" | "end">, bodies: BodyStore, repaired: () => Promise<void> = () => Promise.resolve()) {
     this.repaired = repaired;
     this.state = state;
     this.bodies = bodies;
