@@ -117,6 +117,8 @@ export const introducedIn = {
   /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
   keyOrder: 6,
   ratesByValue: 6,
+  /** `keep` and expiry reach blocks and the details of runs, labels leave traces, and a wipe needs no erased job. */
+  oneRemoval: 6,
   /** A replaced run leaves its job's dead letter alone even if the next run is already queued. */
   queuedSuccessors: 6,
   /** The redrive of an extra run is an extra run too. */

@@ -8,7 +8,7 @@ const PATH = "/api/v1/erasures";
 type Json = <T>(call: ClientCall) => Promise<T>;
 export type EraseSelection = { readonly [Name in Exclude<keyof EraseRequest, "cursor">]?: EraseRequest[Name] | undefined };
 /** `erasure_id` is that of the last page that had one. */
-export type EraseOutcome = Pick<Erased, "erased" | "refused" | "erasure_id">;
+export type EraseOutcome = Pick<Erased, "erased" | "refused" | "erasure_id" | "left" | "warnings" | "dry_run">;
 
 export type ErasureCalls = {
   /** Erases one finished job, or all that a selection matches. Rejects if the one job is refused; a selection lists those in `refused`. */
@@ -23,6 +23,7 @@ export function erasureCalls(json: Json): ErasureCalls {
 
 export async function eraseAll(json: Json, selection: EraseSelection): Promise<EraseOutcome> {
   const [erased, refused] = [new Set<string>(), new Map<string, Erased["refused"][number]>()];
+  const [left, warnings] = [new Map<string, NonNullable<Erased["left"]>[number]>(), new Set<string>()];
   for (let cursor: string | undefined, id: number | null = null; ;) {
     const page: Erased = await json({ method: "POST", path: PATH, body: { ...selection, cursor }, change: true });
     for (const jobId of page.erased) {
@@ -31,7 +32,12 @@ export async function eraseAll(json: Json, selection: EraseSelection): Promise<E
     }
     for (const each of page.refused) refused.set(each.job_id, each);
     id = page.erasure_id ?? id;
-    if (page.cursor === null) return { erased: [...erased], refused: [...refused.values()], erasure_id: id };
-    cursor = page.cursor;
+    for (const each of page.left ?? []) left.set(each.job_id, each);
+    for (const each of page.warnings ?? []) warnings.add(each);
+    cursor = page.cursor ?? undefined;
+    if (cursor !== undefined) continue;
+    const staying = [...left.values()].filter(({ job_id: jobId }) => !erased.has(jobId));
+    const gaps = { ...(staying.length > 0 && { left: staying }), ...(warnings.size > 0 && { warnings: [...warnings] }) };
+    return { erased: [...erased], refused: [...refused.values()], erasure_id: id, ...gaps, ...(page.dry_run && { dry_run: true }) };
   }
 }

@@ -48,6 +48,7 @@ import { Repair } from "./bodies/repair.ts";
 import { Rewriter } from "./upkeep/rewriter.ts";
 import type { RetentionLag } from "../jobs/space.ts";
 import { retentionLag } from "../planner/retention.ts";
+import { LogAge } from "./upkeep/log-age.ts";
 
 export type AssembleOptions = {
   readonly id: string;
@@ -133,7 +134,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, capabilitiesOf, ...checks };
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
-  const own = { id, birth, system, raft, writer, voter, state, wheel, transport };
+  const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };
   const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space };
   const { wiper, dropper, repair, rewriter } = removersOf(options, wiped, () => replica);
   const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair };

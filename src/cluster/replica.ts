@@ -282,6 +282,7 @@ export class Replica {
     this.parts.repair?.look();
     this.parts.dropper?.look(nowMs);
     if (this.leadership) this.bodies.erasing.tick(nowMs, this.leadership.desk);
+    this.parts.logAge?.tick(nowMs, this.leadership?.desk);
     this.advanceWheel();
     if (this.committed.leavesPlanning(this.stats.turns)) this.wake();
     else this.proposeAndForward(nowMs);

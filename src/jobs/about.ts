@@ -38,6 +38,8 @@ export type About = {
   readonly calledBy?: number;
   /** The run was erased, and only its links to other runs are left (H35). */
   readonly isErased?: true;
+  /** Present once the job's `keep` has removed the run's values (H50). */
+  readonly hadResult?: boolean;
 };
 
 /** A live execution's saved progress. `text` is any JSON value, and `token` is the fencing token of the attempt that saved it. */
@@ -109,4 +111,9 @@ export function encodeAbout(about: About): Uint8Array {
 
 export function decodeAbout(value: Uint8Array): About {
   return JSON.parse(utf8Text(value)) as About;
+}
+
+/** Takes out what came from the job or its handler. Returns undefined if there is nothing to take. */
+export function withoutValues({ result, inputs, timeline, failedStep, unread, ...rest }: About): About | undefined {
+  return (result ?? inputs ?? timeline ?? failedStep ?? unread) === undefined ? undefined : rest;
 }

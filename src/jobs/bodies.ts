@@ -22,7 +22,7 @@ export type Body = {
   readonly terms: readonly number[];
   /** The encoded definition. It is empty if the state has the definition, or if it was removed. */
   readonly definition: Uint8Array;
-  /** The encoded details of the job's last run, such as its result (about.ts). Often empty. */
+  /** The encoded details of the job's last run, such as its result (about.ts). Often empty. An index entry may have a trace here. */
   readonly details: Uint8Array;
 };
 
@@ -51,7 +51,7 @@ export function indexEntry(jobId: string, terms: readonly number[]): Body {
 }
 
 /** Terms are stored in files, so their hashes can never change. Two terms with one hash cost a look at a job, never a wrong answer. */
-export function termOf(field: "namespace" | "type" | "queue" | "owner" | "label", value: string): number {
+export function termOf(field: "namespace" | "type" | "queue" | "owner" | "label" | "trace", value: string): number {
   return hashText(`${field} ${value}`);
 }
 

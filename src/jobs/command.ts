@@ -82,6 +82,8 @@ export const commandKind = {
   scrubRows: 136,
   beginWipe: 137,
   endWipe: 138,
+  dropLeftovers: 180,
+  trace: 181,
 } as const;
 
 export type * from "./commandtypes.ts";

@@ -28,6 +28,8 @@ export type EndedFacts = {
   readonly outline?: Outline | undefined;
   /** When the definition in the row is removed, because of the job's `keep`. With an outline, its body's segment has that time. */
   readonly keptUntilMs?: number | undefined;
+  /** Without an outline: its last run, if that has details in the state. Since state version 6. */
+  readonly lastRun?: number | undefined;
   /** Set if the job's own data was taken out of its row. */
   readonly removal?: Removal | undefined;
 };
@@ -79,6 +81,7 @@ export function encodePlaced(facts: EndedFacts, definition: Uint8Array): Uint8Ar
   if (lastEnding !== undefined) out.u8(lastEnding);
   for (const value of [facts.revision, place, ordinal, endedAtMs]) writeNumber(out, value, 0);
   writeNumber(out, facts.lastScheduledAtMs, endedAtMs);
+  if (outline === undefined && facts.lastRun) writeNumber(out, facts.lastRun, ordinal);
   if (outline === undefined) out.raw(definition);
   else {
     if (outline.listHash !== undefined) out.string(outline.listHash);
@@ -93,10 +96,10 @@ export function encodePlaced(facts: EndedFacts, definition: Uint8Array): Uint8Ar
   return out.copy();
 }
 
-function flagsOf({ isOnHold, lastEnding, outline, removal }: EndedFacts): number {
+function flagsOf({ isOnHold, lastEnding, outline, removal, lastRun }: EndedFacts): number {
   const own =
     (isOnHold === true ? ON_HOLD : 0) | (lastEnding === undefined ? 0 : HAS_ENDING) | (removals.indexOf(removal) << REMOVAL_SHIFT);
-  if (outline === undefined) return own;
+  if (outline === undefined) return own | (lastRun ? HAS_DETAILS : 0);
   const results = (outline.keepsResult ? KEEPS_RESULT : 0) | (outline.resultsAfter === undefined ? 0 : HAS_RESULTS_AFTER);
   return own | HAS_OUTLINE | results | (outline.detailsOf === 0 ? 0 : HAS_DETAILS);
 }
@@ -114,6 +117,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
   const listHash = (code & HAS_LIST_HASH) === 0 ? undefined : input.string();
   const outline = (flags & HAS_OUTLINE) === 0 ? undefined : readOutline(input, flags, lastScheduledAtMs, place, ordinal, listHash);
   const [isOnHold, removal] = [(flags & ON_HOLD) !== 0, removals[flags >> REMOVAL_SHIFT]];
+  const lastRun = outline === undefined && (flags & HAS_DETAILS) !== 0 ? readNumber(input, ordinal) : undefined;
   const definition = input.raw(input.left);
   return {
     status,
@@ -127,6 +131,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
     place,
     outline,
     keptUntilMs,
+    lastRun,
     removal,
     definition,
   };

@@ -1,6 +1,7 @@
 // The commands of an erasure (H35), and what readers tell about one. apply/applyerasures.ts has what the commands do.
 
 import type { ErrorCode } from "../base/errors.ts";
+import type { Trace } from "./traces.ts";
 
 /** What apply needs to erase one finished job. Apply can't read the history or list rows, so the member that was asked has looked. */
 export type ErasedJob = {
@@ -21,6 +22,38 @@ export type ErasurePlan = {
   readonly namespace: string | undefined;
   readonly jobs: readonly ErasedJob[];
   readonly refusal?: { readonly code: ErrorCode; readonly message: string };
+  /** Why the erasure will be incomplete. */
+  readonly warning?: string | undefined;
+};
+
+/** What a job is to the one that led to it. A hook's job counts as its parent. Traces store these words. */
+export const relations = ["child", "parent", "item", "summary"] as const;
+export type Relation = (typeof relations)[number];
+
+/** The request that selected the jobs, for finding those that it misses (H50). */
+export type ErasureScope = {
+  readonly label?: string | undefined;
+  readonly prefix?: string | undefined;
+  readonly jobType?: string | undefined;
+  /** Where the caller may erase, and has asked to. */
+  readonly namespaces?: readonly string[] | undefined;
+  /** Selected jobs that are erased already, but may still have relatives. */
+  readonly erasedIds: readonly string[];
+  /** The place from which to look for traces of the label, once the other jobs are through. */
+  readonly tracesFrom?: number | undefined;
+  readonly isThorough: boolean;
+  readonly isDryRun: boolean;
+};
+
+export type ErasurePlans = {
+  readonly plans: readonly ErasurePlan[];
+  /** The plans are only some of the relatives, so the same page must be asked for again. */
+  readonly isCut?: boolean;
+  readonly left?: readonly { readonly jobId: string; readonly reason: Relation | "past_keep" }[];
+  readonly traces?: readonly Trace[];
+  readonly warnings?: readonly string[];
+  readonly tracesFrom?: number | undefined;
+  readonly canWipeAlone?: boolean;
 };
 
 export type ErasureView = {
@@ -34,8 +67,20 @@ export type ErasureView = {
   readonly waitingFor: readonly string[];
 };
 
-/** Without jobs, it only makes the earlier erasures urgent. */
-export type Erase = { readonly jobs: readonly ErasedJob[]; readonly isUrgent: boolean };
+/** Without jobs, it only makes the earlier erasures urgent, unless it `wipesAlone`. That and `traces` need state version 6. */
+export type Erase = {
+  readonly jobs: readonly ErasedJob[];
+  readonly isUrgent: boolean;
+  readonly wipesAlone?: true | undefined;
+  /** Of the relatives that stay. */
+  readonly traces?: readonly Trace[] | undefined;
+};
+
+/** A row of tables/leftovers.ts, the runs that lose their values, and the record to go on with. Without `sequences`, the runs wait. */
+export type LeftoversPlan = { readonly key: string; readonly sequences?: readonly number[]; readonly next?: number };
+
+/** Traces for the timed places before `next`. Each has the place that its job had then. */
+export type TracePlan = { readonly from: number; readonly next: number; readonly traces: readonly (Trace & { readonly place: number })[] };
 
 /** The rows that erased jobs share with others, and the runs that a restore left without a record (lost-runs.ts). */
 export type ScrubPlan = { readonly keys: readonly string[]; readonly lostRuns: readonly number[] };
@@ -45,20 +90,34 @@ type Keyed = { readonly key: { readonly scope: string; readonly bodyHash: string
 export type ErasureCommand =
   | ({ readonly kind: "erase" } & Erase & Keyed)
   | ({ readonly kind: "scrubRows" } & ScrubPlan)
+  | { readonly kind: "dropLeftovers"; readonly plan: readonly LeftoversPlan[] }
+  | { readonly kind: "trace"; readonly plan: TracePlan }
   /** Tells the members to wipe the erasures up to this entry. With 0 it only moves their logs on, which a wipe needs. */
   | { readonly kind: "beginWipe"; readonly upTo: number }
   /** Every member has wiped up to this entry. */
   | { readonly kind: "endWipe"; readonly upTo: number };
 
-const kinds: ReadonlySet<string> = new Set<ErasureCommand["kind"]>(["erase", "scrubRows", "beginWipe", "endWipe"]);
+const kinds: ReadonlySet<string> = new Set<ErasureCommand["kind"]>([
+  "erase",
+  "scrubRows",
+  "beginWipe",
+  "endWipe",
+  "dropLeftovers",
+  "trace",
+]);
 
 export function isOfErasures(command: { readonly kind: string }): command is ErasureCommand {
   return kinds.has(command.kind);
 }
 
+export function eraseFields({ jobs, isUrgent, wipesAlone, traces }: Erase): Erase {
+  return { jobs, isUrgent, wipesAlone, traces };
+}
+
 /** What follows the key of a keyed command. */
 export function erasureText(command: ErasureCommand): string {
-  if (command.kind === "erase") return JSON.stringify({ jobs: command.jobs, isUrgent: command.isUrgent } satisfies Erase);
+  if ("plan" in command) return JSON.stringify(command.plan);
+  if (command.kind === "erase") return JSON.stringify(eraseFields(command));
   return JSON.stringify(
     command.kind === "scrubRows" ? ({ keys: command.keys, lostRuns: command.lostRuns } satisfies ScrubPlan) : command.upTo,
   );

@@ -4,7 +4,7 @@
 import { rangeAt, union, type Ranges } from "../base/ranges.ts";
 import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
-import { decodeAbout, encodeAbout } from "./about.ts";
+import { decodeAbout, encodeAbout, withoutValues } from "./about.ts";
 import { branchOf } from "./lineage.ts";
 import type { State } from "./state.ts";
 import { coldKeys } from "./tables/cold.ts";
@@ -51,6 +51,7 @@ export function scrubLostRun({ cold }: State, sequence: number): void {
 
 /** Keeps what a redrive needs. Returns undefined if there is nothing to take. */
 function withoutDetails(value: Uint8Array): Uint8Array | undefined {
-  const { result, inputs, timeline, failedStep, unread, aside, ...rest } = decodeAbout(value);
-  return (result ?? inputs ?? timeline ?? failedStep ?? unread ?? aside) === undefined ? undefined : encodeAbout(rest);
+  const { aside, ...about } = decodeAbout(value);
+  const rest = withoutValues(about) ?? (aside && about);
+  return rest && encodeAbout(rest);
 }

@@ -58,6 +58,7 @@ export const ownVersions: Versions = {
     .set(commandKind.tend, introducedIn.workflows).set(commandKind.freeSpace, introducedIn.freeingSpace)
     .set(commandKind.dropBodies, introducedIn.bodyFiles).set(commandKind.moveBodies, introducedIn.bodyFiles)
     .set(commandKind.erase, introducedIn.erasures).set(commandKind.scrubRows, introducedIn.erasures)
+    .set(commandKind.dropLeftovers, introducedIn.oneRemoval).set(commandKind.trace, introducedIn.oneRemoval)
     .set(commandKind.beginWipe, introducedIn.erasures).set(commandKind.endWipe, introducedIn.erasures)
     .set(commandKind.carryBody, introducedIn.bodyFiles).set(commandKind.giveUpBodies, introducedIn.bodyFiles)
     .set(commandKind.giveUpHistory, introducedIn.lostHistory)

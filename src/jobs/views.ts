@@ -39,7 +39,7 @@ import type { Ranges } from "../base/ranges.ts";
 import type { Removal } from "./bodies.ts";
 import type { HoldersView } from "./health/holders-view.ts";
 import type { HookName } from "../base/abilities.ts";
-import type { Erase, ErasurePlan, ErasureView } from "./erasure-commands.ts";
+import type { Erase, ErasurePlans, ErasureScope, ErasureView } from "./erasure-commands.ts";
 import type { EarlyRemoval, SpaceView } from "./space.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
@@ -177,7 +177,7 @@ type Question =
   | { readonly kind: "execution"; readonly executionId: string; readonly withAttempts?: boolean; readonly withSteps?: boolean }
   | { readonly kind: "executions"; readonly filter: ExecutionFilter; readonly limit: number; readonly cursor?: string | undefined }
   | { readonly kind: "nodes" } | { readonly kind: "bodies" } | { readonly kind: "space"; readonly throughDay?: number }
-  | { readonly kind: "erasures" } | { readonly kind: "erasure_plans"; readonly jobIds: readonly string[] }
+  | { readonly kind: "erasures" } | { readonly kind: "erasure_plans"; readonly jobIds: readonly string[]; readonly scope?: ErasureScope }
   /** The job, and those before and after it, as far as there is room for them. */
   | { readonly kind: "graph"; readonly jobId: string }
   | ({ readonly kind: "dead_letters"; readonly filter: DeadLetterQuery; readonly limit: number } & Within &
@@ -509,7 +509,7 @@ export type Answer =
   | { readonly kind: "executions"; readonly page: Page<ExecutionView> }
   | { readonly kind: "nodes"; readonly nodes: readonly NodeView[] }
   | { readonly kind: "erasures"; readonly erasures: readonly ErasureView[] }
-  | { readonly kind: "erasure_plans"; readonly plans: readonly ErasurePlan[] }
+  | ({ readonly kind: "erasure_plans" } & ErasurePlans)
   | { readonly kind: "bodies"; readonly holders: HoldersView } | { readonly kind: "space"; readonly space: SpaceView }
   | { readonly kind: "graph"; readonly graph: GraphView | undefined }
   /** `count`: all that there are, whatever was asked for. */

@@ -3,7 +3,7 @@
 import type { AfterJson } from "../base/json-types.ts";
 import type { JobSet } from "./job-set-types.ts";
 import type { QueueHandle } from "./queue-types.ts";
-import type { ErasedJobs } from "./retention-types.ts";
+import type { ErasedJobs, EraseOptions } from "./retention-types.ts";
 import type { Schedule, ScheduleChanges, SetSchedulesOptions } from "./schedule-types.ts";
 import type { CancelOptions, GroupHandle, JobDefinition, JobKey, JobReference, Pawl, PayloadOf, ResultOf } from "./types.ts";
 import type { WorkflowCalls } from "./workflow-types.ts";
@@ -39,9 +39,9 @@ type NewerCalls = {
   /** Ends the backoff, sleep or delay of the job with this id, without adding a run. Returns false if there is none to end. */
   wake(job: string | JobReference): Promise<boolean>;
   /** Erases the data of the finished job with this key for good. Rejects if there is none, or if it hasn't finished. */
-  erase(job: JobDefinition, key: JobKey): Promise<ErasedJobs>;
+  erase(job: JobDefinition, key: JobKey, options?: EraseOptions): Promise<ErasedJobs>;
   /** Erases the finished job with this id, or those in your namespace with a label like "user=42". */
-  erase(job: string | JobReference | { readonly label: string }): Promise<ErasedJobs>;
+  erase(job: string | JobReference | { readonly label: string }, options?: EraseOptions): Promise<ErasedJobs>;
   /** A queue of your namespace: the one with its name, or one named like "shop:mail". */
   queue(name: string): QueueHandle;
   /** The group that `enqueueMany(job, …, { key })` created. `then` types the summary's result, and finds it even if it has no worker. */

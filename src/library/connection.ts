@@ -82,7 +82,7 @@ export function createConnection(
     setSchedules: (name, schedules, options = {}) => life.call(() => setSchedules(link, ordered, name, schedules as Schedule[], options)),
     wake: (job: JobDefinition | JobReference | string, key?: JobKey) => inOrder(job, key, (id) => changes.wake(id)),
     signal: (...given: readonly unknown[]) => life.call(() => signalInOrder(link, ordered, given)),
-    erase: (job: unknown, key?: JobKey) => erase(link, life, job, (send) => inOrder(job, key, send)),
+    erase: (...given: readonly unknown[]) => erase(link, life, given, inOrder),
     group: (job, key, options) => groupHandle({ link, result, inOrder }, job, key, options),
     jobs: (...given: readonly JobDefinition[]) => jobsHandle(link, scopeOf(given), life),
     queue: (name) => queueInOrder(link, life, ordered, name),

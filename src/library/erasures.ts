@@ -3,25 +3,40 @@
 import { isObject } from "../base/values.ts";
 import type { ClientCall } from "../client/caller.ts";
 import { eraseAll, type EraseSelection } from "../client/erasures.ts";
-import { explainOldServer, invalid } from "./errors.ts";
+import { checkNames, explainOldServer, invalid } from "./errors.ts";
 import type { Lifetime } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
-import type { ErasedJobs } from "./retention-types.ts";
+import type { ErasedJobs, EraseOptions } from "./retention-types.ts";
+import type { JobKey } from "./types.ts";
 
-type InOrder = (send: (id: string) => Promise<ErasedJobs>) => Promise<ErasedJobs>;
+type InOrder = (job: unknown, key: JobKey | undefined, send: (id: string) => Promise<ErasedJobs>) => Promise<ErasedJobs>;
 
 /** `inOrder` finds the id of a single job, and waits for the earlier calls about it. */
-export function erase(link: ClusterLink, life: Lifetime, job: unknown, inOrder: InOrder): Promise<ErasedJobs> {
-  if (!isObject(job) || !("label" in job)) return inOrder((id) => send(link, { job_id: id }));
+export function erase(link: ClusterLink, life: Lifetime, [job, second, third]: readonly unknown[], inOrder: InOrder): Promise<ErasedJobs> {
+  const [key, given] = isObject(second) ? [undefined, second] : [second as JobKey | undefined, third];
+  const options: EraseOptions = isObject(given) ? given : {};
+  if (!isObject(job) || !("label" in job)) return inOrder(job, key, (id) => send(link, { job_id: id }, options));
   return life.call(async () => {
-    const { label } = job;
+    // A dry run that is asked for beside the label must not erase anything.
+    const { label, dryRun, thorough } = job as EraseOptions & { readonly label: unknown };
     if (typeof label !== "string" || !label.includes("=")) throw invalid("label", 'expected a name and a value, like "user=42"');
-    return send(link, { label, namespace: await link.namespace() });
+    return send(link, { label, namespace: await link.namespace() }, { dryRun, thorough, ...options });
   });
 }
 
-async function send(link: ClusterLink, selection: EraseSelection): Promise<ErasedJobs> {
+async function send(link: ClusterLink, selection: EraseSelection, options: EraseOptions): Promise<ErasedJobs> {
+  checkNames(options, ["thorough", "dryRun"]);
   const json = <T>(call: ClientCall): Promise<T> => link.json<T>(call).catch(explainOldServer("erase"));
-  const { erased, refused } = await eraseAll(json, selection);
-  return { erased, refused: refused.map(({ job_id: id, message }) => ({ id, message })) };
+  const flags = { thorough: options.thorough || undefined, dry_run: options.dryRun || undefined };
+  const { erased, refused, left, warnings } = await eraseAll(json, { ...selection, ...flags });
+  const gaps = [...(left ? [LEFT] : []), ...(warnings ?? [])];
+  if (!options.dryRun) for (const gap of gaps) link.options.warn(`erase(): ${gap}`);
+  return {
+    erased,
+    refused: refused.map(({ job_id: id, message }) => ({ id, message })),
+    ...(left && { left: left.map(({ job_id: id, reason }) => ({ id, reason })) }),
+    ...(warnings && { warnings }),
+  };
 }
+
+const LEFT = "relatives or jobs past their keep still have their data; see `left` in the result, or pass { thorough: true }";

@@ -14,4 +14,15 @@ export type KeepSettings = {
 export type ErasedJobs = {
   readonly erased: readonly string[];
   readonly refused: readonly { readonly id: string; readonly message: string }[];
+  /** The jobs that keep their data, and that `thorough` would take. Absent if there are none. */
+  readonly left?: readonly { readonly id: string; readonly reason: "child" | "parent" | "item" | "summary" | "past_keep" }[];
+  /** Why the erasure may be incomplete. */
+  readonly warnings?: readonly string[];
+};
+
+export type EraseOptions = {
+  /** Also erases the jobs' relatives, and jobs that had the label until their `keep` passed. */
+  readonly thorough?: boolean | undefined;
+  /** Changes nothing, and returns what would be erased, refused and left. */
+  readonly dryRun?: boolean | undefined;
 };

@@ -9,6 +9,16 @@ export const erasureLimits = {
   /** One log entry erases at most this many runs, and one request looks at this many jobs. */
   runsMax: 50_000,
   jobsPerRequest: 100,
+  /** One request lists this many relatives, and erases this many. */
+  relativesMax: 5_000,
+  relativesPerEntry: 500,
+  /** How many dependents a finished job remembers, and how often they are checked while they need its result. Apply reads these. */
+  readersMax: 100,
+  recheckMinMs: 10_000,
+  recheckMaxMs: 3_600_000,
+  /** A write stays in the log for up to twice this long, plus the hours that a roll can take. The leader hurries it with some entries. */
+  logAgeMs: 20 * 3_600_000,
+  logNudges: 10,
   /** How often a request starts again because its jobs changed meanwhile. */
   triesMax: 3,
   /** How often the leader asks the members how far they have wiped. */

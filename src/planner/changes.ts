@@ -43,6 +43,7 @@ import { changesRecurring, findTarget, isKept } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
 import { signalCommand, withCallsJudged } from "./workflow-changes.ts";
 import { supports } from "../base/state-versions.ts";
+import { eraseFields } from "../jobs/erasure-commands.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
 
@@ -80,7 +81,7 @@ export function planChange(
   if (change.kind === "manage_begin" || change.kind === "manage_step") {
     return planManaging(change, key, (inner) => planChange(state, book, inner, undefined, nowMs, servedSinceMs));
   }
-  if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, jobs: change.jobs, isUrgent: change.isUrgent } };
+  if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, ...eraseFields(change) } };
   if (change.kind === "give_up_bodies") return { settle: undefined, command: givingUp(change, key) };
   if (change.kind === "grow" || change.kind === "free_space") return { settle: undefined, command: roomCommand(change, key) };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };

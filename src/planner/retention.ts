@@ -16,6 +16,8 @@ import { utf8Text } from "../base/bytes.ts";
 import { neededRevision } from "../jobs/views/bodies.ts";
 import { segmentOf } from "../jobs/bodies.ts";
 import type { RetentionLag } from "../jobs/space.ts";
+import { rowsSearchedFor } from "../jobs/data-places.ts";
+import { withoutDeparted } from "../jobs/tables/definitionrows.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -37,7 +39,14 @@ export function agingRangesOf(state: State): AgingRange[] {
   const day = state.historyFromDay;
   const replaced = { gt: coldKeys.replacements, lt: coldKeys.replaced(day, 0), limit: limits.forgetKeysMax / 4 };
   const listed = { gt: coldKeys.idLists, lt: coldKeys.idList(day, 0), limit: Math.floor(limits.forgetKeysMax / 2 / limits.segmentListIds) };
-  return [replaced, listed, ...agingRanges.slice(1)];
+  if (!supports(state, "oneRemoval")) return [replaced, listed, ...agingRanges.slice(1)];
+  return [replaced, listed, ...[coldKeys.lefts, coldKeys.leftovers, ...rowsSearchedFor("expiry")].map(under)];
+}
+
+/** The command that takes departed jobs out of the blocks among these rows (H50). */
+export function blockScrub(state: State, rows: readonly Row[]): Command | undefined {
+  const keys = rows.flatMap(([key, row]) => (key.startsWith(coldKeys.definitionBlocks) && withoutDeparted(state, key, row) ? [key] : []));
+  return keys.length === 0 ? undefined : { kind: "scrubRows", keys, lostRuns: [] };
 }
 
 type ForgetCommand = Extract<Command, { kind: "forget" }>;

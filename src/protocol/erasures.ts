@@ -15,14 +15,25 @@ export const eraseRequest = input({
   job_type: given("Narrows the selection"),
   cursor: given("From the previous response, to go on with the same selection", 2_048),
   now: Type.Optional(Type.Boolean({ description: "Wipe the disks now, instead of gathering erasures for half a day" })),
+  thorough: Type.Optional(
+    Type.Boolean({ description: "Also erase the jobs' relatives, and jobs that had the label until their keep passed" }),
+  ),
+  dry_run: Type.Optional(Type.Boolean({ description: "Change nothing, and respond with what would be erased, refused and left" })),
 });
 
 export const erased = Type.Object({
   status: Type.Literal("erased"),
   erased: Type.Array(text, { description: "The ids of the jobs that this request erased, with their hooks" }),
   refused: Type.Array(Type.Object({ job_id: text, code: text, message: text })),
+  left: Type.Optional(
+    Type.Array(Type.Object({ job_id: text, reason: Type.Enum(["child", "parent", "item", "summary", "past_keep"]) }), {
+      description: "The jobs that keep their data, and that `thorough` would take. Absent if there are none",
+    }),
+  ),
+  warnings: Type.Optional(Type.Array(text, { description: "Why the erasure may be incomplete" })),
+  dry_run: Type.Optional(Type.Boolean({ description: "True if nothing was changed" })),
   erasure_id: Type.Union([Type.Integer(), Type.Null()], {
-    description: "Listed until every member has wiped it. Null if nothing was erased, unless `now` found an earlier one to wipe",
+    description: "Listed until every member has wiped it. Null if nothing was erased, unless `now` began a wipe",
   }),
   cursor: Type.Union([text, Type.Null()], { description: "Unless it is null, send the request again with this cursor" }),
 });

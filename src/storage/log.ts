@@ -14,7 +14,7 @@
 // (G7) Another state is put under the log by one write that names it and begins the log anew; term and vote stay. There is no other step.
 
 import { ByteWriter } from "../base/bytes.ts";
-import { assert } from "../base/errors.ts";
+import { PawlError, assert } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { Cuts } from "./log/cuts.ts";
 import { decodeWrite, encodeWrite, readEntries, writeKey } from "./log/logformat.ts";
@@ -45,6 +45,7 @@ export type Beginning = { readonly term: number; readonly vote: string; readonly
 /** A write that is not yet done: `position` is where the log ends once it is. */
 export type Replacement = { readonly position: LogPosition; write(done: (error?: Error) => void): void };
 
+const COMMAND_HEAD_BYTES = 64;
 const STORE = "raft log";
 const NEW_LOG: LogStart = { write: 1, seal: 0, index: 0, term: 0, state: 1 };
 
@@ -55,10 +56,26 @@ export async function openLog(disk: Disk, sizes: LogSizes = limits): Promise<Raf
   const { number, start } = newest === undefined ? { number: 1, start: NEW_LOG } : decode(...newest);
   const log = new RaftLog(segments, start);
   for await (const rows of segments.from(Math.min(number, start.write))) for (const [key, value] of rows) log.restore(key, value);
+  log.oldestCommand = firstCommandIn(await segments.oldest());
   return log;
 }
 
+/** Writes that no longer count may be damaged (G6). */
+function firstCommandIn(writes: readonly [string, Uint8Array][]): Uint8Array | undefined {
+  for (const [key, value] of writes) {
+    try {
+      const entry = decode(key, value).entries.find(({ kind, data }) => kind === "command" && data.length > 0);
+      if (entry !== undefined) return Uint8Array.from(entry.data.subarray(0, COMMAND_HEAD_BYTES));
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+    }
+  }
+  return undefined;
+}
+
 export class RaftLog implements LogReader {
+  /** The beginning of the oldest command that was on disk at the start, which tells the log's age. */
+  oldestCommand: Uint8Array | undefined;
   /** The rest of the write that `entries` stopped in. */
   private unread: { readonly write: number; readonly entries: readonly Entry[] } | undefined;
   private readonly segments: LogSegments;
@@ -284,6 +301,10 @@ export class RaftLog implements LogReader {
   /** Lets all writes until now leave the disk, once they are dropped. That takes a few more entries and checkpoints. */
   roll(): void {
     this.segments.roll();
+  }
+
+  get segmentSpan(): LogSegments["span"] {
+    return this.segments.span;
   }
 
   get isRolling(): boolean {

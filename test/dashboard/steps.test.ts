@@ -116,6 +116,12 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.open(`/jobs/${saga.id}`);
   await page.press("Resume");
   await page.sees(/refund ran after label had failed. Resuming won't run label again/);
+  await page.press("Cancel");
+  await page.press("Erase data");
+  await page.sees(/These relatives keep their data:.*:label \(child\)/);
+  await page.tab.getByLabel("Erase its relatives too").check();
+  await page.press("Erase 2 jobs");
+  await page.sees(/This job's data was erased/);
 
   await page.open(`/jobs/${(await client.jobs.get(plain.id)).execution_id}:label`);
   await page.press("Set aside");

@@ -21,6 +21,7 @@ import { toldMetrics } from "../support/told.ts";
 import { bounds, valueOf } from "./limits.ts";
 import type { Page } from "./pages.ts";
 import { remedies } from "./remedies.ts";
+import { dataPlaces, fates } from "../../src/jobs/data-places.ts";
 
 const told = families(await toldMetrics());
 
@@ -90,6 +91,10 @@ const tables: Readonly<Record<string, () => string>> = {
   capacity: () => {
     const { head, rows } = exampleTable();
     return table(head, rows);
+  },
+  places: () => {
+    const rows = dataPlaces.map(({ name, holds, keep, expiry, erasure }) => [name, holds, fates[keep], fates[expiry], fates[erasure]]);
+    return table(["Place", "Holds", "After `keep`", "After expiry", "After an erasure"], rows);
   },
   "exit codes": () => table(["Exit code", "Meaning"], exitCodeMeanings),
   "error codes": () => {

@@ -182,7 +182,7 @@ test("a row keeps any times and numbers", () => {
         place: a,
         keptUntilMs: a > b ? c : undefined,
       };
-      const row = { ...facts, outline, removal: "erased", definition: new Uint8Array(0) } as const;
+      const row = { ...facts, outline, removal: "erased", lastRun: undefined, definition: new Uint8Array(0) } as const;
       assert.deepEqual(decodePlaced(encodePlaced(row, row.definition)), row);
     },
   );

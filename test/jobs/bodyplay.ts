@@ -12,7 +12,7 @@ import { Bulk, BulkWriter, withMode } from "../../src/jobs/bulk.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
 import type { Answer, JobFilter, JobView } from "../../src/jobs/views.ts";
-import { coldOf, queriesOf } from "../cluster/answering.ts";
+import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { at, Machine, SECOND, smallCapacity, spec } from "./machine.ts";
 
 export class BodyPlay {
@@ -81,7 +81,7 @@ export class BodyPlay {
     const { machine } = this;
     machine.clockMs += spanMs;
     const io = { propose: (command: Command): void => void machine.entry([command]), failed: assert.ifError };
-    const keeps = new KeepExpiry({ state: machine.state, cold: coldOf(machine) }, io);
+    const keeps = new KeepExpiry({ state: machine.state, cold: coldOf(machine), history: historyOf(machine) }, io);
     for (let turn = 0; turn < 4; turn++) {
       keeps.tick(turn * SECOND, () => machine.clockMs);
       await new Promise(setImmediate);

@@ -9,7 +9,7 @@ import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
-import { startAbout } from "../../src/jobs/views/abouts.ts";
+import { extrasOf, startAbout } from "../../src/jobs/views/abouts.ts";
 import { BodyPlay } from "./bodyplay.ts";
 import { HOUR, SECOND } from "./machine.ts";
 
@@ -113,5 +113,5 @@ test("H44: a summary gets the result of an item that finished before it existed,
   const { state, history } = play.machine;
   const [slot, definition] = [state.live.find(state.lastSequence), definitionOf(state, play.machine.job("summary"))];
   assert.equal(JSON.parse(startAbout(state, slot, definition, (ordinal) => history[ordinal - 1])).upstream[0].result, '"outcome"');
-  assert.deepEqual([state.cold.get(coldKeys.about(unclaimed)), await play.keysUnder(coldKeys.keeps)], [undefined, []]);
+  assert.deepEqual([extrasOf(state, unclaimed)?.result, await play.keysUnder(coldKeys.keeps)], [undefined, []]);
 });

@@ -8,7 +8,7 @@ const jobsBulk = "test/jobs/bulk.test.ts";
 export const bulk: readonly Mutant[] = [
   mutant("H12a", "a block of definitions is deleted with its first job", jobsBulk, {
     file: "src/jobs/tables/definitionrows.ts",
-    find: "  for (let other = first; other < first + BLOCK_JOBS; other++) if (jobs.has(other, jobFlags.inBlock)) return;\n",
+    find: "  if (hasBlock(state, job)) return;\n",
     put: "",
   }),
   mutant("H12a", "a block of definitions stays when none of its jobs needs it", jobsBulk, {

@@ -29,7 +29,7 @@ export const erasure: readonly Mutant[] = [
   }),
   mutant("H35e", "a block keeps the definition of an erased job", stateTest, {
     file: "src/jobs/apply/applyerasures.ts",
-    find: "[coldKeys.definitionBlocks, coldKeys.abouts]",
+    find: 'rowsSearchedFor("erasure")',
     put: "[coldKeys.abouts]",
   }),
   mutant("H35f", "a member confirms while a file has the body", plays, {

@@ -26,7 +26,7 @@ export const families: readonly Mutant[] = [
     file: "src/jobs/families/calls.ts", find: "isNamed ? callsToStartOver(state, letter) : undefined", put: "undefined",
   }),
   mutant("H44d", "a summary doesn't claim an early item's result", keep, {
-    file: "src/jobs/apply/linking.ts", find: "claimResult(state, ended);", put: "",
+    file: "src/jobs/apply/linking.ts", find: "addReader(state, jobId, job);", put: ";",
   }),
   mutant("H44d", "a list's hash goes with its body", keep, {
     file: "src/jobs/endedrow.ts", find: "spec.labels[GROUP_LABEL]", put: "undefined",

@@ -27,7 +27,7 @@ export const finished: readonly Mutant[] = [
     put: "+ count - pool.capacity",
   }),
   mutant("H2b", "a finished job's record takes its id from the result, unchecked", jobsFinished, {
-    file: "src/jobs/apply/executions.ts",
+    file: "src/jobs/tables/endedrows.ts",
     find: " && hashText(jobId) === jobs.idHash[job]",
     put: " && hashText(jobId) >= 0",
   }),

@@ -47,6 +47,7 @@ import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
 import { bodies } from "./bodies.ts";
 import { damage } from "./damage.ts";
+import { removal } from "./removal.ts";
 import { erasure } from "./erasure.ts";
 import { backups } from "./backups.ts";
 import { lifeCycle } from "./life-cycle.ts";
@@ -105,6 +106,7 @@ export const mutants: readonly Mutant[] = [
   ...bodies,
   ...damage,
   ...erasure,
+  ...removal,
   ...actions,
   ...keptCounts,
 ];

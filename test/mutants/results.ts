@@ -15,7 +15,7 @@ export const results: readonly Mutant[] = [
   mutant("H28h", "a new job answers an old receipt", killer, { file, find: "job.definition.uid > receipt.index", put: "false" }),
   mutant("H28h", "a later run stands in for an expired one", killer, {
     file,
-    find: 'return withoutResult("unknown", EXPIRED);',
+    find: 'return onlyResult(this.sources.state, job, ordinal) ?? withoutResult("unknown", EXPIRED);',
     put: "break;",
   }),
   mutant("H28h", "a run's end wakes nobody", killer, {

@@ -46,6 +46,14 @@ async function pendingFor({ client, nodes }: RealCluster, namespace: string): Pr
   return (await own.erasures.list().finally(() => own.close())).map(({ jobs }) => jobs);
 }
 
+/** Somebody who may only read can't start a wipe. */
+async function triesWithoutRight({ client, nodes }: RealCluster): Promise<void> {
+  const { token } = await client.tokens.add({ name: "reader", grants: ["jobs:read@default"] });
+  const own = createClient({ servers: nodes.map(({ api }) => api), token: token ?? "" });
+  await Promise.allSettled([own.erasures.start({ label: "user=nobody", now: true }).finally(() => own.close())]);
+  assert.deepEqual(await client.erasures.list(), []);
+}
+
 type Traces = { readonly failed: JobHandle; readonly kept: JobHandle; readonly batch: readonly { readonly payload: unknown }[] };
 
 async function leaveTraces({ client }: RealCluster, jobs: PawlConnection): Promise<Traces> {
@@ -163,6 +171,7 @@ test("after a restore, a dead letter is still explained, and an erasure takes th
   node.start();
   await node.ready();
 
+  await triesWithoutRight(cluster);
   const shown = await pawl(cluster, "dead-letter", "show", failed.id);
   assert.match(shown.stdout + shown.stderr, /no account for nobody.*--resume/s);
   assert.match((await pawl(cluster, "job", "why", failed.id)).stdout, /The job failed at .*, and is a dead letter/);

@@ -1,9 +1,11 @@
 // Unpacks the files of a data directory.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, type Dirent } from "node:fs";
 import { join, relative } from "node:path";
 import { PawlError } from "../../src/base/errors.ts";
 import { PackedFrame } from "../../src/storage/bodies/bodyframe.ts";
+import { readBackup } from "../../src/storage/copies/backup.ts";
+import { isBodies } from "../../src/storage/copies/bodycopy.ts";
 
 /** Stops at the file's index. */
 export function bodyFramesIn(bytes: Buffer): PackedFrame[] {
@@ -25,13 +27,37 @@ export function unpackedBodies(bytes: Buffer): Buffer {
 
 /** The files below a folder that have the text, as they are or unpacked. */
 export function filesWith(folder: string, text: string): string[] {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
-  return files.flatMap(({ parentPath, name }) => {
+  return unpackedFiles(folder).flatMap(([path, bytes]) => (bytes.includes(text) ? [path] : []));
+}
+
+/** A backup's rows by their keys, and its bodies as "bodies/". */
+export async function* unpackedBackup(file: string): AsyncGenerator<[key: string, bytes: Buffer]> {
+  for await (const { ops } of readBackup(file, () => undefined)) {
+    for (const op of ops.filter((each) => "put" in each)) {
+      const [key, bytes] = [op.put.slice(op.put.indexOf("/") + 1), Buffer.from(op.value)];
+      yield isBodies(op) ? ["bodies/", unpackedBodies(bytes)] : [key, bytes];
+    }
+  }
+}
+
+/** Each file as it is, followed by what it unpacks to. */
+export function unpackedFiles(folder: string): [path: string, bytes: Buffer][] {
+  return filesIn(folder).map(({ parentPath, name }) => {
     const path = relative(folder, join(parentPath, name));
     const bytes = readUnlessGone(join(folder, path));
     const unpack = path.startsWith("bodies/") ? unpackedBodies : name.endsWith(".ldb") ? unpackedTable : joinedRecords;
-    return bytes.includes(text) || unpack(bytes).includes(text) ? [path] : [];
+    return [path, Buffer.concat([bytes, unpack(bytes)])];
   });
+}
+
+/** A running node may remove a folder while it is listed. */
+function filesIn(folder: string): Dirent[] {
+  try {
+    return readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT" || !existsSync(folder)) throw error;
+    return filesIn(folder);
+  }
 }
 
 function readUnlessGone(path: string): Buffer {

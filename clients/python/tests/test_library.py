@@ -120,6 +120,15 @@ class RequestsTest(unittest.TestCase):
         self.assertEqual((jobs.erase("b").erased, json.loads(requests[3].body)), (["b"], {"job_id": "b"}))
         self.assertRaisesRegex(pawl.Rejected, "name and a value", jobs.erase, label="user")
 
+    def test_an_erasure_reports_what_it_leaves(self):
+        left = [{"job_id": "b", "reason": "past_keep"}, {"job_id": "c", "reason": "summary"}]
+        pages = [{"erased": ["a"], "left": left, "cursor": "next"}, {"erased": ["b"], "cursor": None}]
+        jobs, requests = self.connect(*((200, {"refused": [], **page}) for page in pages))
+        with self.assertLogs("pawl", "WARNING"):
+            self.assertEqual(jobs.erase(label="user=42").left, {"c": "summary"})
+        jobs.erase("b", thorough=True, dry_run=True)
+        self.assertEqual(json.loads(requests[2].body), {"job_id": "b", "thorough": True, "dry_run": True})
+
     def test_mistakes_are_refused_before_any_request(self):
         jobs, requests = self.connect(CREATED)
         for options, message in [

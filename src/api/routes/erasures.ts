@@ -4,7 +4,7 @@
 import Type from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { ErasedJob, ErasurePlan, ErasureView } from "../../jobs/erasure-commands.ts";
+import type { ErasedJob, ErasurePlan, ErasurePlans, ErasureScope, ErasureView } from "../../jobs/erasure-commands.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import * as schemas from "../../protocol/erasures.ts";
 import type { Backend } from "../backend.ts";
@@ -15,7 +15,7 @@ import { readQuery } from "../schemas.ts";
 import { byJob } from "./list-filters.ts";
 
 type Request = Pick<Call<schemas.EraseRequest, unknown>, "origin" | "caller" | "body">;
-type Selected = { readonly jobIds: readonly string[]; readonly cursor: string | null };
+type Selected = { readonly jobIds: readonly string[]; readonly cursor: string | null } & Pick<ErasureScope, "erasedIds" | "tracesFrom">;
 
 export function erasureRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/erasures`;
@@ -41,31 +41,58 @@ export function erasureRoutes(backend: Backend): readonly Route[] {
 }
 
 async function erase(backend: Backend, request: Request): Promise<schemas.Erased> {
-  const { body } = request;
+  const selected = await select(backend, request);
   // A repeated request selects other jobs, so it must not get the first one's reply. Erasing a job twice does no harm.
   const origin = { ...request.origin, key: undefined };
-  const { jobIds, cursor } = await select(backend, request);
   for (let tries = 1; ; tries++) {
-    const { plans } = (await read(backend, "itself", { kind: "erasure_plans", jobIds })).answer;
-    const { jobs, refused, isCut } = choose(plans, request);
-    const [refusal] = refused;
-    if (body.job_id !== undefined && refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: "job_id" });
     try {
-      const done = jobs.length === 0 ? undefined : await backend.change({ kind: "erase", jobs, isUrgent: body.now === true }, origin);
-      const next = isCut ? (body.cursor ?? FIRST_PAGE) : cursor;
-      const erasureId = done?.index ?? (body.now === true && next === null ? await hurry(backend, { ...request, origin }) : null);
-      return { status: "erased", erased: jobs.map(({ jobId }) => jobId), refused, erasure_id: erasureId, cursor: next };
+      return await erasePage(backend, { ...request, origin }, selected);
     } catch (error) {
-      if (!(error instanceof PawlError) || error.code !== "conflict" || tries === erasureLimits.triesMax) throw error;
+      const hasChanged = error instanceof PawlError && error.code === "conflict" && error.field !== "job_id";
+      if (!hasChanged || tries === erasureLimits.triesMax) throw error;
     }
   }
 }
 
-/** An earlier request may have erased the selected jobs, which then match no more. Returns the erasure to wait for. */
-async function hurry(backend: Backend, { caller, origin }: Request): Promise<number | null> {
+async function erasePage(backend: Backend, request: Request, selected: Selected): Promise<schemas.Erased> {
+  const { body, origin } = request;
+  const { answer } = await read(backend, "itself", { kind: "erasure_plans", jobIds: selected.jobIds, scope: scopeOf(request, selected) });
+  const { jobs, refused, isCut } = choose(answer.plans, request);
+  const refusal = refused.find(({ job_id: id }) => id === body.job_id);
+  if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: "job_id" });
+  const next = answer.tracesFrom === undefined ? selected.cursor : `traces:${answer.tracesFrom}`;
+  const cursor = isCut || answer.isCut ? (body.cursor ?? FIRST_PAGE) : next;
+  const erased = jobs.map(({ jobId }) => jobId);
+  const reply = { status: "erased" as const, erased, refused, ...gapsIn(answer, new Set(erased)), erasure_id: null, cursor };
+  if (body.dry_run === true) return { ...reply, dry_run: true };
+  const isUrgent = body.now === true;
+  if (jobs.length === 0) return isUrgent && cursor === null ? { ...reply, erasure_id: await hurry(backend, request, answer) } : reply;
+  const traces = answer.traces?.length ? { traces: answer.traces } : {};
+  return { ...reply, erasure_id: (await backend.change({ kind: "erase", jobs, isUrgent, ...traces }, origin)).index };
+}
+
+function scopeOf({ body, caller }: Request, { erasedIds, tracesFrom }: Selected): ErasureScope {
+  const { label, prefix, namespace, job_type: jobType, thorough: isThorough = false, dry_run: isDryRun = false } = body;
+  const allowed = caller.rights.where("jobs:erase");
+  const namespaces = namespace === undefined ? allowed && [...allowed] : [namespace].filter((name) => allowed?.has(name) !== false);
+  return { label, prefix, jobType, namespaces, erasedIds, tracesFrom, isThorough, isDryRun };
+}
+
+function gapsIn({ plans, left = [], warnings = [] }: ErasurePlans, erased: ReadonlySet<string>): Pick<schemas.Erased, "left" | "warnings"> {
+  const staying = new Map(left.flatMap(({ jobId, reason }) => (erased.has(jobId) ? [] : [[jobId, { job_id: jobId, reason }] as const])));
+  const all = [...warnings, ...plans.flatMap(({ jobId, warning }) => (erased.has(jobId) ? (warning ?? []) : []))];
+  return { ...(staying.size > 0 && { left: [...staying.values()] }), ...(all.length > 0 && { warnings: all }) };
+}
+
+/** The jobs may match no more because they were erased earlier, or have expired. Returns the erasure to wait for. */
+async function hurry(backend: Backend, { caller, origin }: Request, { canWipeAlone }: ErasurePlans): Promise<number | null> {
+  // An Idempotency-Key gets a caller this far without the permission.
+  if (caller.rights.where("jobs:erase")?.size === 0) return null;
   const { erasures } = (await read(backend, "itself", { kind: "erasures" })).answer;
   const newest = visibleTo(caller, erasures).at(-1);
-  if (newest?.isWiping === false) await backend.change({ kind: "erase", jobs: [], isUrgent: true }, origin);
+  const change = { kind: "erase", jobs: [], isUrgent: true } as const;
+  if (newest?.isWiping === false) await backend.change(change, origin);
+  else if (canWipeAlone === true) return (await backend.change({ ...change, wipesAlone: true }, origin)).index;
   return newest?.index ?? null;
 }
 
@@ -74,23 +101,34 @@ function visibleTo({ rights }: Request["caller"], erasures: readonly ErasureView
   if (allowed === undefined) return erasures;
   return erasures.flatMap((erasure) => {
     const jobs = erasure.namespaces.filter((name) => allowed.has(name)).length;
-    return jobs === 0 ? [] : [{ ...erasure, jobs }];
+    return jobs === 0 && erasure.jobs > 0 ? [] : [{ ...erasure, jobs }];
   });
 }
 
-/** The cursor for a first page that has more runs than one entry takes, and so is read again. */
+/** The cursor for a first page that has more runs or relatives than one entry takes, and so is read again. */
 const FIRST_PAGE = "first";
 
 async function select(backend: Backend, { body, origin }: Request): Promise<Selected> {
-  const { job_id: jobId, label, prefix, namespace, job_type: jobType, cursor } = body;
-  if (jobId !== undefined && (label ?? prefix ?? namespace ?? jobType ?? cursor) === undefined) return { jobIds: [jobId], cursor: null };
+  const { job_id: jobId, label, prefix, namespace, job_type: jobType } = body;
+  const cursor = body.cursor === FIRST_PAGE ? undefined : body.cursor;
+  if (jobId !== undefined && (label ?? prefix ?? namespace ?? jobType ?? cursor) === undefined)
+    return { jobIds: [jobId], erasedIds: [], cursor: null };
   if (jobId !== undefined || (label ?? prefix) === undefined)
     throw new PawlError("invalid", "give either job_id, or a selection with label or prefix", { field: "job_id" });
   if (label?.includes("=") === false) throw new PawlError("invalid", "label: give a name and a value, like user=42", { field: "label" });
+  const [, place] = /^traces:(\d{1,16})$/.exec(cursor ?? "") ?? [];
+  if (place !== undefined) return { jobIds: [], erasedIds: [], tracesFrom: Number(place), cursor: null };
   const filter = { ...byJob({ ...(label && { label }), ...(namespace && { namespace }) }), prefix, jobType };
-  const query = { kind: "jobs", filter, limit: erasureLimits.jobsPerRequest, cursor: cursor === FIRST_PAGE ? undefined : cursor } as const;
+  const query = { kind: "jobs", filter, limit: erasureLimits.jobsPerRequest, cursor } as const;
   const { page } = (await read(backend, origin, query)).answer;
-  return { jobIds: page.items.flatMap((job) => (job.removal === "erased" ? [] : [job.jobId])), cursor: page.cursor ?? null };
+  const idsOf = (isErased: boolean): string[] => page.items.flatMap((job) => ((job.removal === "erased") === isErased ? [job.jobId] : []));
+  // Traces come last, so a job whose `keep` passes between two pages is still found.
+  return {
+    jobIds: idsOf(false),
+    erasedIds: idsOf(true),
+    tracesFrom: page.cursor === undefined ? 0 : undefined,
+    cursor: page.cursor ?? null,
+  };
 }
 
 type Refusal = NonNullable<ErasurePlan["refusal"]> & { readonly job_id: string };
@@ -101,7 +139,7 @@ function choose(plans: readonly ErasurePlan[], request: Request): { jobs: Erased
   for (const plan of plans) {
     const refusal = refusalOf(plan, request);
     if (refusal !== undefined) refused.push({ job_id: plan.jobId, ...refusal });
-    else runs += plan.jobs.reduce((sum, job) => sum + job.runs.length, 0);
+    else if (request.body.dry_run !== true) runs += plan.jobs.reduce((sum, job) => sum + job.runs.length, 0);
     if (runs > erasureLimits.runsMax) break;
     if (refusal === undefined) for (const job of plan.jobs) jobs.set(job.jobId, job);
   }

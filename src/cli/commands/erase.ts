@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { formatCount } from "../../base/values.ts";
+import type { EraseOutcome } from "../../client/erasures.ts";
 import type { Client } from "../../client/index.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -14,6 +15,8 @@ type EraseOptions = GlobalOptions & {
   readonly namespace?: string;
   readonly type?: string;
   readonly now?: boolean;
+  readonly thorough?: boolean;
+  readonly dryRun?: boolean;
 };
 
 const REMAINS =
@@ -28,6 +31,8 @@ export function addErase(job: Command, context: Context): void {
     .option("--prefix <text>", "all jobs whose ids begin with this", once("--prefix"))
     .option("--namespace <name>", "only in this namespace")
     .option("--type <type>", "only of this job type")
+    .option("--thorough", "also erase their relatives, and jobs that had the label until their keep passed")
+    .option("--dry-run", "list what would be erased and left, and change nothing")
     .option("--now", "wipe the members' disks now instead of within a day, and wait for that")
     .action((id: string | undefined, _: unknown, command: Command) => erase(id, command.optsWithGlobals<EraseOptions>(), context));
   job
@@ -46,15 +51,17 @@ function once(flag: string): (value: string, before: string | undefined) => stri
 
 async function erase(id: string | undefined, options: EraseOptions, context: Context): Promise<void> {
   const { out, io } = context;
-  const { label, prefix, namespace, type, now } = options;
+  const { label, prefix, namespace, type, now, thorough, dryRun } = options;
   if ((id ?? label ?? prefix) === undefined) throw new PawlError("invalid", "name a job, or give --label or --prefix");
   const client = context.connect(options);
-  const outcome = await client.erasures.start({ job_id: id, label, prefix, namespace, job_type: type, now });
+  const outcome = await client.erasures.start({ job_id: id, label, prefix, namespace, job_type: type, now, thorough, dry_run: dryRun });
   const { erased, refused, erasure_id: erasureId } = outcome;
-  if (!options.json) out.line(`erased ${formatCount(erased.length)} ${erased.length === 1 ? "job" : "jobs"}`);
+  if (!options.json) out.line(`${dryRun ? "would erase" : "erased"} ${jobCount(erased.length)}`);
+  if (!options.json && dryRun) for (const jobId of erased) out.line(`  ${plain(jobId)}`);
   for (const { message } of refused) io.stderr.write(`not erased: ${plain(message)}\n`);
+  reportGaps(outcome, context);
   if (now === true && erasureId !== null) await untilWiped(client, erasureId, context);
-  if (erasureId === null) await noteEarlier(client, context);
+  if (erasureId === null && !dryRun) await noteEarlier(client, context);
   if (options.json) out.json(outcome);
   else if (erasureId !== null) {
     out.line(
@@ -63,6 +70,17 @@ async function erase(id: string | undefined, options: EraseOptions, context: Con
     out.line(REMAINS);
   }
   if (refused.length > 0) throw new PawlError("conflict", `${formatCount(refused.length)} of the selected jobs couldn't be erased`);
+}
+
+function jobCount(count: number): string {
+  return `${formatCount(count)} ${count === 1 ? "job" : "jobs"}`;
+}
+
+function reportGaps({ left = [], warnings = [] }: EraseOutcome, { io }: Context): void {
+  for (const { job_id: id, reason } of left)
+    io.stderr.write(`left: ${plain(id)} (${reason === "past_keep" ? "past its keep" : plain(reason)})\n`);
+  if (left.length > 0) io.stderr.write(`warning: this leaves the data of ${jobCount(left.length)}; to erase that too, add --thorough\n`);
+  for (const warning of warnings) io.stderr.write(`warning: ${plain(warning)}\n`);
 }
 
 /** An earlier request, perhaps one whose response was lost, may have erased the jobs. That must not look like a finished wipe. */

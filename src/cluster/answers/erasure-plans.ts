@@ -9,16 +9,17 @@ import type { HistoryRow } from "../../jobs/history.ts";
 import { possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
+import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
-import type { Answer } from "../../jobs/views.ts";
+import { removalOf } from "../../jobs/views/bodies.ts";
+import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Read } from "./slices.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 
-type Sources = { readonly state: State; readonly history: HistoryReader; readonly cold: ColdPages; readonly read: Read };
+export type ErasureSources = { readonly state: State; readonly history: HistoryReader; readonly cold: ColdPages; readonly read: Read };
 
 export function withoutErased({ erasures }: State, history: HistoryReader): HistoryReader {
   return {
@@ -38,13 +39,7 @@ export function withoutErased({ erasures }: State, history: HistoryReader): Hist
 }
 
 /** Throws PawlError("history_incomplete") if this node lacks one of the records. */
-export async function planErasures(sources: Sources, jobIds: readonly string[]): Promise<Answer> {
-  const plans: ErasurePlan[] = [];
-  for (const jobId of jobIds) plans.push(await planErasure(sources, jobId));
-  return { kind: "erasure_plans", plans };
-}
-
-async function planErasure(sources: Sources, jobId: string): Promise<ErasurePlan> {
+export async function planErasure(sources: ErasureSources, jobId: string): Promise<ErasurePlan> {
   const { state, cold } = sources;
   const namespace = namespaceOf(state, jobId);
   const refuse = (message: string): ErasurePlan => ({ jobId, namespace, jobs: [], refusal: { code: "conflict", message } });
@@ -73,7 +68,11 @@ function namespaceOf(state: State, jobId: string): string | undefined {
 }
 
 /** Returns why not, if it can't be erased. */
-async function planJob({ state, history, cold, read }: Sources, jobId: string, namespace: string): Promise<ErasedJob | string> {
+export async function planJob(
+  { state, history, cold, read }: ErasureSources,
+  jobId: string,
+  namespace: string,
+): Promise<ErasedJob | string> {
   const [problem, ended] = [erasureProblem(state, jobId), findEnded(state, jobId)];
   if (problem !== undefined || ended === undefined) return problem ?? `${jobId} has just expired`;
   // Another team may have had this id before.
@@ -103,8 +102,18 @@ export function planScrub(
 ): ScrubPlan | undefined {
   const doubtful = rows.flatMap(([key, value]) => possiblyLostRun(state, key, value) ?? []);
   if (doubtful.length > 0 && state.historySink.hole !== undefined) return undefined;
-  const keys = rows.filter(([key, value]) => scrubbedRow(state, key, value) !== undefined).map(([key]) => key);
+  const keys = rows.filter(([key, value]) => hasRemoved(state, key, value)).map(([key]) => key);
   return { keys, lostRuns: doubtful.filter((sequence) => recordOfRun(history, sequence) === undefined) };
+}
+
+/** Jobs leave blocks all the time, so a search for all that have left might never end. */
+function hasRemoved(state: State, key: string, value: Uint8Array): boolean {
+  if (!key.startsWith(coldKeys.definitionBlocks) || !supports(state, "oneRemoval")) return scrubbedRow(state, key, value) !== undefined;
+  const isRemoved = (jobId: string): boolean => {
+    const ended = findEnded(state, jobId);
+    return ended === undefined ? findJob(state, jobId) === 0 : removalOf(state, ended) !== undefined;
+  };
+  return withoutDeparted(state, key, value, (jobId) => state.erasures.hasJob(jobId) || isRemoved(jobId)) !== undefined;
 }
 
 export function recordOfRun(history: Pick<HistoryReader, "find">, sequence: number): HistoryRow | undefined {
@@ -113,7 +122,7 @@ export function recordOfRun(history: Pick<HistoryReader, "find">, sequence: numb
   return found?.row;
 }
 
-async function rowsUnder(cold: ColdPages, prefix: string): Promise<[string, Uint8Array][]> {
+export async function rowsUnder(cold: ColdPages, prefix: string): Promise<[string, Uint8Array][]> {
   const rows: [string, Uint8Array][] = [];
   for (;;) {
     const page = await cold.page({ gt: rows.at(-1)?.[0] ?? prefix, lt: `${prefix}\u007f`, limit: limits.storagePageRows });

@@ -67,7 +67,8 @@ import { DeadLetterCounts } from "./stats/dead-letter-counts.ts";
 import { TableCounts } from "./stats/table-counts.ts";
 import { countedAs } from "../../jobs/counted.ts";
 import { exactFirst } from "./search/exact-matches.ts";
-import { planErasures, withoutErased } from "./erasure-plans.ts";
+import { withoutErased } from "./erasure-plans.ts";
+import { planErasures } from "./erasure-scope.ts";
 import { relativesOf } from "../../jobs/families/relatives.ts";
 
 /** What a node answers from its state and history, without asking other members. */
@@ -166,7 +167,7 @@ export class Queries {
         this.results.stop(query.waitId);
         return { kind: "stop_waiting" };
       case "erasure_plans":
-        return planErasures({ state: this.state, history: this.history, cold: this.cold, read }, query.jobIds);
+        return { kind: "erasure_plans", ...(await planErasures({ ...this.lists(), read }, query.jobIds, query.scope)) };
       case "holds":
         return listHolds(this.state, query);
       case "ended_tokens":

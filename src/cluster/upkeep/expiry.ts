@@ -10,7 +10,16 @@ import { decodeRow } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { limits } from "../../limits.ts";
-import { agedRows, agingRangesOf, carriedBodies, endedRange, lookFrom, rowsIn, type AgingRange } from "../../planner/retention.ts";
+import {
+  agedRows,
+  agingRangesOf,
+  blockScrub,
+  carriedBodies,
+  endedRange,
+  lookFrom,
+  rowsIn,
+  type AgingRange,
+} from "../../planner/retention.ts";
 import type { ColdPages } from "../answers/stores.ts";
 
 type Rows = readonly (readonly [string, Uint8Array])[];
@@ -79,6 +88,9 @@ export class Expiry {
     const carried = isFirst ? carriedBodies(state, rows) : { commands: [], rows, blocked: [], last: rows.at(-1) };
     for (const segment of carried.blocked) this.blocked.add(segment);
     for (const command of carried.commands) this.io.propose(command);
+    // Jobs leave blocks all the time, so these don't ask for another pass. A new leader begins the round again.
+    const scrub = blockScrub(state, rows);
+    if (scrub) this.io.propose(scrub);
     const command = agedRows(state, carried.rows);
     if (command) this.io.propose(command);
     round.aged += command?.keys.length ?? 0;

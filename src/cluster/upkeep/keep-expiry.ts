@@ -1,35 +1,39 @@
 // What a leader proposes when a `keep` has passed (H35): first the jobs whose definitions are still in the state lose them, and then the
 // segments that are due are dropped. Such a job has an entry in a segment of its time, so nothing is read until a segment is due.
 
-import type { Command } from "../../jobs/command.ts";
-import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { limits } from "../../limits.ts";
-import type { ColdPages } from "../answers/stores.ts";
-
-type KeepParts = { readonly state: State; readonly cold: ColdPages };
-type KeepIo = { propose(command: Command): void; failed(error: unknown): void };
+import { LeftoversExpiry, type KeepIo, type KeepParts } from "./leftovers-expiry.ts";
 
 export class KeepExpiry {
   private readonly parts: KeepParts;
   private readonly io: KeepIo;
+  private readonly leftovers: LeftoversExpiry;
   private dueAtMs = 0;
   private isReading = false;
 
   constructor(parts: KeepParts, io: KeepIo) {
     this.parts = parts;
     this.io = io;
+    this.leftovers = new LeftoversExpiry(parts, io);
   }
 
   /** `clock` gives the time that the next entry would have. */
   tick(nowMs: number, clock: () => number): void {
+    this.dropBodies(nowMs, clock);
+    this.leftovers.tick(nowMs, clock);
+  }
+
+  private dropBodies(nowMs: number, clock: () => number): void {
     const { state, cold } = this.parts;
     if (this.isReading || nowMs < this.dueAtMs || !state.segments.hasTimed) return;
     this.dueAtMs = nowMs + limits.upkeepMs;
     const segments = state.segments.dueBy(state.clockMs).slice(0, limits.forgetKeysMax);
+    const isDue = segments.length > 0 || state.segments.dueBy(clock()).length > 0;
+    if (isDue) this.leftovers.hurry();
     if (segments.length === 0) {
       // The state's clock moves only with entries, and an idle cluster has none.
-      if (state.segments.dueBy(clock()).length > 0) this.io.propose({ kind: "dropBodies", segments });
+      if (isDue) this.io.propose({ kind: "dropBodies", segments });
       return;
     }
     this.isReading = true;

@@ -25,6 +25,7 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { nameOf } from "../app/job-names.ts";
 import { useDeadLetter } from "../runs/use-run.ts";
 import { OneOffJob } from "./one-off-job.tsx";
+import { EraseButton } from "../jobs/erase-dialog.tsx";
 
 const RUNS = 24;
 const REVISIONS_POLL_MS = 30_000;
@@ -83,6 +84,7 @@ export function Job() {
             <JobDefinition job={job} />
           </Section>
           <DidItRun id={id} />
+          <EraseButton job={job} again={again} />
           <Commands id={id} actions={actions} others={others} />
         </div>
       </div>

@@ -29,6 +29,7 @@ import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
+import { EraseButton } from "../jobs/erase-dialog.tsx";
 
 type OneOffProps = Omit<HistoryProps, "times" | "rollBack"> & { readonly graph: Graph | undefined; readonly again: () => void };
 
@@ -83,6 +84,7 @@ export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
           <SkippedRuns job={job} again={again} />
           <Managed name={job.managed_by} drift={revisions.body?.managed} />
           <Details job={job} run={run} expiresAt={letter.body?.expires_at} />
+          <EraseButton job={job} again={again} />
           <Commands id={id} actions={actions} others={commandsFor(id, run)} />
         </div>
       </div>

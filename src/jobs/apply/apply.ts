@@ -55,6 +55,7 @@ import { applyWake, applyWakeJob } from "./wake.ts";
 import { applyTend } from "../families/descendants.ts";
 import { applySignal } from "./signals.ts";
 import { applyAnyCancel } from "./final-cancel.ts";
+import { applyDropLeftovers, applyTrace, noteUntraced } from "./applyleftovers.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -162,6 +163,8 @@ function applyUpkeep(state: State, index: number, kind: number, body: ByteReader
   if (kind === commandKind.scrubRows) return applyScrubRows(state, body);
   if (kind === commandKind.beginWipe) return applyBeginWipe(state, body, index);
   if (kind === commandKind.endWipe) return applyEndWipe(state, body);
+  if (kind === commandKind.dropLeftovers) return applyDropLeftovers(state, body);
+  if (kind === commandKind.trace) return applyTrace(state, body);
   if (kind === commandKind.archive) return archiveFinished(state, body.u32());
   if (kind === commandKind.forgetKeys) return applyForgetKeys(state, body);
   if (kind === commandKind.unshare) return applyUnshare(state, body);
@@ -183,6 +186,7 @@ function applyRaiseVersion(state: State, to: number): void {
     state.settings.storeApart();
     for (const row of state.nodes.rows) storeGoneWorker(state, row);
   }
+  if (!supports(from, "oneRemoval") && supports(to, "oneRemoval")) noteUntraced(state);
   if (from < 3 && to >= 3) recoverMessages(state);
   if (from === 4 && supports(to, "sharedKeysSince")) state.settings.put(settingNames.sharedKeysSince, String(state.clockMs));
   if (!supports(from, "lifeCycleRules") && supports(to, "lifeCycleRules")) cancelDeletedRetries(state);

@@ -21,6 +21,10 @@ import { findJob } from "./applychanges.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { hasUnfinishedDescendants } from "../families/relatives.ts";
 import { removeBody } from "./applyretention.ts";
+import { DAY_MS } from "../../base/duration.ts";
+import { supports } from "../../base/state-versions.ts";
+import { rowsSearchedFor } from "../data-places.ts";
+import { entryOf } from "../traces.ts";
 
 /** Why a job that exists can't be erased now. */
 export function erasureProblem(state: State, jobId: string): string | undefined {
@@ -44,17 +48,17 @@ function isAsPlanned(state: State, { jobId, uid, revision, ordinal }: ErasedJob)
 }
 
 export function applyErase(state: State, body: ByteReader, index: number): Reply {
-  const { jobs, isUrgent } = JSON.parse(body.string()) as Erase;
+  const { jobs, isUrgent, wipesAlone, traces = [] } = JSON.parse(body.string()) as Erase;
   const { erasures } = state;
   const done: Reply = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
-  if (jobs.length === 0) {
+  if (jobs.length === 0 && wipesAlone !== true) {
     if (isUrgent) erasures.hurry();
     return done;
   }
   const changed = jobs.find((job) => !isAsPlanned(state, job));
   if (changed !== undefined) return refused("conflict", `${changed.jobId} changed while it was being erased; try again`);
   const runs = jobs.flatMap((job) => job.runs);
-  if (erasures.size + jobs.length + runs.length > erasureLimits.pendingMax) {
+  if (erasures.size + Math.max(1, jobs.length) + runs.length > erasureLimits.pendingMax) {
     return refused("capacity", "too many erasures aren't wiped yet; `pawl job erasures` shows which members they wait for");
   }
   const { jobIds = [], bodies = [], ordinals = [], sequences = [], isUrgent: wasUrgent = false } = erasures.rows.get(index) ?? {};
@@ -69,6 +73,8 @@ export function applyErase(state: State, body: ByteReader, index: number): Reply
     sequences: [...sequences, ...runs.flatMap(([, sequence]) => (sequence === 0 ? [] : [sequence]))],
     wipeIndex: 0,
   });
+  const today = Math.max(state.historyFromDay, Math.floor(state.clockMs / DAY_MS));
+  for (const trace of traces) state.segments.add(today, entryOf(trace), state);
   scrubUnsentEvents(state);
   return done;
 }
@@ -86,8 +92,9 @@ function eraseRows(state: State, { jobId, runs, earlier }: ErasedJob): Erasure["
   removeBody(state, jobId, ended, "erased");
   for (const [ordinal, sequence] of runs) eraseDetails(state, sequence === 0 ? coldKeys.aboutRecord(ordinal) : coldKeys.about(sequence));
   const place = ended.outline?.body ?? (ended.place as number);
-  const terms = place === ended.place ? rowTerms(specOf(decodeDefinition(ended.definition))) : [];
-  return [[place, terms], ...earlier.map((body) => [body, []] as const)];
+  const terms = rowTerms(specOf(decodeDefinition(ended.definition)));
+  const trace = place !== ended.place && supports(state, "oneRemoval") ? [[ended.place as number, terms] as const] : [];
+  return [[place, place === ended.place ? terms : []], ...trace, ...earlier.map((body) => [body, []] as const)];
 }
 
 /** What links a run to others stays. Each run gets a row, so that it still says "erased" once its job has been set again. */
@@ -115,11 +122,12 @@ function scrubUnsentEvents(state: State): void {
 }
 
 /** The rows that can have an erased job's data beside that of others: blocks of definitions, and alerts' messages. */
-export const sharedRows: readonly string[] = [coldKeys.definitionBlocks, coldKeys.abouts];
+export const sharedRows: readonly string[] = rowsSearchedFor("erasure");
 
-/** Returns undefined if the row has nothing that was erased. */
+/** Returns undefined if the row has nothing to take out. */
 export function scrubbedRow(state: State, key: string, value: Uint8Array): Uint8Array | undefined {
-  if (key.startsWith(coldKeys.definitionBlocks)) return withoutDeparted(state, key, value, (jobId) => state.erasures.hasJob(jobId));
+  const isTaken = (jobId: string): boolean => supports(state, "oneRemoval") || state.erasures.hasJob(jobId);
+  if (key.startsWith(coldKeys.definitionBlocks)) return withoutDeparted(state, key, value, isTaken);
   const about: About = decodeAbout(value);
   const events = about.news && state.erasures.scrubbed(about.news.events);
   return about.news && events && encodeAbout({ ...about, news: { ...about.news, events } });

@@ -18,7 +18,7 @@ import type { Removal } from "../bodies.ts";
 import { withoutBody } from "../keep.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
 import { dropKeep } from "../tables/placing.ts";
-import { dropUnclaimedResult } from "../tables/item-results.ts";
+import { decodeLeftovers } from "../tables/leftovers.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -34,7 +34,6 @@ export function applyForget(state: State, body: ByteReader): void {
     const key = body.string();
     const value = state.cold.get(key);
     if (value && key.startsWith(coldKeys.keeps)) endKeep(state, key.slice(coldKeys.keep(0, "").length));
-    if (value && key.startsWith(coldKeys.keeps)) dropUnclaimedResult(state, key);
     if (!value || !isAged(state, key, value)) continue;
     if (key.startsWith(coldKeys.ended(""))) {
       const jobId = key.slice(coldKeys.ended("").length);
@@ -91,6 +90,7 @@ export function isAged(state: State, key: string, value: Uint8Array): boolean {
   if (key.startsWith(coldKeys.ended(""))) return hasAged(state, decodeRow(value));
   if (key.startsWith(coldKeys.idLists) || key.startsWith(coldKeys.replacements)) return dayAndPlaceIn(key).day < state.historyFromDay;
   if (key.startsWith(coldKeys.abouts)) return decodeAbout(value).atMs < keptFromMs && !isOfLive(state, key);
+  if (key.startsWith(coldKeys.leftovers)) return decodeLeftovers(value).atMs < keptFromMs;
   return key.startsWith(coldKeys.lefts) && decodeLeft(value).leftAtMs < keptFromMs;
 }
 

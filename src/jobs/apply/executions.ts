@@ -19,15 +19,14 @@ import { timeRun } from "../tables/classes.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
-import { hashText } from "../../base/checksum.ts";
 import { decodeDefinition, encodeLeft } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { definitionOf, dropDefinition } from "../tables/definitionrows.ts";
-import { addEnded, changeEnded, findEnded, freeNumber, moveEnded } from "../tables/endedrows.ts";
+import { addEnded, changeEnded, findEnded, freeNumber, moveEnded, mayFinish } from "../tables/endedrows.ts";
 import { rememberLateRun } from "../tables/placing.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { endings, origins } from "../history.ts";
-import { ENDING_MASK, isFailure, jobFlags } from "../tables/jobtable.ts";
+import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { liveState, runKind } from "../tables/livetable.ts";
 import { limitRuns, runsToCarry } from "../tables/runcounts.ts";
 import type { NodeRow } from "../tables/nodes.ts";
@@ -58,6 +57,8 @@ import { declaredAbilities } from "../abilities.ts";
 import { addHook, hookOf, owesOnCancel, unblock } from "../families/hooks.ts";
 import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
+import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
+import { listLeftovers } from "./applyleftovers.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -284,6 +285,7 @@ export function endExecution(
   appendRecord(state, job, isFinishing ? jobId : leaving?.jobId);
   if (keptEnding !== undefined) jobs.setLastEnding(job, keptEnding);
   const { ordinal, sequence } = record;
+  const isOnlyRun = record.previous === 0 && record.origin === origin.scheduled && !jobs.has(job, jobFlags.revived | jobFlags.deleted);
   const span = jobs.has(job, jobFlags.followed) ? spanOf(state, job, sequence) : unnumbered;
   if (state.links.spans.size > 0) state.links.spans.delete(sequence);
   if (!isSuperseded || isLastRun(state, job)) noteExecution(state, job, leaving);
@@ -303,8 +305,9 @@ export function endExecution(
   if (leaving && jobs.has(job, jobFlags.followed) && supports(state, "groupActions")) {
     leaveGroup(state, job, { ordinal, ending: how + (state.links.keptOf === sequence ? KEPT : 0), ...unnumbered });
   }
-  if (leaving) return leave(state, job, leaving, hasDetails ? sequence : 0);
+  if (leaving) return leave(state, job, leaving, hasDetails ? sequence : 0, isOnlyRun);
   if (!jobs.has(job, jobFlags.followed)) return;
+  if (isOver(state, job)) noteStay(state, job, { last: { ordinal, sequence: hasDetails ? sequence : 0 } }, isOnlyRun);
   // A summary hears only of a deleted item's last run (H33c).
   if (jobs.has(job, jobFlags.deleted) && supports(state, "groupActions")) return;
   if (isSuperseded || keptEnding !== undefined) return leaveIfDone(state, job);
@@ -407,6 +410,7 @@ function goOn(state: State, jobs: readonly number[]): void {
 function tellSome(state: State, job: number): void {
   const { jobs, links } = state;
   if (!jobs.pool.has(job)) return;
+  if (links.tellings.has(job) && isOver(state, job)) noteReaders(state, job);
   for (let telling = links.tellings.get(job); telling !== undefined && links.budget > 0; ) {
     const follower = links.followersOf(job).from(telling.from);
     if (follower === 0) {
@@ -457,18 +461,6 @@ function leavingWith(state: State, job: number, live: number): Definition | unde
   return isOver(state, job) && !jobs.has(job, jobFlags.followed) ? definitionOf(state, job) : undefined;
 }
 
-const PLAIN_ONE_SHOT = jobFlags.used | jobFlags.oneShot;
-const BESIDE_THE_POINT = jobFlags.inBlock | jobFlags.anew | ENDING_MASK;
-
-/** Whether a job leaves with its first record, and nothing but its cold row is left to be done about it (endedrows.ts, E4). */
-function mayFinish({ jobs, version, clockMs, everyNode }: State, job: number, jobId: string): boolean {
-  if (!everyNode.isEmpty && everyNode.copies.has(job)) return false;
-  if (version < 3 || ((jobs.flags[job] as number) & ~BESIDE_THE_POINT) !== PLAIN_ONE_SHOT) return false;
-  const afterMs = clockMs - (jobs.lastAtMs[job] as number);
-  const isLast = jobs.liveCount[job] === 1 && jobs.dueAtMs[job] === 0 && jobs.history(job) === 0;
-  return isLast && afterMs >>> 0 === afterMs && hashText(jobId) === jobs.idHash[job];
-}
-
 function finish(state: State, job: number): void {
   const { jobs } = state;
   releasePolicies(state, job);
@@ -478,30 +470,33 @@ function finish(state: State, job: number): void {
 }
 
 /** `sequence`: the execution that it leaves with, if that has details. */
-function leave(state: State, job: number, definition: Definition, sequence = 0): void {
+function leave(state: State, job: number, definition: Definition, sequence = 0, isOnlyRun = false): void {
   const { jobs } = state;
+  const stay = isOnlyRun ? undefined : takeStay(state, job);
+  const shared = stay?.last?.ordinal === jobs.history(job) ? stay.last.sequence : 0;
   const endsWithLast = jobs.has(job, jobFlags.oneShot | jobFlags.follows);
   const isRetired = jobs.has(job, jobFlags.deleted);
   const status = state.everyNode.statusOf(job) ?? ((endsWithLast && endings[jobs.lastEnding(job)]) || "completed");
-  if (!isRetired) retire(state, job, status, definition, sequence);
+  if (!isRetired) retire(state, job, status, definition, sequence || shared, shared !== 0);
   if (status === "cancelled" && jobs.has(job, jobFlags.dead) && supports(state, "lifeCycleRules")) dropDeadLetter(state, definition.jobId);
   if (!state.everyNode.isEmpty) state.everyNode.left(job, status, runsToCarry(state, job));
   const isRedrivenCopy = jobs.has(job, jobFlags.revived) && !isRetired && state.classOf(job).spec.everyNode === true;
   if (isRedrivenCopy && state.version > 3) state.everyNode.redriven.push(definition.jobId);
   const before = jobs.has(job, jobFlags.follows) ? state.links.remove(job) : [];
   freeJob(state, job, definition);
+  if (!isOnlyRun) listLeftovers(state, job, definition, stay);
   if (before.length > 0) goOn(state, before);
 }
 
 /** Takes a job's id out of use and keeps what GET answers afterwards. */
-export function retire(state: State, job: number, status: string, definition: Definition, sequence = 0): void {
+export function retire(state: State, job: number, status: string, definition: Definition, sequence = 0, isShared = false): void {
   const { jobs } = state;
   const revision = jobs.revision[job] as number;
   const lastScheduledAtMs = jobs.lastAtMs[job] as number;
   const isUntold = status === "completed" && jobs.lastEnding(job) > ending.completed && state.version > 2;
   const lastEnding = isUntold ? jobs.lastEnding(job) : undefined;
   const facts = { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job), lastEnding };
-  addEnded(state, facts, definition, { isNeeded: jobs.has(job, jobFlags.dead) || jobs.liveCount[job] !== 0, sequence }, job);
+  addEnded(state, facts, definition, { isNeeded: jobs.has(job, jobFlags.dead) || jobs.liveCount[job] !== 0, sequence, isShared }, job);
   jobs.ids.remove(job);
   state.onRunChange?.(job);
 }

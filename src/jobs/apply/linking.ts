@@ -17,7 +17,7 @@ import { newChain } from "./chains.ts";
 import { closeIfOver } from "./executions.ts";
 import { edgeAfter, isOver, release } from "./dependencies.ts";
 import { revive, reviveProblem } from "./revive.ts";
-import { claimResult } from "../tables/item-results.ts";
+import { addReader } from "./applyleftovers.ts";
 
 /** Returns a job's number, or 0 if it isn't in the table. */
 export type JobFinder = (jobId: string) => number;
@@ -74,6 +74,7 @@ export function tie(state: State, job: number, when: AfterSpec | AlertSpec | und
   jobs.mark(job, jobFlags.follows, true);
   if (when.kind === "alert") return alerts.define(job, when, clockMs);
   const edges = when.upstreams.map((each) => edgeTo(state, each, find));
+  for (const [at, { jobId }] of when.upstreams.entries()) if (edges[at]?.upstream === 0) addReader(state, jobId, job);
   follow(state, job, edges);
 }
 
@@ -112,7 +113,6 @@ export function lastEnd(state: State, jobId: string, ordinal: number, ending: nu
 /** Builds an edge to a finished job. If the edge must wait for a redrive, brings the finished job back into the table. */
 function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const ended = findEnded(state, jobId) as Ended;
-  claimResult(state, ended);
   const ordinal = !supports(state, "numberedChainRuns") ? Math.max(1, ended.ordinal) : ended.ordinal;
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
   const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);

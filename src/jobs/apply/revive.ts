@@ -13,6 +13,7 @@ import { addDefinition } from "../tables/definitionrows.ts";
 import { forgetEnded, makeRoom } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { layRow, roomFor, tableIsFull } from "./newjob.ts";
+import { noteStay } from "../tables/leftovers.ts";
 
 export function reviveProblem(state: State, { definition }: Ended): Reply | undefined {
   const full = tableIsFull(state);
@@ -37,6 +38,7 @@ export function revive(state: State, ended: Ended, newClassText?: string): numbe
   addDefinition(state, job, revision, definition);
   jobs.mark(job, jobFlags.revived, true);
   jobs.mark(job, jobFlags.dead, findDeadLetter(state, definition.jobId) !== undefined);
+  noteStay(state, job, { after: ordinal }, true);
   forgetEnded(state, definition.jobId, true);
   return job;
 }

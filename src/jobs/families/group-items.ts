@@ -8,6 +8,7 @@ import type { State } from "../state.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Edge } from "../tables/linkrows.ts";
 import { release } from "../apply/dependencies.ts";
+import { noteReaders } from "../tables/leftovers.ts";
 
 /** A class, for the same reason as `noEnd`. */
 class DeletedEnd {
@@ -24,6 +25,7 @@ export const deletedEnd: End = new DeletedEnd();
 export function leaveGroup(state: State, item: number, end: End): void {
   const { jobs, links } = state;
   const followers = links.followersOf(item);
+  noteReaders(state, item);
   for (const summary of followers.first(followers.length)) {
     const edge = links.edgesOf(summary).find(({ upstream }) => upstream === item) as Edge;
     links.setEnds(edge, [end]);

@@ -22,7 +22,7 @@ import { itemsOf } from "./relatives.ts";
 import { follow, lastEnd } from "../apply/linking.ts";
 import { quotaProblem } from "../apply/newjob.ts";
 import { revive, reviveProblem } from "../apply/revive.ts";
-import { claimResult } from "../tables/item-results.ts";
+import { addReader } from "../apply/applyleftovers.ts";
 
 const COMPLETION = countingEnds.indexOf("completion");
 
@@ -73,7 +73,7 @@ export function applySummarize(state: State, body: ByteReader, index: number): R
   const problem = summary.ended && (quotaProblem(state, classText(summary.class)) ?? reviveProblem(state, summary.ended));
   if (problem !== undefined) return problem;
   const job = summary.ended === undefined ? summary.job : revive(state, summary.ended);
-  for (const ended of summary.items.flatMap((item) => findEnded(state, item.jobId) ?? [])) claimResult(state, ended);
+  for (const [at, item] of summary.items.entries()) if (edges[at]?.upstream === 0) addReader(state, item.jobId, job);
   links.remove(job);
   jobs.mark(job, jobFlags.oneShot, false);
   jobs.mark(job, jobFlags.held, false);

@@ -31,6 +31,10 @@ export function dayAndPlaceIn(key: string): { readonly day: number; readonly pla
   return { day: Number.parseInt(day, 16), place: Number.parseInt(place, 16) };
 }
 
+export function dueTimeIn(leftoversKey: string): number {
+  return Number.parseInt(leftoversKey.slice(coldKeys.leftovers.length), 16);
+}
+
 export const coldKeys = {
   definition: (job: number, revision: number): string => `def/${hex(job, 8)}/${hex(revision, 8)}`,
   definitionBlocks: "together/",
@@ -52,6 +56,10 @@ export const coldKeys = {
   /** Finished jobs with a `keep` whose definitions are in the state, by the time that it ends (keep.ts). */
   keeps: "keep/",
   keep: (untilMs: number, jobId: string): string => `keep/${hex(untilMs, 12)}/${jobId}`,
+  /** What finished jobs have left in other rows, by the time that it goes, and what a job in the table notes for that (leftovers.ts). */
+  leftovers: "leftovers/",
+  leftover: (dueAtMs: number, name: string): string => `leftovers/${hex(dueAtMs, 12)}/${name}`,
+  stay: (job: number): string => `stay/${hex(job, 8)}`,
   erasures: "erasure/",
   erasure: (index: number): string => `erasure/${hex(index, 12)}`,
   /** A job's previous revision, once the segment that had it has expired. */

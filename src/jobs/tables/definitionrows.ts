@@ -151,15 +151,28 @@ export function dropDefinition(state: Definitions, job: number, version: number)
   if (version !== FIRST_VERSION || !jobs.has(job, jobFlags.inBlock)) return cold.del(coldKeys.definition(job, version));
   jobs.flags[job] = (jobs.flags[job] as number) & ~jobFlags.inBlock;
   jobs.rows.touch(job);
-  const first = job - (job % BLOCK_JOBS);
-  for (let other = first; other < first + BLOCK_JOBS; other++) if (jobs.has(other, jobFlags.inBlock)) return;
+  if (hasBlock(state, job)) return;
   state.blocks.forget(blockOf(job));
   cold.del(coldKeys.definitionBlock(blockOf(job)));
 }
 
+/** Whether the block of this job's number is stored. */
+export function hasBlock({ jobs }: Definitions, job: number): boolean {
+  const first = job - (job % BLOCK_JOBS);
+  for (let other = first; other < first + BLOCK_JOBS; other++) if (jobs.has(other, jobFlags.inBlock)) return true;
+  return false;
+}
+
+/** Takes all jobs that have left it out of a block (H50). */
+export function scrubBlock(state: Definitions, key: string): void {
+  const stored = state.cold.get(key, "once");
+  const scrubbed = stored && withoutDeparted(state, key, stored);
+  if (scrubbed !== undefined) state.cold.put(key, scrubbed);
+}
+
 /** The row of a block without the specs of those chosen jobs that have left it (D1). Returns undefined if it has none of them. */
 export function withoutDeparted(
-  { jobs }: Definitions, key: string, row: Uint8Array, isChosen: (jobId: string) => boolean,
+  { jobs }: Definitions, key: string, row: Uint8Array, isChosen: (jobId: string) => boolean = () => true,
 ): Uint8Array | undefined {
   const first = Number.parseInt(key.slice(coldKeys.definitionBlocks.length), 16) * BLOCK_JOBS;
   const [block, out] = [new Block(row), new ByteWriter(row.length)];
@@ -167,11 +180,11 @@ export function withoutDeparted(
   for (let place = 0; place < BLOCK_JOBS; place++) {
     const { jobId, specJson } = block.definition(place);
     out.string(jobId);
-    out.bytes(jobs.has(first + place, jobFlags.inBlock) || !isChosen(jobId) ? specJson : specJson.subarray(0, 0));
+    out.bytes(jobs.has(first + place, jobFlags.inBlock) || specJson.length === 0 || !isChosen(jobId) ? specJson : specJson.subarray(0, 0));
   }
   return out.length === row.length ? undefined : out.take();
 }
 
-function blockOf(job: number): number {
+export function blockOf(job: number): number {
   return Math.floor(job / BLOCK_JOBS);
 }

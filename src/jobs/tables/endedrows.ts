@@ -17,6 +17,7 @@ import { definitionOf, dropDefinition } from "./definitionrows.ts";
 import { dropKeep, place, rememberEarlier } from "./placing.ts";
 import type { Leaving } from "./placing.ts";
 import { supports } from "../../base/state-versions.ts";
+import { ENDING_MASK, jobFlags } from "./jobtable.ts";
 
 const NOTHING = new Uint8Array(0);
 
@@ -101,7 +102,7 @@ export function isListedByStatus(status: string): boolean {
 export function addEnded(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job: number): void {
   const { jobId } = definition;
   if (facts.status === "cancelled") state.recentDeletions.add({ job, jobId, atMs: state.clockMs });
-  const row = supports(state, "bodyFiles") ? place(state, facts, definition, leaving) : encodeEndedNow(facts, definition);
+  const row = supports(state, "bodyFiles") ? place(state, facts, definition, leaving, job) : encodeEndedNow(facts, definition);
   state.cold.add(coldKeys.ended(jobId), row);
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
   state.endedIds.add(hashText(jobId));
@@ -152,4 +153,16 @@ export function removeEnded(state: State, jobId: string, ended: EndedFacts, isBa
   if (ended.place === undefined) countPlaced(state);
   dropKeep(state, jobId, ended);
   if (!isBack && ended.revision > 1 && cold.get(coldKeys.carried(jobId)) !== undefined) cold.del(coldKeys.carried(jobId));
+}
+
+const PLAIN_ONE_SHOT = jobFlags.used | jobFlags.oneShot;
+const BESIDE_THE_POINT = jobFlags.inBlock | jobFlags.anew | ENDING_MASK;
+
+/** Whether a job leaves with its first record, and nothing but its cold row is left to be done about it (E4). */
+export function mayFinish({ jobs, version, clockMs, everyNode }: State, job: number, jobId: string): boolean {
+  if (!everyNode.isEmpty && everyNode.copies.has(job)) return false;
+  if (version < 3 || ((jobs.flags[job] as number) & ~BESIDE_THE_POINT) !== PLAIN_ONE_SHOT) return false;
+  const afterMs = clockMs - (jobs.lastAtMs[job] as number);
+  const isLast = jobs.liveCount[job] === 1 && jobs.dueAtMs[job] === 0 && jobs.history(job) === 0;
+  return isLast && afterMs >>> 0 === afterMs && hashText(jobId) === jobs.idHash[job];
 }

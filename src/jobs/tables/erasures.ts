@@ -32,7 +32,7 @@ export function erasedNote(note: string): string {
 export class Erasures {
   /** In the order of their entries. */
   readonly rows = new Map<number, Erasure>();
-  /** How many jobs and runs the rows name. */
+  /** How many jobs and runs the rows name. A row without jobs counts as one. */
   size = 0;
   private readonly erasedAtMs = new Map<string, number>();
   private readonly places = new Set<number>();
@@ -108,5 +108,5 @@ export class Erasures {
 }
 
 function sizeOf(erasure: Erasure | undefined): number {
-  return erasure === undefined ? 0 : erasure.jobIds.length + erasure.sequences.length;
+  return erasure === undefined ? 0 : Math.max(1, erasure.jobIds.length) + erasure.sequences.length;
 }

@@ -14,7 +14,11 @@ import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
 import { findItem } from "./managedrows.ts";
 import { keptUntil } from "../keep.ts";
-import { reserveResult } from "./item-results.ts";
+import { mayBeItemId } from "../../base/derived-ids.ts";
+import { limits } from "../../limits.ts";
+import { tracedEntry } from "../traces.ts";
+import { jobFlags } from "./jobtable.ts";
+import { listBlock, listRuns } from "./leftovers.ts";
 
 export type Leaving = {
   /** The job has a dead letter or a live run, so apply may still need its definition. */
@@ -23,6 +27,8 @@ export type Leaving = {
   readonly isEarlier?: boolean;
   /** An execution whose details may leave the state with the job. */
   readonly sequence?: number;
+  /** Dependents were given those details, so the state keeps a copy. */
+  readonly isShared?: boolean;
 };
 
 /** What is known of a job that had this id before, or of an earlier run of the same job. `body` is 0 if it had none. */
@@ -34,9 +40,9 @@ export function dayOf({ historyFromDay }: State, { endedAtMs }: EndedFacts): num
   return Math.max(historyFromDay, Math.floor(endedAtMs / DAY_MS));
 }
 
-/** Gives the job a place, and returns its row. */
-export function place(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving): Uint8Array {
-  const { isNeeded = false, isEarlier = false, sequence = 0 } = leaving;
+/** Gives the job a place, and returns its row. `job` is its number, if it is still in the table. */
+export function place(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job = 0): Uint8Array {
+  const { isNeeded = false, isEarlier = false, sequence = 0, isShared = false } = leaving;
   const { segments, cold } = state;
   const { jobId } = definition;
   const spec = settingsOf(definition);
@@ -44,18 +50,26 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const isFixed = spec.class.everyNode === true || findItem(state, { kind: "job", id: jobId }) !== undefined;
   const untilMs = isFixed || isEarlier ? undefined : keptUntil(state, spec, facts);
   const terms = [...rowTerms(spec), ...traitTerms(spec)];
+  if (untilMs !== undefined && job !== 0 && (facts.revision > 1 || state.jobs.has(job, jobFlags.inBlock))) listBlock(state, untilMs, job);
   if (isNeeded || isFixed || spec.schedule.kind !== "at") {
     if (untilMs !== undefined) {
       segments.add(day, indexEntry(jobId, []), state, untilMs);
       cold.put(coldKeys.keep(untilMs, jobId), NO_BYTES);
     }
-    return encodePlaced({ ...facts, keptUntilMs: untilMs, place: segments.add(day, indexEntry(jobId, terms), state) }, encoded);
+    const entry = untilMs === undefined ? indexEntry(jobId, terms) : tracedEntry(state, jobId, spec, terms);
+    const lastRun = supports(state, "oneRemoval") ? sequence : 0;
+    if (untilMs !== undefined && lastRun !== 0)
+      listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence, uid: definition.uid });
+    return encodePlaced({ ...facts, keptUntilMs: untilMs, lastRun, place: segments.add(day, entry, state) }, encoded);
   }
   const details = sequence === 0 ? undefined : cold.get(coldKeys.about(sequence));
-  if (details !== undefined && !reserveResult(state, jobId, sequence, untilMs)) cold.del(coldKeys.about(sequence));
+  // A group's summary is created after its items, and may yet claim the result (H44).
+  const isReserved = untilMs !== undefined && supports(state, "families") && mayBeItemId(jobId, limits.upstreamsMax);
+  if (details !== undefined && isReserved) listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence });
+  else if (details !== undefined && !isShared) cold.del(coldKeys.about(sequence));
   const own = { jobId, terms: untilMs === undefined ? terms : traitTerms(spec), definition: encoded, details: details ?? NO_BYTES };
   const body = segments.add(day, own, state, untilMs);
-  const listed = untilMs === undefined ? body : segments.add(day, indexEntry(jobId, rowTerms(spec)), state);
+  const listed = untilMs === undefined ? body : segments.add(day, tracedEntry(state, jobId, spec), state);
   const outline = outlineOf(definition, spec, body, details === undefined ? 0 : sequence, state.version);
   // Spreading `facts` into a larger object would take longer than encoding it.
   const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, keepsId, removal } = facts;

@@ -3,7 +3,7 @@
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
-import { decodeAbout, KEPT, type About, type UpstreamRun } from "../about.ts";
+import { decodeAbout, KEPT, withoutValues, type About, type UpstreamRun } from "../about.ts";
 import { settingsOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { UpstreamSpec } from "../../definition/spec.ts";
@@ -36,14 +36,16 @@ export function extrasOf(state: State, sequence: number, jobId?: string): Extras
   const stored = state.cold.get(coldKeys.about(sequence));
   const about = stored && withoutErasedEvents(state, decodeAbout(stored));
   if (about?.isErased) return { ...about, resultOmitted: whyRemoved("erased"), removal: "erased" };
+  if (about?.hadResult !== undefined)
+    return { ...about, resultOmitted: about.hadResult ? whyRemoved("expired") : undefined, removal: "expired" };
   if (jobId === undefined || !supports(state, "bodyFiles")) return about;
   const ended = findEnded(state, jobId);
   const filed = about === undefined ? filedDetails(state, jobId, sequence, ended) : undefined;
   if (filed !== undefined) return typeof filed === "string" ? { atMs: 0, resultOmitted: whyRemoved(filed), removal: filed } : filed;
   const removal = ended && removalOf(state, ended);
   if (removal === undefined || removal === "lost") return about;
-  const { result, inputs: _inputs, timeline: _timeline, failedStep: _step, unread: _unread, ...rest } = about ?? { atMs: 0 };
-  return { ...rest, resultOmitted: result === undefined ? undefined : whyRemoved(removal), removal };
+  const rest = (about && withoutValues(about)) ?? about ?? { atMs: 0 };
+  return { ...rest, resultOmitted: about?.result === undefined ? undefined : whyRemoved(removal), removal };
 }
 
 function withoutErasedEvents({ erasures }: State, about: About): About {
@@ -55,6 +57,20 @@ function withoutErasedEvents({ erasures }: State, about: About): About {
 function resultOf(state: State, sequence: number, jobId: string, isNeeded: boolean): Extras | undefined {
   const kept = isNeeded ? extrasOf(state, sequence) : undefined;
   return kept?.result === undefined ? extrasOf(state, sequence, jobId) : kept;
+}
+
+type LastResult = Extras & { readonly sequence: number };
+
+/** A backup has no records, but a finished job's row names its last run. Returns undefined unless `ordinal` was that run's record. */
+export function resultWithoutRecord(state: State, jobId: string, ordinal: number, isNeeded = false): LastResult | undefined {
+  const ended = findEnded(state, jobId);
+  const sequence = ended?.ordinal === ordinal ? (ended.outline?.detailsOf ?? ended.lastRun) : undefined;
+  if (!sequence) return undefined;
+  const stored = resultOf(state, sequence, jobId, isNeeded);
+  // Any erasure takes the copy in the state (H35h).
+  const found = stored?.result === undefined && stored?.removal === undefined ? filedDetails(state, jobId, sequence, ended) : stored;
+  const extras: Extras | undefined = typeof found === "string" ? { atMs: 0, resultOmitted: whyRemoved(found) } : found;
+  return extras && (extras.result ?? extras.resultOmitted) !== undefined ? { ...extras, sequence } : undefined;
 }
 
 /** Whether this node must fetch an upstream run's record or result before it can start this run. Asking fetches the result first. */
@@ -156,12 +172,13 @@ function upstreamRuns(
     const { jobId } = upstreams[at] ?? {};
     if (jobId === undefined) return [];
     const record = ordinal === 0 ? undefined : recordOf(ordinal);
-    const sequence = record?.sequence ?? 0;
+    const restored = record === undefined && ending >= KEPT ? resultWithoutRecord(state, jobId, ordinal, isNeeded) : undefined;
+    const sequence = (record ?? restored)?.sequence ?? 0;
     const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence) };
     const run = { jobId, status: endings[ending % KEPT] as string, ...id };
     if (largeBytes > limits.upstreamReadMaxBytes && ending >= KEPT) return [{ ...run, resultOmitted: BEYOND_UPSTREAM }];
     const { result, resultOmitted: removed } =
-      (sequence === 0 || ending < KEPT ? undefined : resultOf(state, sequence, jobId, isNeeded)) ?? {};
+      restored ?? (sequence === 0 || ending < KEPT ? undefined : resultOf(state, sequence, jobId, isNeeded)) ?? {};
     const bytes = enlargedBytes(result);
     largeBytes += bytes;
     if (bytes > 0 && largeBytes > limits.largeValuesMaxBytes) return [{ ...run, resultOmitted: BEYOND_UPSTREAM }];

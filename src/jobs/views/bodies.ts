@@ -16,6 +16,8 @@ import { decodeEarlier } from "../tables/placing.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { hasAged } from "../apply/applyretention.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
+import { keepEndOf } from "../tables/leftovers.ts";
+import { tracedEntry } from "../traces.ts";
 
 export function bodyAt(state: State, place: number): Body | Removal {
   const removal = removalAt(state, place);
@@ -44,9 +46,7 @@ export function removalOf(state: State, { removal, outline }: Ended): Removal | 
 
 /** When the job's `keep` removes its body. */
 export function keptUntilOf(state: State, ended: Ended): number | undefined {
-  const { keptUntilMs, outline, removal } = ended;
-  if (removal !== undefined || removalOf(state, ended) === "expired") return undefined;
-  return keptUntilMs ?? (outline && state.segments.get(segmentOf(outline.body))?.untilMs);
+  return ended.removal !== undefined || removalOf(state, ended) === "expired" ? undefined : keepEndOf(state, ended);
 }
 
 /** If the body was removed, the definition is only the job's outline. */
@@ -95,7 +95,8 @@ export function indexEntries(state: State, { from, to }: Range): Body[] {
     const ended = storedEnded(state, jobId);
     if (ended?.place !== from + at) return indexEntry(jobId, []);
     const spec = specOf(decodeDefinition(ended.definition));
-    return indexEntry(jobId, [...rowTerms(spec), ...traitTerms(spec)]);
+    const terms = [...rowTerms(spec), ...traitTerms(spec)];
+    return ended.keptUntilMs === undefined ? indexEntry(jobId, terms) : tracedEntry(state, jobId, spec, terms);
   });
 }
 

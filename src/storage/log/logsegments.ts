@@ -78,6 +78,15 @@ export class LogSegments {
     return undefined;
   }
 
+  /** The first few writes on disk, whether they still count or not. */
+  oldest(): Promise<[string, Uint8Array][]> {
+    return (this.row[0] as Segment).kv.page({ limit: limits.storagePageRows, maxBytes: limits.agingPageBytes });
+  }
+
+  get span(): { readonly oldest: number; readonly newest: number } {
+    return { oldest: (this.row[0] as Segment).at, newest: (this.row.at(-1) as Segment).at };
+  }
+
   /** All from write `first` on, in pages, as they lie. */
   async *from(first: number): AsyncGenerator<[string, Uint8Array][]> {
     for (const segment of this.row) {

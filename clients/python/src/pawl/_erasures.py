@@ -2,31 +2,51 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import logging
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
 from ._changes import on_new_route
 from ._client import Client
 
+_log = logging.getLogger("pawl")
+_LEFT = "relatives or jobs past their keep still have their data; see `left` in the result, or pass thorough=True"
+
 
 @dataclass(frozen=True)
 class ErasedJobs:
-    """`erased` has the ids of the jobs and their hooks. `refused` says, by id, why a job with the label wasn't erased."""
+    """`erased` has the ids of the jobs and their hooks. `refused` says, by id, why a job with the label wasn't erased.
+
+    `left` has the jobs that `thorough` would take, each with its reason. `warnings` say why the erasure may be incomplete.
+    """
 
     erased: list[str]
     refused: dict[str, str]
+    left: dict[str, str] = field(default_factory=dict, compare=False)
+    warnings: list[str] = field(default_factory=list, compare=False)
 
 
-def erase(client: Client, **selection: Any) -> ErasedJobs:
+def erase(client: Client, thorough: bool, dry_run: bool, **selection: Any) -> ErasedJobs:
     erased: dict[str, None] = {}
     refused: dict[str, str] = {}
+    left: dict[str, str] = {}
+    warnings: dict[str, None] = {}
+    # An older server refuses these fields.
+    selection.update({name: value for name, value in (("thorough", thorough), ("dry_run", dry_run)) if value})
     while True:
         page = on_new_route("erase", partial(client.erasures.start, **selection))
         erased.update(dict.fromkeys(page["erased"]))
         for job_id in page["erased"]:
             refused.pop(job_id, None)
         refused.update({each["job_id"]: each["message"] for each in page["refused"]})
+        left.update({each["job_id"]: each["reason"] for each in page.get("left", [])})
+        warnings.update(dict.fromkeys(page.get("warnings", [])))
         if page["cursor"] is None:
-            return ErasedJobs(list(erased), refused)
+            break
         selection["cursor"] = page["cursor"]
+    left = {job_id: reason for job_id, reason in left.items() if job_id not in erased}
+    if not dry_run:
+        for gap in ([_LEFT] if left else []) + list(warnings):
+            _log.warning("erase(): %s", gap)
+    return ErasedJobs(list(erased), refused, left, list(warnings))

@@ -267,14 +267,19 @@ class Pawl:
         self._lanes.run(job_id, partial(self._changes.signal, job_id, signal))
         return job_id
 
-    def erase(self, job: Any = None, key: Any = None, *, label: str | None = None) -> ErasedJobs:
-        """Erases the data of a finished job for good, or of those in your namespace with a `label` like "user=42"."""
+    def erase(
+        self, job: Any = None, key: Any = None, *, label: str | None = None, thorough: bool = False, dry_run: bool = False
+    ) -> ErasedJobs:
+        """Erases the data of a finished job for good, or of those in your namespace with a `label` like "user=42".
+
+        `thorough` also erases their relatives, and jobs that had the label until their `keep` passed. `dry_run` changes nothing.
+        """
         if label is None:
             job_id = self._target_id(job, key)
-            return cast(ErasedJobs, self._lanes.run(job_id, partial(erase, self.client, job_id=job_id)))
+            return cast(ErasedJobs, self._lanes.run(job_id, partial(erase, self.client, thorough, dry_run, job_id=job_id)))
         if job is not None or not isinstance(label, str) or "=" not in label:
             raise invalid("label", 'must be a name and a value, like "user=42", and can\'t be combined with a job')
-        return erase(self.client, label=label, namespace=self._own_namespace())
+        return erase(self.client, thorough, dry_run, label=label, namespace=self._own_namespace())
 
     def group(self, job: AnyJob, key: Key, *, then: AnyJob | None = None) -> GroupHandle:
         """The group that `enqueue_many(job, ..., key=key)` created. `then` reads the summary's result, and finds it without a worker."""

@@ -1901,12 +1901,27 @@ class ExecutionsRedriveResponse(_ExecutionsRedriveResponseRequired, _ExecutionsR
     pass
 
 
-class ErasuresStartResponse(TypedDict):
+class ErasuresStartResponseLeftItem(TypedDict):
+    job_id: str
+    reason: Literal["child", "parent", "item", "summary", "past_keep"]
+
+
+class _ErasuresStartResponseRequired(TypedDict):
     status: Literal["erased"]
     erased: list[str]
     refused: list[JobsBackfillResponseRefusalsItem]
     erasure_id: Optional[int]
     cursor: Optional[str]
+
+
+class _ErasuresStartResponseOptional(TypedDict, total=False):
+    left: list[ErasuresStartResponseLeftItem]
+    warnings: list[str]
+    dry_run: bool
+
+
+class ErasuresStartResponse(_ErasuresStartResponseRequired, _ErasuresStartResponseOptional):
+    pass
 
 
 class ErasuresListResponseItem(TypedDict):

@@ -18,7 +18,7 @@ import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { liveStateNames } from "../../../jobs/tables/livetable.ts";
-import { extrasOf } from "../../../jobs/views/abouts.ts";
+import { extrasOf, resultWithoutRecord } from "../../../jobs/views/abouts.ts";
 import { isParentView, withCopies } from "../../../jobs/views/copies.ts";
 import { deletedRowOf, jobStatus, showEnded, showJob } from "../../../jobs/views/show.ts";
 import { omissionIn } from "../../../jobs/warnings.ts";
@@ -108,7 +108,7 @@ export class OutcomeFinder {
     for (let ordinal = job.newestRecord, count = 0; ordinal > receipt.ordinal; count++) {
       if (count === limits.resultRecordsMax) return withoutResult("unknown", TOO_OLD);
       const record = this.sources.history.record(ordinal);
-      if (record === undefined) return withoutResult("unknown", EXPIRED);
+      if (record === undefined) return onlyResult(this.sources.state, job, ordinal) ?? withoutResult("unknown", EXPIRED);
       if (!wasReplaced(record)) visit(record);
       ordinal = record.previous;
       yield;
@@ -136,7 +136,8 @@ export class OutcomeFinder {
     // A summary that will run again has only an outdated result.
     if (state.jobs.has(job.row, jobFlags.follows) && state.jobs.has(job.row, jobFlags.revived)) return withoutRun(job);
     const record = history.record(job.newestRecord);
-    if (record === undefined) return job.isOver ? withoutResult("unknown", EXPIRED) : withoutRun(job);
+    if (record === undefined && !job.isOver) return withoutRun(job);
+    if (record === undefined) return fromBody(state, job, job.newestRecord) ?? withoutResult("unknown", EXPIRED);
     return isCurrent(record) && !wasReplaced(record) ? this.describe(job, record) : withoutRun(job);
   }
 
@@ -146,7 +147,7 @@ export class OutcomeFinder {
     for (let ordinal = job.newestRecord, count = 0; ordinal !== 0; count++) {
       if (count === limits.resultRecordsMax) return withoutResult("unknown", TOO_OLD);
       const record = this.sources.history.record(ordinal);
-      if (record === undefined) return withoutRecord(this.sources.state, job, ordinal);
+      if (record === undefined) return fromBody(this.sources.state, job, ordinal) ?? withoutRecord(this.sources.state, job, ordinal);
       if (matches(record) && wasReplaced(record)) break;
       if (matches(record)) return this.describe(job, record);
       ordinal = record.previous;
@@ -232,6 +233,19 @@ function editsOf({ definition }: FoundJob): Turn[] {
 function withoutRun({ isOver, status }: FoundJob): OutcomeView {
   if (!isOver) return { done: false, status };
   return { done: true, status: "cancelled", error: `the job ${status === "cancelled" ? "was deleted" : "ended"} before this run started` };
+}
+
+/** The result of a completed job's last run outlasts a restore. */
+function fromBody(state: State, { status, definition }: FoundJob, ordinal: number): OutcomeView | undefined {
+  const last = status === "completed" ? resultWithoutRecord(state, definition.jobId, ordinal) : undefined;
+  const ended = last && { done: true, status, executionId: executionId(state.idSpace, last.sequence) };
+  return ended && (last.result === undefined ? { ...ended, resultOmitted: last.resultOmitted } : { ...ended, result: last.result });
+}
+
+/** If the job was set again, only the records could tell which run a receipt means (H28h). */
+function onlyResult(state: State, job: FoundJob, ordinal: number): OutcomeView | undefined {
+  const ranOnce = job.spec.schedule.kind === "at" && findEnded(state, job.definition.jobId)?.revision === 1;
+  return ranOnce ? fromBody(state, job, ordinal) : undefined;
 }
 
 /** A dead letter has its own copy of the error, which outlasts a restore. */

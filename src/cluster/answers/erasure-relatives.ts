@@ -1,0 +1,150 @@
+// Finds the relatives of finished jobs, for an erasure (H50). The links that families/relatives.ts follows go when a job finishes, so this
+// goes by what lasts: a child's id begins with its parent's run, and a summary lists its items and shares a label with the first.
+
+import { hookedJobId } from "../../base/abilities.ts";
+import { GROUP_LABEL, mayBeItemId } from "../../base/derived-ids.ts";
+import { executionId, parseExecutionId } from "../../base/token.ts";
+import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
+import { termOf } from "../../jobs/bodies.ts";
+import { decodeDefinition, settingsOf, specOf, type Definition } from "../../jobs/definition.ts";
+import type { Relation } from "../../jobs/erasure-commands.ts";
+import { ancestorsFrom, itemsOf } from "../../jobs/families/relatives.ts";
+import { coldKeys } from "../../jobs/tables/cold.ts";
+import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
+import { definitionOf } from "../../jobs/tables/definitionrows.ts";
+import { findEnded } from "../../jobs/tables/endedrows.ts";
+import { extrasOf } from "../../jobs/views/abouts.ts";
+import { bodiesIncomplete, wholeDefinition } from "../../jobs/views/bodies.ts";
+import { limits } from "../../limits.ts";
+import { planJob, recordOfRun, rowsUnder, type ErasureSources } from "./erasure-plans.ts";
+import { Owners } from "./owners.ts";
+import { placesWith } from "./search/endedindex.ts";
+import { findJob } from "../../jobs/tables/job-ids.ts";
+
+/** A job without a `relation` was selected itself. */
+export type Kin = { readonly jobId: string; readonly relation?: Relation | undefined };
+
+export class RelativeSearch {
+  private readonly sources: ErasureSources;
+  /** By the item's id, from the table and from the index terms that were `searched`. */
+  private readonly summaries = new Map<string, Set<string>>();
+  private readonly searched = new Set<number>();
+  private parked: string[] | undefined;
+  /** Only their summaries are remembered, because there can be millions of items. */
+  private readonly wanted: Set<string>;
+
+  constructor(sources: ErasureSources, starts: readonly Kin[]) {
+    this.sources = sources;
+    this.wanted = new Set(starts.map(({ jobId }) => jobId));
+  }
+
+  /** It never turns around, because a parent's other children and a summary's other items may be other people's. */
+  async next({ jobId, relation }: Kin): Promise<Kin[]> {
+    const ended = findEnded(this.sources.state, jobId);
+    if (ended === undefined) return [];
+    const spec = specOf(decodeDefinition(ended.definition));
+    const found: Kin[] = [];
+    const add = (as: Relation, ids: Iterable<string>): void => {
+      for (const id of ids) found.push({ jobId: id, relation: as });
+    };
+    if (relation === undefined) add("item", itemsOf(spec)?.map((item) => item.jobId) ?? []);
+    if (relation !== "parent" && !BUILT_IN_TYPES.has(spec.class.jobType)) add("child", await this.childrenOf(jobId, spec.namespace));
+    if (relation === "child" || relation === "item") return found;
+    add("parent", await this.parentOf(jobId));
+    if (mayBeItemId(jobId, limits.upstreamsMax)) add("summary", await this.summariesOf(jobId));
+    return found;
+  }
+
+  private async childrenOf(jobId: string, namespace: string): Promise<string[]> {
+    const { state, cold } = this.sources;
+    const children: string[] = [];
+    for (const root of await this.runsOf(jobId, namespace)) {
+      const prefix = `${executionId(state.idSpace, root)}:`;
+      for (const child of state.families.find(root)?.children ?? []) children.push(definitionOf(state, child).jobId);
+      for (const id of await this.parkedChildren()) if (id.startsWith(prefix)) children.push(id);
+      for (const [key] of await rowsUnder(cold, coldKeys.ended(prefix))) children.push(key.slice(coldKeys.ended("").length));
+    }
+    // A hook is erased with its job.
+    return children.filter((id) => hookedJobId(id) === undefined);
+  }
+
+  /** A child that has only just completed may have no row by id yet. */
+  private async parkedChildren(): Promise<string[]> {
+    const { state, read } = this.sources;
+    const { pool, flags } = state.jobs;
+    if (this.parked !== undefined || pool.parkedCount === 0) return this.parked ?? [];
+    const parked: string[] = [];
+    let job = 1;
+    await read.runToEnd(() => {
+      for (const end = Math.min(flags.length, job + ROWS_PER_STEP); job < end; job++) {
+        const id = pool.isParked(job) ? definitionOf(state, job).jobId : "";
+        if (id.startsWith(`${state.idSpace}-`)) parked.push(id);
+      }
+      return job >= flags.length;
+    });
+    return (this.parked = parked);
+  }
+
+  /** After a restore, only the last run and those that it redrives are known. */
+  private async runsOf(jobId: string, namespace: string): Promise<Set<number>> {
+    const { state } = this.sources;
+    const [plan, ended] = [await planJob(this.sources, jobId, namespace), findEnded(state, jobId)];
+    const runs = new Set(typeof plan === "string" ? [] : plan.runs.map(([, sequence]) => sequence));
+    let run = ended?.outline?.detailsOf ?? ended?.lastRun ?? findDeadLetter(state, jobId)?.sequence;
+    for (; run && !runs.has(run); run = extrasOf(state, run, jobId)?.redriveOf) runs.add(run);
+    runs.delete(0);
+    return runs;
+  }
+
+  private async parentOf(jobId: string): Promise<string[]> {
+    const { state, history, cold } = this.sources;
+    const owner = hookedJobId(jobId);
+    if (owner !== undefined) return [owner];
+    const root = parseExecutionId(state.idSpace, /^([^:]+):/.exec(jobId)?.[1] ?? "");
+    if (root === undefined) return [];
+    const [parent] = ancestorsFrom(state, root);
+    if (parent?.job) return [definitionOf(state, parent.job).jobId];
+    const [record, owners] = [recordOfRun(history, root), new Owners(state, cold)];
+    return record === undefined ? [] : [owners.known(record) ?? (await owners.at(record))];
+  }
+
+  private async summariesOf(itemId: string): Promise<Iterable<string>> {
+    const { state, read } = this.sources;
+    if (!this.wanted.has(itemId)) this.searched.clear();
+    this.wanted.add(itemId);
+    // The table comes first, so that a summary that finishes meanwhile is in the index.
+    const waiting = this.searched.size === 0 ? [...state.links.jobs()] : [];
+    await this.learn(waiting, (job) => (state.links.followerOf(job) ? definitionOf(state, job) : undefined));
+    const first = findEnded(state, itemId.replace(/:\d+$/, ":0"));
+    const hash = first && settingsOf(wholeDefinition(state, first)).labels[GROUP_LABEL];
+    const term = termOf("label", hash === undefined ? GROUP_LABEL : `${GROUP_LABEL}=${hash}`);
+    if (!this.searched.has(term)) {
+      this.searched.add(term);
+      const found = await placesWith(state, read, [term], Number.POSITIVE_INFINITY);
+      if (found === undefined) throw bodiesIncomplete();
+      await this.learn(found.places, (place) => {
+        const jobId = state.bodies.body(place)?.jobId ?? "";
+        // A summary that is being redriven has no links.
+        const job = findJob(state, jobId);
+        const ended = job === 0 ? findEnded(state, jobId) : undefined;
+        return job === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, job);
+      });
+    }
+    return this.summaries.get(itemId) ?? [];
+  }
+
+  private async learn(left: number[], definitionAt: (at: number) => Definition | undefined): Promise<void> {
+    if (left.length === 0) return;
+    await this.sources.read.runToEnd(() => {
+      const definition = definitionAt(left.pop() as number);
+      // Its label may be gone, but its id says that it is a summary.
+      const schedule = definition && /:of:|::/.test(definition.jobId) ? settingsOf(definition).schedule : undefined;
+      if (definition === undefined || schedule?.kind !== "after") return left.length === 0;
+      for (const { jobId } of schedule.upstreams)
+        if (this.wanted.has(jobId)) this.summaries.set(jobId, (this.summaries.get(jobId) ?? new Set<string>()).add(definition.jobId));
+      return left.length === 0;
+    });
+  }
+}
+
+const ROWS_PER_STEP = 256;

@@ -1,0 +1,135 @@
+// Takes a job's leftovers out of the state when its `keep` ends (H50). Apply can't read the history, so the leader names the runs.
+
+import type { ByteReader } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
+import { erasureLimits } from "../../limits/erasure.ts";
+import { limits } from "../../limits.ts";
+import { decodeAbout, encodeAbout, withoutValues } from "../about.ts";
+import { firstPlaceOf, segmentOf } from "../bodies.ts";
+import { decodeDefinition, type Definition, type Ended } from "../definition.ts";
+import type { LeftoversPlan, TracePlan } from "../erasure-commands.ts";
+import type { State } from "../state.ts";
+import { coldKeys } from "../tables/cold.ts";
+import { findDeadLetter } from "../tables/deadletters.ts";
+import { definitionOf, scrubBlock } from "../tables/definitionrows.ts";
+import { findDeleted } from "../tables/deletedrows.ts";
+import { changeEnded, storedEnded } from "../tables/endedrows.ts";
+import { findJob } from "../tables/job-ids.ts";
+import { dayOf } from "../tables/placing.ts";
+import {
+  claimResult,
+  decodeLeftovers,
+  keepEndOf,
+  listBlock,
+  listRuns,
+  noteReaders,
+  type RunLeftovers,
+  type Stay,
+} from "../tables/leftovers.ts";
+import { settingNames } from "../tables/settings.ts";
+import { entryOf } from "../traces.ts";
+
+/** Called when a job has left the table, unless it left with its only run, which `place` has dealt with. */
+export function listLeftovers(state: State, job: number, { jobId, uid }: Definition, { after, readers }: Stay = {}): void {
+  const ended = supports(state, "oneRemoval") && state.segments.hasTimed ? storedEnded(state, jobId) : undefined;
+  const untilMs = ended && keepEndOf(state, ended);
+  if (ended === undefined || untilMs === undefined || decodeDefinition(ended.definition).uid !== uid) return;
+  const { ordinal, outline, endedAtMs: atMs, lastRun } = ended;
+  // A deleted job stays in its block until its last attempt has ended.
+  if (ended.status === "cancelled") listBlock(state, untilMs, job);
+  if (ordinal === (after ?? 0)) return;
+  listRuns(state, untilMs, {
+    atMs,
+    jobId,
+    ordinal,
+    after,
+    readers,
+    sequence: outline?.detailsOf ?? lastRun,
+    uid: outline ? undefined : uid,
+  });
+}
+
+/** Called when a job comes to depend on one that is over, so that no link will join them. */
+export function addReader(state: State, upstreamId: string, dependent: number): void {
+  if (!supports(state, "oneRemoval")) return;
+  const job = findJob(state, upstreamId);
+  if (job !== 0) return noteReaders(state, job, dependent);
+  const ended = state.segments.hasTimed ? storedEnded(state, upstreamId) : undefined;
+  if (ended !== undefined) claimResult(state, upstreamId, ended, dependent);
+}
+
+/** Whether a job waits, runs or can be redriven. */
+export function mayRun(state: State, jobId: string): boolean {
+  return findJob(state, jobId) !== 0 || findDeadLetter(state, jobId) !== undefined || findDeleted(state, jobId) !== 0;
+}
+
+/** `isNeeded` is asked about each dependent. */
+export function mustWait(state: State, leftovers: RunLeftovers, nowMs: number, isNeeded: (jobId: string) => boolean): boolean {
+  const { jobId, uid, readers = [] } = leftovers;
+  if (readers === "many" || readers.some(isNeeded)) return true;
+  if (uid === undefined) return false;
+  const job = findJob(state, jobId);
+  if (job !== 0) return definitionOf(state, job).uid === uid;
+  const ended = storedEnded(state, jobId);
+  return ended !== undefined && decodeDefinition(ended.definition).uid === uid && isKept(state, ended, nowMs);
+}
+
+function isKept(state: State, ended: Ended, nowMs: number): boolean {
+  const isGone = ended.removal !== undefined || (ended.outline && state.segments.get(segmentOf(ended.outline.body)) === undefined);
+  return isGone !== true && (keepEndOf(state, ended) ?? Number.POSITIVE_INFINITY) > nowMs;
+}
+
+export function applyDropLeftovers(state: State, body: ByteReader): void {
+  const { cold, clockMs } = state;
+  const dueBefore = coldKeys.leftover(Math.floor(clockMs) + 1, "");
+  for (const { key, sequences, next = 0 } of JSON.parse(body.string()) as LeftoversPlan[]) {
+    const stored = key < dueBefore ? cold.get(key) : undefined;
+    if (stored === undefined) continue;
+    const leftovers = decodeLeftovers(stored);
+    cold.del(key);
+    if ("block" in leftovers) scrubBlock(state, coldKeys.definitionBlock(leftovers.block));
+    else if (sequences === undefined || mustWait(state, leftovers, clockMs, (jobId) => mayRun(state, jobId))) postpone(state, leftovers);
+    else {
+      for (const sequence of sequences) dropValues(state, sequence);
+      // The rest goes to the back of the line, so that a long history holds up no other job.
+      if (next !== 0) listRuns(state, Math.floor(clockMs), { ...leftovers, ordinal: next });
+    }
+  }
+}
+
+function postpone(state: State, leftovers: RunLeftovers): void {
+  const { recheckMinMs, recheckMaxMs } = erasureLimits;
+  const waitMs = Math.min(recheckMaxMs, Math.max(recheckMinMs, (state.clockMs - leftovers.atMs) / limits.keepSteps));
+  listRuns(state, Math.ceil(state.clockMs + waitMs), leftovers);
+}
+
+function dropValues({ cold }: State, sequence: number): void {
+  const stored = cold.get(coldKeys.about(sequence));
+  const about = stored && decodeAbout(stored);
+  const rest = about && withoutValues(about);
+  if (rest !== undefined) cold.put(coldKeys.about(sequence), encodeAbout({ ...rest, hadResult: about?.result !== undefined }));
+}
+
+/** The places of timed segments whose jobs finished before state version 6, and have no traces yet. */
+export function untracedOf({ settings }: State): { readonly from: number; readonly to: number } | undefined {
+  const text = settings.get(settingNames.untraced);
+  return text === "" ? undefined : (JSON.parse(text) as { from: number; to: number });
+}
+
+export function noteUntraced({ segments, settings }: State): void {
+  const last = segments.list().findLast(({ untilMs }) => untilMs !== undefined);
+  if (last !== undefined) settings.put(settingNames.untraced, JSON.stringify({ from: 0, to: firstPlaceOf(last.number) + last.count }));
+}
+
+/** Files only grow, so each job gets a new place with its trace. */
+export function applyTrace(state: State, body: ByteReader): void {
+  const { from, next, traces } = JSON.parse(body.string()) as TracePlan;
+  const untraced = untracedOf(state);
+  if (untraced?.from !== from) return;
+  for (const { place, ...trace } of traces) {
+    const ended = storedEnded(state, trace.jobId);
+    if (ended?.place !== place || ended.removal === "erased") continue;
+    changeEnded(state, trace.jobId, ended, { ...ended, place: state.segments.add(dayOf(state, ended), entryOf(trace), state) });
+  }
+  state.settings.put(settingNames.untraced, next < untraced.to ? JSON.stringify({ ...untraced, from: next }) : "");
+}
