@@ -18,7 +18,7 @@ test(
     const browser = await launch(path);
     t.after(() => browser.close());
     await node.ready();
-    await client.jobs.submit({ job_id: "done", job_type: "noop", payload: "large" });
+    await client.jobs.submit({ job_id: "done", job_type: "noop" });
     const { day } = await until("its body is in a file", 60_000, async () => (await spaceUse(client)).days[0]);
     const page = new BrowserPage(await browser.newPage(), node.api);
     await page.open("/cluster");

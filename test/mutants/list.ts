@@ -54,6 +54,7 @@ import { lifeCycle } from "./life-cycle.ts";
 import { actions } from "./actions.ts";
 import { keptCounts } from "./counts.ts";
 import { families } from "./families.ts";
+import { space } from "./space.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -109,4 +110,5 @@ export const mutants: readonly Mutant[] = [
   ...removal,
   ...actions,
   ...keptCounts,
+  ...space,
 ];

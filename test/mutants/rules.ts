@@ -55,6 +55,7 @@ export const timelines: readonly string[] = [
   ...lettered("H46", "e"),
   ...lettered("H47", "e"),
   ...lettered("H48", "g"),
+  ...lettered("H49", "f"),
   ...lettered("H50", "e"),
 ];
 

@@ -4,16 +4,18 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, readdirSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { freeSpaceOf } from "../../src/base/freespace.ts";
 import { spaceUse } from "../../src/client/index.ts";
+import { limits } from "../../src/limits.ts";
 import { layOut, program, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { installed, linux, requires, rootUser } from "../support/requires.ts";
 
 const MIB = 2 ** 20;
+const DISK_BYTES = 560 * MIB;
 
 /** The mount is in a namespace of the node's own, and goes with it. Returns the data directory as this process can reach it. */
 function startOnTmpfs(t: TestContext, { dataDir, configFile }: RealNode, mebibytes: number): string {
@@ -34,7 +36,7 @@ async function pawl({ nodes, folder }: RealCluster, line: string): Promise<strin
 
 /** Returns the message if the disks are full. */
 async function submit({ client }: RealCluster, id: number | string): Promise<string | undefined> {
-  const payload = randomBytes(180_000).toString("base64");
+  const payload = { data: randomBytes(180_000).toString("base64") };
   try {
     await client.jobs.submit({ job_id: `job-${id}`, job_type: "noop", labels: { user: String(id) }, payload });
     return undefined;
@@ -49,12 +51,16 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
     if (!requires(t, linux, rootUser, installed("unshare"))) return;
     const cluster = await layOut(t, ids);
     const { nodes, client } = cluster;
-    const folders = nodes.map((node) => startOnTmpfs(t, node, 560));
+    const folders = nodes.map((node) => startOnTmpfs(t, node, DISK_BYTES / MIB));
     for (const node of nodes) await until("it is ready", 60_000, () => node.isReady());
     const leastFree = async (): Promise<number> => Math.min(...(await Promise.all(folders.map(freeSpaceOf))).map(({ bytes }) => bytes));
     let [count, refusal] = [0, undefined as string | undefined];
     while (refusal === undefined && (await leastFree()) > 200 * MIB) refusal = await submit(cluster, ++count);
-    refusal ??= await until("jobs are refused", 60_000, () => submit(cluster, ++count));
+    // Without this file, compacting the log could end the shortage.
+    const bodyBytes = (await spaceUse(client)).days.reduce((sum, { bytes }) => sum + bytes, 0);
+    const other = Buffer.alloc(Math.max(0, DISK_BYTES - limits.diskReserveEndBytes - bodyBytes));
+    for (const folder of folders) writeFileSync(join(folder, "other"), other);
+    refusal = await until("jobs are refused", 60_000, () => submit(cluster, ++count));
     const [, command = ""] = /`pawl (.+)`/.exec(refusal) ?? [];
     assert.match(await pawl(cluster, command), /MiB\n.*free-space --through DAY/);
     assert.match(await pawl(cluster, `${command} --through today --dry-run`), /^would drop/);

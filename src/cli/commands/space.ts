@@ -32,7 +32,7 @@ async function show(options: Options, { connect, out }: Context): Promise<void> 
   if (rows.length === 0) out.line("no payloads or results are left to drop");
   else {
     out.table(["DAY", "JOBS", "SIZE", "TOTAL"], rows);
-    out.line("to drop the payloads and results up to a day for good: pawl cluster free-space --through DAY");
+    out.line("to permanently drop the payloads and results up to a day: pawl cluster free-space --through DAY");
   }
   if (use.dropping_bytes > 0) out.line(`this member is still shrinking ${formatBytes(use.dropping_bytes)} of files`);
   const first = use.overdue_days > 0 ? "" : ` lower history.retention_days (now ${use.retention_days}), then`;

@@ -18,7 +18,7 @@ const dropAction: Action = {
   title: "Drop payloads and results up to",
   permission: "cluster:admin",
   isOfAll: true,
-  warning: "Jobs that finished on or before this day lose their payloads and results for good. Running backups are aborted.",
+  warning: "Jobs that finished on or before this day lose their payloads and results permanently. Running backups are aborted.",
   command: (day) => ["pawl", "cluster", "free-space", "--through", day],
   call: async (through) => {
     const { jobs, bytes } = await change<FreedSpace>("Freeing space", "POST", "/cluster/space/free", { through });
