@@ -8,21 +8,48 @@ const combined = "test/sim/past.test.ts";
 
 export const space: readonly Mutant[] = [
   mutant("H49a", "a drop takes a waiting job's upstream result", stateTest, {
- file: "src/cluster/bodies/drop-plan.ts", find: 'if (outline?.detailsOf) places.push(outline.body);', put: '' }),
+    file: "src/cluster/bodies/drop-plan.ts",
+    find: "if (outline?.detailsOf) places.push(outline.body);",
+    put: "",
+  }),
   mutant("H49a", "a drop takes what a dead letter needs", stateTest, {
- file: "src/cluster/bodies/drop-plan.ts", find: 'if (ended !== undefined) note(decodeDefinition(ended.definition));', put: '' }),
+    file: "src/cluster/bodies/drop-plan.ts",
+    find: "if (ended !== undefined) note(decodeDefinition(ended.definition));",
+    put: "",
+  }),
   mutant("H49b", "a restart forgets a drop", combined, {
- file: "src/jobs/tables/segments.ts", find: 'if (segment.dropped !== undefined) this.withDrops.add(segment);', put: '' }),
+    file: "src/jobs/tables/segments.ts",
+    find: "if (segment.dropped !== undefined) this.withDrops.add(segment);",
+    put: "",
+  }),
   mutant("H49b", "a full disk refuses the drop", combined, {
- file: "src/cluster/upkeep/diskspace.ts", find: 'free_space: false', put: 'free_space: true' }),
+    file: "src/cluster/upkeep/diskspace.ts",
+    find: "free_space: false",
+    put: "free_space: true",
+  }),
   mutant("H49c", "a rewrite starts although it doesn't fit", roomTest, {
- file: "src/cluster/upkeep/rewriter.ts", find: 'value === undefined ? marginFor(bytes) : roomFor(bytes)', put: '0' }),
+    file: "src/cluster/upkeep/rewriter.ts",
+    find: "value === undefined ? marginFor(bytes) : roomFor(bytes)",
+    put: "0",
+  }),
   mutant("H49c", "a rewrite that runs out of room keeps its copy", roomTest, {
- file: "src/cluster/upkeep/rewriter.ts", find: '      rewrite.return();\n', put: '' }),
+    file: "src/cluster/upkeep/rewriter.ts",
+    find: "      rewrite.return();\n",
+    put: "",
+  }),
   mutant("H49d", "a fetch strips a dropped job's trace", combined, {
- file: "src/cluster/bodies/intake.ts", find: 'leftOfDropped(this.parts.state, body)', put: '{ ...leftOfDropped(this.parts.state, body), details: new Uint8Array(0) }' }),
+    file: "src/cluster/bodies/intake.ts",
+    find: "leftOfDropped(this.parts.state, body)",
+    put: "{ ...leftOfDropped(this.parts.state, body), details: new Uint8Array(0) }",
+  }),
   mutant("H49e", "a member doesn't say what its wipe waits for", "test/sim/erasure.test.ts", {
- file: "src/cluster/bodies/erasing.ts", find: 'this.waits.set(from, frame.waits);', put: '' }),
-  mutant("H49f", "a repair brings an erased body back", combined, {
- file: "src/cluster/bodies/intake.ts", find: 'erasing(new Map(erased))', put: 'erasing(new Map())' }),
+    file: "src/cluster/bodies/erasing.ts",
+    find: "this.waits.set(from, frame.waits);",
+    put: "",
+  }),
+  mutant("H49f", "a fetch during other faults brings an erased body back", combined, {
+    file: "src/cluster/bodies/intake.ts",
+    find: "erasing(new Map(erased))",
+    put: "erasing(new Map())",
+  }),
 ];

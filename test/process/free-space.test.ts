@@ -79,6 +79,7 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
       while ((await backup.next()).done !== true);
     });
     assert.equal((await client.jobs.get("job-1")).removed, "expired");
+    assert.match(await pawl(cluster, "job erase --label user=1 --thorough --now"), /^erased 1 job\nevery member has wiped/);
     assert.match(await pawl(cluster, "audit ls --json"), /cluster\.drop_bodies/);
     assert.equal(await pawl(cluster, "cluster expire"), "nothing is past its retention\n");
   });

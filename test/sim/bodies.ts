@@ -2,7 +2,8 @@
 // That includes members that installed snapshots or were wiped, and had to fetch them.
 
 import { isDeepStrictEqual } from "node:util";
-import { difference } from "../../src/base/ranges.ts";
+import { difference, rangeAt } from "../../src/base/ranges.ts";
+import { leftOfDropped } from "../../src/cluster/bodies/dropper.ts";
 import { segmentOf, type Body } from "../../src/jobs/bodies.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
@@ -47,7 +48,9 @@ function oldest({ segments }: State): number {
 }
 
 function bodyAgrees(id: string, own: State, reference: State, place: number): void {
-  const [wanted, found] = [reference.bodies.body(place), own.bodies.body(place)] as [Body, Body | undefined];
+  const [whole, found] = [reference.bodies.body(place), own.bodies.body(place)] as [Body, Body | undefined];
+  const isDropped = rangeAt(reference.segments.get(segmentOf(place))?.dropped?.ranges ?? [], place) !== undefined;
+  const wanted = isDropped ? leftOfDropped(reference, whole) : whole;
   demand(found !== undefined && isDeepStrictEqual(plain(found), plain(wanted)), "H34", `${id} has another body for ${wanted.jobId}`);
   for (const term of wanted.terms) {
     const places = own.bodies.placesWith(segmentOf(place), term);

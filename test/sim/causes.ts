@@ -81,7 +81,8 @@ export class Causes {
     const kept = new Set(records.map(({ ordinal }) => ordinal));
     for (const tracked of this.jobs.values()) {
       const job = tracked.isWhole ? this.view(tracked) : undefined;
-      if (job === undefined) continue;
+      // A job's changes go with its body.
+      if (job === undefined || job.removal !== undefined) continue;
       const rows = tracked.rows.filter(({ ordinal }) => kept.has(ordinal));
       for (const expected of tracked.expected) this.compare(job, expected, rows, bySequence);
     }

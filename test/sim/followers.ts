@@ -214,7 +214,7 @@ export class Followers {
     const { state } = this;
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;
-    if (this.deleted.has(jobId) || (job === 0 && (ended === undefined || ended.status === "cancelled"))) return;
+    if (this.deleted.has(jobId) || (job === 0 && (ended === undefined || ended.status === "cancelled" || ended.removal))) return;
     const isOpen = failures.has(how) && extrasOf(state, sequence)?.aside === undefined;
     const isLetter = findDeadLetter(state, jobId) !== undefined;
     demand(isLetter === isOpen, "I13", `${jobId} ended as ${how}, and is ${isLetter ? "a" : "no"} dead letter`);

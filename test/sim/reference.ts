@@ -9,6 +9,7 @@ import type { Entry } from "../../src/raft/types.ts";
 import { MemoryRows } from "../../src/testing/memory.ts";
 import { capacity, ROOM_MIN } from "./node.ts";
 import { demand } from "./oracle.ts";
+import { indexEntry } from "../../src/jobs/bodies.ts";
 
 /** States are compared at every so many entries. */
 const COMPARE_EVERY = 4;
@@ -56,12 +57,25 @@ export class Reference {
     const segments = this.state.segments.list();
     this.replies = applyEntry(this.state, entry.index, entry.kind === "command" ? entry.data : nothing);
     const { jobsMax, jobs } = this.state;
+    this.wipe(entry.index);
     if (segments.some(({ number }) => this.state.segments.get(number) === undefined)) this.droppedAt = entry.index;
     demand(jobsMax >= before, "H2c", `the limit of jobs fell from ${before} to ${jobsMax}`);
     // A hook may take a spare row (H37), whose number is in use from then on.
     this.usesReserve ||= jobs.pool.end - 1 > jobsMax && this.state.hooks.has(jobs.pool.end - 1);
     demand(this.usesReserve || jobs.pool.end - 1 <= jobsMax, "H2c", `job number ${jobs.pool.end - 1} is beyond the limit of ${jobsMax}`);
     if (entry.index % COMPARE_EVERY === 0) this.digests[entry.index] = digest(this.state);
+  }
+
+  /** Members get there later. */
+  private wipe(index: number): void {
+    const { erasures, bodies, segments } = this.state;
+    const erased = erasures.rows.get(index)?.bodies;
+    if (erased === undefined) return;
+    this.kept = this.kept.map(({ day, row }) => ({ day, row: erasures.shown(row) }));
+    for (const [place, terms] of erased) {
+      const body = bodies.body(place);
+      if (body !== undefined) segments.sink.append(place, indexEntry(body.jobId, terms));
+    }
   }
 
   /** All that have not aged out, in order. */

@@ -3,9 +3,11 @@
 
 import type { Rewrite } from "../../base/parts.ts";
 import { rangeAt, sizeOf, type Ranges } from "../../base/ranges.ts";
-import { indexEntry, type Body } from "../../jobs/bodies.ts";
+import type { Body } from "../../jobs/bodies.ts";
+import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";
-import { rangeOf, type Dropped, type Segment } from "../../jobs/tables/segments.ts";
+import type { Dropped, Segment } from "../../jobs/tables/segments.ts";
+import { tracedEntry } from "../../jobs/traces.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
@@ -19,8 +21,6 @@ const GENERATIONS_PER_DROP = 2 ** 14;
 
 export class Dropper {
   private readonly parts: DropperParts;
-  /** The drops that were carried out on files with holes. What is fetched later may come from a member that still has the bodies. */
-  private readonly partlyDone = new WeakSet<Dropped>();
   private dueAtMs = 0;
 
   constructor(parts: DropperParts) {
@@ -45,12 +45,8 @@ export class Dropper {
     return [...state.segments.withDrops].flatMap((segment) => {
       const dropped = segment.dropped as Dropped;
       const isDone = (bodies.generationOf(segment.number) ?? Infinity) >= generationAfter(dropped);
-      return isDone || (this.partlyDone.has(dropped) && !this.isWhole(segment)) ? [] : { segment, dropped };
+      return isDone ? [] : { segment, dropped };
     });
-  }
-
-  private isWhole(segment: Segment): boolean {
-    return this.parts.bodies.missingIn(rangeOf(segment)).length === 0;
   }
 
   /** A file that doesn't fit is passed over, since the others may make room for it. */
@@ -69,25 +65,29 @@ export class Dropper {
     if (!hasFitted) await rewriter.pause(limits.diskCheckMs);
   }
 
+  /** What this member lacks is stripped when it arrives (intake.ts). */
   private *strip({ segment, dropped }: Task): Rewrite {
-    const { bodies } = this.parts;
-    const isWhole = this.isWhole(segment);
+    const { state, bodies } = this.parts;
     let hasStripped = false;
     const changed = (body: Body, place: number): Body => {
       if (body.definition.length === 0 || rangeAt(dropped.ranges, place) === undefined) return body;
       hasStripped = true;
-      return indexEntry(body.jobId, body.terms);
+      return leftOfDropped(state, body);
     };
     yield bodies.bytesOf(segment.number) - freedBytes(segment, dropped.ranges, bodies);
-    yield* bodies.rewrite(segment.number, { changed, touches: () => true, generation: isWhole ? generationAfter(dropped) : 0 });
+    yield* bodies.rewrite(segment.number, { changed, touches: () => true, generation: generationAfter(dropped) });
     if (hasStripped) bodies.breakPins();
-    if (!isWhole) this.partlyDone.add(dropped);
   }
 }
 
 /** Assumes that a segment's bodies are of one size. */
 export function freedBytes({ number, count }: Segment, ranges: Ranges, bodies: Pick<BodyStore, "bytesOf">): number {
   return Math.round(sizeOf(ranges) * Math.max(0, bodies.bytesOf(number) / count - spaceLimits.indexEntryBytes));
+}
+
+/** An index entry stays as it is, because it may be a trace already. */
+export function leftOfDropped(state: State, body: Body): Body {
+  return body.definition.length === 0 ? body : tracedEntry(state, body.jobId, settingsOf(decodeDefinition(body.definition)));
 }
 
 function generationAfter({ times }: Dropped): number {

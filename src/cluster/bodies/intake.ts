@@ -3,7 +3,7 @@
 
 import { intersection, rangeAt, type Range } from "../../base/ranges.ts";
 import { supports } from "../../base/state-versions.ts";
-import { indexEntry, segmentOf } from "../../jobs/bodies.ts";
+import { segmentOf } from "../../jobs/bodies.ts";
 import { givenUpRecords } from "../../jobs/lost-runs.ts";
 import { erasedNote, type Erasure } from "../../jobs/tables/erasures.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -11,6 +11,7 @@ import { limits } from "../../limits.ts";
 import { erasing } from "../../storage/bodies.ts";
 import type { HistoryBatch } from "../../storage/history.ts";
 import type { FetchedHistory } from "../snapshots/historyfetch.ts";
+import { leftOfDropped } from "./dropper.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
 export class FetchIntake implements FetchedHistory {
@@ -50,7 +51,7 @@ export class FetchIntake implements FetchedHistory {
     const dropped = this.parts.state.segments.get(segmentOf(from))?.dropped?.ranges ?? [];
     this.parts.store.fill(bytes, {
       touches: (frame) => erasure.touches(frame) || intersection([frame], dropped).length > 0,
-      changed: (body, place) => erasure.changed(rangeAt(dropped, place) ? indexEntry(body.jobId, body.terms) : body, place),
+      changed: (body, place) => erasure.changed(rangeAt(dropped, place) ? leftOfDropped(this.parts.state, body) : body, place),
     });
   }
 
