@@ -1,4 +1,4 @@
-// What reads make of a job whose chain of records is broken by history that was given up (H48g).
+// What reads make of history that was given up, and of a damaged index (H48).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -61,4 +61,21 @@ test("an erasure takes the results of lost runs", async () => {
   play.cancel("tick");
   const rows = await coldOf(play.machine).page({ gt: coldKeys.abouts, lt: `${coldKeys.abouts}~`, limit: 10 });
   assert.deepEqual(planScrub(play.machine.state, history, rows)?.lostRuns, [3, 4]);
+});
+
+test("a lookup by label uses the other segments' indexes, and never skips a body that it can't read", async (t) => {
+  const play = new BodyPlay(6);
+  for (let job = 0; job < 24; job++) {
+    play.create(`job-${job}`, play.specOf({ labels: { user: String(job % 8) } }));
+    play.run(`job-${job}`);
+  }
+  const { bodies } = play.machine.state;
+  const [filter, placesWith] = [{ label: { key: "user", value: "1" } }, bodies.placesWith.bind(bodies)];
+  const index = t.mock.method(bodies, "placesWith", (segment: number, term: number) => (segment === 2 ? undefined : placesWith(segment, term)));
+  const reads = t.mock.method(bodies, "body").mock;
+  assert.equal((await play.list(filter)).jobs.length, 3);
+  assert.equal(new Set(reads.calls.map((call) => call.arguments[0])).size, 8 + 2);
+  index.mock.restore();
+  reads.mockImplementation(() => undefined);
+  await assert.rejects(play.list(filter), { code: "history_incomplete" });
 });
