@@ -56,11 +56,12 @@ test("a backfill doesn't take lost runs for missed ones", async () => {
   await from(NOON + 6 * SECOND);
 });
 
-test("an erasure takes the results of lost runs", async () => {
-  const { play, history } = withLostRuns(3, 5);
+test("an erasure takes the results of lost runs, and warns about the runs before them", async () => {
+  const { play, queries, history } = withLostRuns(3, 5);
   play.cancel("tick");
   const rows = await coldOf(play.machine).page({ gt: coldKeys.abouts, lt: `${coldKeys.abouts}~`, limit: 10 });
   assert.deepEqual(planScrub(play.machine.state, history, rows)?.lostRuns, [3, 4]);
+  assert.match(JSON.stringify(await queries.answer({ kind: "erasure_plans", jobIds: ["tick"] })), /history of tick was lost/);
 });
 
 test("a lookup by label uses the other segments' indexes, and never skips a body that it can't read", async (t) => {
@@ -71,7 +72,9 @@ test("a lookup by label uses the other segments' indexes, and never skips a body
   }
   const { bodies } = play.machine.state;
   const [filter, placesWith] = [{ label: { key: "user", value: "1" } }, bodies.placesWith.bind(bodies)];
-  const index = t.mock.method(bodies, "placesWith", (segment: number, term: number) => (segment === 2 ? undefined : placesWith(segment, term)));
+  const index = t.mock.method(bodies, "placesWith", (segment: number, term: number) =>
+    segment === 2 ? undefined : placesWith(segment, term),
+  );
   const reads = t.mock.method(bodies, "body").mock;
   assert.equal((await play.list(filter)).jobs.length, 3);
   assert.equal(new Set(reads.calls.map((call) => call.arguments[0])).size, 8 + 2);

@@ -6,7 +6,7 @@ import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
-import { possiblyLostRun } from "../../jobs/lost-runs.ts";
+import { isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
@@ -44,7 +44,8 @@ export async function planErasure(sources: ErasureSources, jobId: string): Promi
   const namespace = namespaceOf(state, jobId);
   const refuse = (message: string): ErasurePlan => ({ jobId, namespace, jobs: [], refusal: { code: "conflict", message } });
   if (namespace === undefined) return { jobId, namespace, jobs: [] };
-  const own = await planJob(sources, jobId, namespace);
+  const broken = new Set<string>();
+  const own = await planJob(sources, jobId, namespace, broken);
   if (typeof own === "string") return refuse(own);
   // A hook that isn't archived has no row to list, and one that outlives its run's record has no run to name it.
   const named = own.runs.flatMap(([, sequence]) => hookNames.map((name) => hookId(jobId, name, sequence)));
@@ -52,12 +53,14 @@ export async function planErasure(sources: ErasureSources, jobId: string): Promi
   const jobs = [own];
   for (const id of new Set([...named, ...listed])) {
     if (namespaceOf(state, id) !== namespace) continue;
-    const hook = await planJob(sources, id, namespace);
+    const hook = await planJob(sources, id, namespace, broken);
     if (typeof hook === "string") return refuse(`its hook ${hook}`);
     jobs.push(hook);
   }
   const isTooLong = jobs.reduce((sum, { runs }) => sum + runs.length, 0) > erasureLimits.runsMax;
-  return isTooLong ? refuse(`${jobId} has more than the ${erasureLimits.runsMax} runs that can be erased`) : { jobId, namespace, jobs };
+  if (isTooLong) return refuse(`${jobId} has more than the ${erasureLimits.runsMax} runs that can be erased`);
+  const warning = `some history of ${jobId} was lost; if it had runs before the gap, their data stays until it expires`;
+  return { jobId, namespace, jobs, ...(broken.size > 0 && { warning }) };
 }
 
 function namespaceOf(state: State, jobId: string): string | undefined {
@@ -67,11 +70,12 @@ function namespaceOf(state: State, jobId: string): string | undefined {
   return definition && settingsOf(definition).namespace;
 }
 
-/** Returns why not, if it can't be erased. */
+/** Returns why not, if it can't be erased. It joins `broken` if a lost record hides its earlier ones (H48g). */
 export async function planJob(
   { state, history, cold, read }: ErasureSources,
   jobId: string,
   namespace: string,
+  broken?: Set<string>,
 ): Promise<ErasedJob | string> {
   const [problem, ended] = [erasureProblem(state, jobId), findEnded(state, jobId)];
   if (problem !== undefined || ended === undefined) return problem ?? `${jobId} has just expired`;
@@ -86,7 +90,7 @@ export async function planJob(
     if (record !== undefined) {
       runs.set(ordinal, [ordinal, record.sequence, record.sequence !== 0 && record.note !== "" ? 1 : 0]);
       left.push(record.previous);
-    }
+    } else if (!runs.has(ordinal) && isLostRecord(state, ordinal)) broken?.add(jobId);
     return left.length === 0 || runs.size > erasureLimits.runsMax;
   });
   const { revision, ordinal } = ended;

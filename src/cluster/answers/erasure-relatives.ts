@@ -5,7 +5,7 @@ import { hookedJobId } from "../../base/abilities.ts";
 import { GROUP_LABEL, mayBeItemId } from "../../base/derived-ids.ts";
 import { executionId, parseExecutionId } from "../../base/token.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
-import { termOf } from "../../jobs/bodies.ts";
+import { segmentOf, termOf } from "../../jobs/bodies.ts";
 import { decodeDefinition, settingsOf, specOf, type Definition } from "../../jobs/definition.ts";
 import type { Relation } from "../../jobs/erasure-commands.ts";
 import { ancestorsFrom, itemsOf } from "../../jobs/families/relatives.ts";
@@ -121,9 +121,10 @@ export class RelativeSearch {
     if (!this.searched.has(term)) {
       this.searched.add(term);
       const found = await placesWith(state, read, [term], Number.POSITIVE_INFINITY);
-      if (found === undefined) throw bodiesIncomplete();
+      if (found?.isWhole !== true) throw bodiesIncomplete();
       await this.learn(found.places, (place) => {
         const jobId = state.bodies.body(place)?.jobId ?? "";
+        if (jobId === "" && state.segments.get(segmentOf(place)) !== undefined) throw bodiesIncomplete();
         // A summary that is being redriven has no links.
         const job = findJob(state, jobId);
         const ended = job === 0 ? findEnded(state, jobId) : undefined;
