@@ -160,6 +160,7 @@ function workflowNeed(change: Parameters<typeof neededBy>[0]): Need | undefined 
 
 function usesLargeValues(change: Parameters<typeof neededBy>[0]): boolean {
   if (change.kind === "signal") return change.start?.class.hasLargeValues === true || signalSizeProblem(change.value, false) !== undefined;
+  if (change.kind === "create_many") return new Bulk(change.batch).classes.some((text) => text.includes('"hasLargeValues":true'));
   if (change.kind !== "store_steps") return false;
   return change.declaresLargeValues ?? change.writes.some(({ step }) => step?.kind === "call" && step.child?.spec?.class.hasLargeValues);
 }

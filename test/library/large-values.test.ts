@@ -101,3 +101,18 @@ test("a summary gets 4 MiB of large results and the small ones, and can read the
   assert.equal(omitted.length, 4);
   for (const id of omitted) assert.ok((await pawl.status(id))?.result === text(MAX));
 });
+
+test("a page of large hooks ends early, and the next ones have the rest", async (t) => {
+  const { listedHooksMaxChars } = limits;
+  t.after(() => void Object.assign(limits, { listedHooksMaxChars }));
+  Object.assign(limits, { listedHooksMaxChars: 1 });
+  const down = defineJob("down", { retry: { attempts: 1 }, run: () => assert.fail("down"), onFailure: () => undefined });
+  await using pawl = await testPawl({ jobs: [down], now });
+  for (const key of ["a", "b", "c"]) await pawl.enqueue(down, undefined, { key });
+  await pawl.advance();
+  for (const query of [{}, { sort: "name" }] as const) {
+    assert.ok((await pawl.client.jobs.page(query)).items.length < 6);
+    const ids = await Array.fromAsync(pawl.client.jobs.list(query), ({ job_id: id }) => id);
+    assert.deepEqual([ids.length, new Set(ids).size], [6, 6]);
+  }
+});

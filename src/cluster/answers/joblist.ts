@@ -101,8 +101,7 @@ export class JobList {
     let hookChars = 0;
     const add = (view: JobView): void => {
       items.push(view);
-      // A hook's payload has its run's values, which can be megabytes.
-      if (view.jobId.includes("~")) hookChars += JSON.stringify(view.spec.payload ?? null).length;
+      hookChars += hookCharsOf(view);
     };
     const next = await this.walk(read, filter, cursor, {
       active: (job) => add(this.show(job)),
@@ -171,10 +170,12 @@ export class JobList {
     let at = Number(cursorOf(cursor, "i", "i")[1] ?? 0);
     const items: JobView[] = [];
     const scan = new JobScan(this.state, filter);
+    let hookChars = 0;
     await read.run(() => {
       const view = at < jobIds.length ? this.oneThatFits(jobIds[at++] as string, scan, filter) : undefined;
       if (view !== undefined) items.push(view);
-      return items.length >= limit || at >= jobIds.length;
+      hookChars += view === undefined ? 0 : hookCharsOf(view);
+      return items.length >= limit || at >= jobIds.length || hookChars >= limits.listedHooksMaxChars;
     });
     return at < jobIds.length ? { items, cursor: `i:${at}` } : { items };
   }
@@ -369,4 +370,9 @@ function endedFits(view: JobView, filter: JobFilter): boolean {
 /** Lists don't show revisions, which can be much larger than the rest of a job. */
 function withoutPast(view: JobView): JobView {
   return view.past === undefined ? view : { ...view, past: undefined, storedSpec: undefined };
+}
+
+/** A hook's payload has its run's values, which can be megabytes. */
+function hookCharsOf({ jobId, spec }: JobView): number {
+  return jobId.includes("~") ? JSON.stringify(spec.payload ?? null).length : 0;
 }

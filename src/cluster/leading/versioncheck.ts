@@ -27,14 +27,26 @@ export class VersionCheck {
 
   /** Returns an error if the cluster's version doesn't support the change, whether it came from a client or a peer. */
   refusal(change: Change | Order): PawlError | undefined {
-    return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, change);
+    return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, this.withoutLargeChildren(change));
   }
 
   /** Strips the fields that older members don't know (G3). */
   fitted(asked: Change | Order): Change | Order {
-    const change = asked.kind === "create" && !supports(this.state, "payloadTexts") ? withParsedPayload(asked) : asked;
+    const change =
+      asked.kind === "create" && !supports(this.state, "payloadTexts") ? withParsedPayload(asked) : this.withoutLargeChildren(asked);
     const isOld = !supports(this.state, "namespaces") && this.state.clusterId !== "";
     return isOld ? withoutAuthor(withoutQueues(change)) : change;
+  }
+
+  /** Such a call fails only its own run. Refusing the change would hold up the steps of other runs. */
+  private withoutLargeChildren(change: Change | Order): Change | Order {
+    if (change.kind !== "store_steps" || supports(this.state, "largeValues")) return change;
+    const child = { problem: "large_values requires every member to run the same newer version of Pawl" };
+    const writes = change.writes.map(({ step, ...write }) => ({
+      ...write,
+      step: step?.kind === "call" && step.child?.spec?.class.hasLargeValues === true ? { ...step, child } : step,
+    }));
+    return { ...change, writes };
   }
 
   /** Returns an error if the change can't be forwarded to this leader. */

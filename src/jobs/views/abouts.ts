@@ -111,14 +111,17 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative, lastAttempt });
 }
 
-/** A dependent's context up to this size doesn't count toward the size of a batch. */
-const SMALL_ABOUT_CHARS = 8_192;
+/** A definition up to this size lists few upstream jobs. Unless their results are large, they don't count toward the size of a batch. */
+const NARROW_SPEC_BYTES = 2_048;
+/** An upstream run with a result of the usual size, all of it escaped. */
+const UPSTREAM_MAX_CHARS = 2 * limits.resultMaxBytes + 512;
 
 /** The contexts of one batch of starts. A context that was built to be measured isn't built again. */
 export class StartAbouts {
   private readonly state: State;
   private readonly recordOf: RecordOf;
   private records: Map<number, HistoryRow | undefined> | undefined;
+  private hasLargeResults = false;
   private measured: Map<number, string> | undefined;
 
   constructor(state: State, recordOf: RecordOf) {
@@ -132,7 +135,7 @@ export class StartAbouts {
   }
 
   /**
-   * About the size of a context, which can reach megabytes, or 0 for a small one. Once the batch `isFull`, no more results are read.
+   * About the size of a context, which can reach megabytes, or 0 for a small one. Once the batch `isFull`, no large results are read.
    * Returns undefined if it meets damage, which `awaitsUpstream` can't know of beforehand.
    */
   bytesOf(slot: number, definition: Definition | undefined, isFull = false): number | undefined {
@@ -140,11 +143,16 @@ export class StartAbouts {
     // A hook has its run's steps in its payload.
     if (state.hooks.has(state.live.job[slot] as number)) return (definition?.specJson.length ?? 0) + stepBytesAtStart(state, slot);
     if (definition === undefined || !isUntimed(definition.specJson)) return stepBytesAtStart(state, slot);
-    if (isFull) return Number.POSITIVE_INFINITY;
+    const isNarrow = definition.specJson.length <= NARROW_SPEC_BYTES;
+    if (isFull && (!isNarrow || this.hasLargeResults)) return Number.POSITIVE_INFINITY;
     const text = unlessMissing(() => this.textOf(slot, definition));
     if (text === "missing") return undefined;
     (this.measured ??= new Map()).set(slot, text);
-    return text.length > SMALL_ABOUT_CHARS ? utf8Length(text) : 0;
+    if (!isNarrow) return utf8Length(text);
+    const schedule = text.length > UPSTREAM_MAX_CHARS ? settingsOf(definition).schedule : undefined;
+    if (schedule?.kind !== "after" || text.length <= schedule.upstreams.length * UPSTREAM_MAX_CHARS) return stepBytesAtStart(state, slot);
+    this.hasLargeResults = true;
+    return utf8Length(text);
   }
 
   textOf(slot: number, definition: Definition | undefined): string {

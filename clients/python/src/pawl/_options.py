@@ -90,7 +90,11 @@ def queue_in(namespace: Callable[[], str], name: Any) -> Any:
 
 
 def merge(defaults: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, Any]:
-    return {**defaults, **own, **{name: {**defaults.get(name, {}), **own[name]} for name in ("retry", "labels", "keep") if name in own}}
+    merged = {**defaults, **own, **{name: {**defaults.get(name, {}), **own[name]} for name in ("retry", "labels", "keep") if name in own}}
+    # An older member refuses the field even if it is false.
+    if merged.get("large_values") is False:
+        del merged["large_values"]
+    return merged
 
 
 def default_cap_seconds(retry: Mapping[str, Any]) -> float | None:

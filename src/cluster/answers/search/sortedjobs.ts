@@ -73,11 +73,11 @@ export class SortedJobs {
 
   private async pageOf(sort: JobSort, first: Shortlist<Position>, filter: JobFilter, limit: number): Promise<Page<JobView>> {
     const positions = first.items.slice(0, limit);
-    const items = await this.show(positions, filter);
+    const { items, cutAt } = await this.show(positions, filter);
     // A job may have run since the scan saw it.
     if (!isByName(sort)) items.sort((a, b) => ascending(rankOf(sort, nextRunOf(a)), rankOf(sort, nextRunOf(b))));
-    if (first.isMore || first.items.length > limit) {
-      const { id, rank, job } = positions.at(-1) as Position;
+    if (cutAt !== undefined || first.isMore || first.items.length > limit) {
+      const { id, rank, job } = cutAt ?? (positions.at(-1) as Position);
       return { items, cursor: `s:0/0/${id || `${rank}_${job}`}` };
     }
     if (isByName(sort)) return { items };
@@ -87,19 +87,21 @@ export class SortedJobs {
     return { ...finished, items: [...items, ...finished.items] };
   }
 
-  /** Leaves out the jobs that no longer match. */
-  private async show(positions: readonly Position[], filter: JobFilter): Promise<JobView[]> {
+  /** Leaves out the jobs that no longer match. `cutAt` is the last one shown, if the others were too large for the page. */
+  private async show(positions: readonly Position[], filter: JobFilter): Promise<{ items: JobView[]; cutAt?: Position | undefined }> {
     const { state } = this;
-    const ids = new Set<string>();
+    const ids = new Map<string, Position>();
     let at = 0;
-    if (positions.length === 0) return [];
+    if (positions.length === 0) return { items: [] };
     const read = this.slices.begin(Number.POSITIVE_INFINITY);
     await read.run(() => {
-      const { id, job } = positions[at++] as Position;
-      if (id !== "" || state.jobs.pool.has(job)) ids.add(id || definitionOf(state, job).jobId);
+      const position = positions[at++] as Position;
+      const { id, job } = position;
+      if (id !== "" || state.jobs.pool.has(job)) ids.set(id || definitionOf(state, job).jobId, position);
       return at === positions.length;
     });
-    return [...(await this.jobs.page(read, { ...filter, jobIds: [...ids] }, positions.length, undefined)).items];
+    const { items, cursor } = await this.jobs.page(read, { ...filter, jobIds: [...ids.keys()] }, positions.length, undefined);
+    return { items: [...items], cutAt: cursor === undefined ? undefined : ids.get(items.at(-1)?.jobId ?? "") };
   }
 }
 
