@@ -120,7 +120,7 @@ test("H50b: a group's results stay while a failed item can still lead to a new s
   assert.deepEqual(rowsWithSecret(play), []);
 });
 
-test("a summary gets the result of an item whose record a restore has taken", () => {
+test("a summary gets the result of an item whose record a restore has taken, until the item is erased", async () => {
   const play = new BodyPlay(6);
   const { machine } = play;
   play.create("item");
@@ -129,6 +129,11 @@ test("a summary gets the result of an item whose record a restore has taken", ()
   machine.fire("summary", 0, 1);
   const about = startAbout(machine.state, machine.only("summary"), definitionOf(machine.state, machine.job("summary")), () => undefined);
   assert.equal(JSON.parse(about).upstream[0].result, RESULT);
+  machine.history.fill(undefined as never);
+  const answer = await queriesOf(machine).answer({ kind: "erasure_plans", jobIds: ["item"] });
+  assert.ok(answer.kind === "erasure_plans");
+  machine.one({ kind: "erase", key: undefined, jobs: answer.plans[0]?.jobs ?? [], isUrgent: false });
+  assert.deepEqual(rowsWithSecret(play), []);
 });
 
 async function pastKeep({ machine }: BodyPlay, label: string): Promise<string[]> {

@@ -91,6 +91,9 @@ function eraseRows(state: State, { jobId, runs, earlier }: ErasedJob): Erasure["
   const ended = storedEnded(state, jobId) as Ended;
   removeBody(state, jobId, ended, "erased");
   for (const [ordinal, sequence] of runs) eraseDetails(state, sequence === 0 ? coldKeys.aboutRecord(ordinal) : coldKeys.about(sequence));
+  // After a restore, no record leads to the last run, whose result a dependent could still read.
+  const lastRun = ended.outline?.detailsOf ?? ended.lastRun;
+  if (lastRun && supports(state, "oneRemoval")) eraseDetails(state, coldKeys.about(lastRun));
   const place = ended.outline?.body ?? (ended.place as number);
   const terms = rowTerms(specOf(decodeDefinition(ended.definition)));
   const trace = place !== ended.place && supports(state, "oneRemoval") ? [[ended.place as number, terms] as const] : [];
