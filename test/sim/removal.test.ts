@@ -24,6 +24,9 @@ for (const seed of seeds(1)) {
     const simulation = new Simulation({ seed, nodes: 3, faults: [] });
     const { nodes, world } = simulation;
     Object.assign(simulation.face, { failRate: 0, slowRate: 0 });
+    // The cluster is to be quiet, and its own callers might pause it.
+    simulation.callers.stop();
+    simulation.storming = false;
     await simulation.begin();
     await simulation.until(4_000);
     const leader = simulation.leader() as SimNode;
