@@ -143,7 +143,7 @@ class Authorizer {
         return { book: "access", action: "cluster.grow", target: String(change.jobs) };
       case "give_up_bodies":
         this.need("cluster:admin", "*");
-        return { book: "access", action: "cluster.give_up", target: `${sizeOf(change.ranges)} jobs` };
+        return { book: "access", action: "cluster.give_up", target: givenUpText(change) };
       case "erase":
         return this.ofErasure(change.jobs.map(({ jobId }) => jobId));
       case "principal":
@@ -378,4 +378,8 @@ class Authorizer {
     const namespace = spaces.size === 1 && space !== "*" ? { namespace: space } : {};
     return { book: "access", action: `${kind}.${auditVerb(before, value)}`, target: name, ...namespace, ...change };
   }
+}
+
+function givenUpText({ ranges, records }: Extract<Change, { kind: "give_up_bodies" }>): string {
+  return `${sizeOf(ranges)} jobs${records === undefined ? "" : `, ${sizeOf(records)} runs`}`;
 }

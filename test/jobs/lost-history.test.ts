@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
+import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { realSystem } from "../../src/system.ts";
@@ -81,4 +82,13 @@ test("a lookup by label uses the other segments' indexes, and never skips a body
   index.mock.restore();
   reads.mockImplementation(() => undefined);
   await assert.rejects(play.list(filter), { code: "history_incomplete" });
+});
+
+test("an erasure is refused until its job's lost history is given up, because only then does a wipe take those runs' output", async () => {
+  const { play, queries } = withLostRuns(3, 5);
+  play.cancel("tick");
+  const { settings, historySink } = play.machine.state;
+  settings.put(settingNames.lostRecords, "");
+  Object.assign(historySink, { holes: { all: [{ from: 3, to: 5 }] } });
+  await assert.rejects(queries.answer({ kind: "erasure_plans", jobIds: ["tick"] }), { code: "history_incomplete" });
 });

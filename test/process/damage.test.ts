@@ -123,6 +123,7 @@ test("a single node loses only what was damaged, and says what, even if an earli
   assert.ok(lost !== null && lost.jobs <= 16 && runs <= JOBS);
   assert.match(await pawl(cluster, "cluster", "status"), /no member has the payloads[^]*no member has the history/);
   assert.match(await pawl(cluster, "cluster", "bodies", "--give-up"), /gave up the bodies of \d+ job.*\ngave up the history of/);
+  assert.match(JSON.stringify(await listed(client.audit)), new RegExp(`${lost.jobs} jobs, ${runs} runs`));
   const after = await pastOf(node);
   const gone = after.jobs.filter(({ removed }) => removed === "lost").map(({ job_id: id }) => id);
   const logged = /finished jobs?: ([\w -]+)/.exec(`${node.process?.stdout}${node.process?.stderr}`)?.[1]?.split(" ");

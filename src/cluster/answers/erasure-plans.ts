@@ -1,12 +1,14 @@
 // Finds everything that belongs to a finished job, for its erasure (H35), and hides the notes that are erased but not yet wiped.
 
 import { hookId, hookNames } from "../../base/abilities.ts";
+import { PawlError } from "../../base/errors.ts";
+import { rangeAt } from "../../base/ranges.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
-import { isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
+import { givenUpRecords, isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
@@ -90,7 +92,12 @@ export async function planJob(
     if (record !== undefined) {
       runs.set(ordinal, [ordinal, record.sequence, record.sequence !== 0 && record.note !== "" ? 1 : 0]);
       left.push(record.previous);
-    } else if (!runs.has(ordinal) && isLostRecord(state, ordinal)) broken?.add(jobId);
+    } else if (!runs.has(ordinal) && isLostRecord(state, ordinal)) {
+      // A wipe looks for the output and details of runs without a record only once they are given up.
+      const why = `no member has some history of ${jobId}; add one that does, or run \`pawl cluster bodies --give-up\``;
+      if (rangeAt(givenUpRecords(state), ordinal) === undefined) throw new PawlError("history_incomplete", why);
+      broken?.add(jobId);
+    }
     return left.length === 0 || runs.size > erasureLimits.runsMax;
   });
   const { revision, ordinal } = ended;
