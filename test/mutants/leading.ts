@@ -102,7 +102,7 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H14", "a node forwards a change that an older leader doesn't know", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/versioncheck.ts",
-    find: 'return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, change);',
+    find: 'return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, this.withoutLargeChildren(change));',
     put: "return this.state.version > 1 ? upgradePending(this.state.version, change) : undefined;",
   }, {
     file: "src/cluster/leading/versioncheck.ts",
