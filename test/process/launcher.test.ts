@@ -20,7 +20,7 @@ test("an old Node.js and a missing program are reported with a remedy", (t) => {
   writeFileSync(old, OLD);
   const wrong = "needs Node 22.19 or newer, this is v20.20.2";
   const cases: readonly [string, readonly string[], boolean, (home: string) => string][] = [
-    ["installed", ["dist/cli/main.js"], true, () => `${wrong}; install a newer one, see https://nodejs.org`],
+    ["installed", ["src/README.md", "dist/cli/main.js"], true, () => `${wrong}; install a newer one, see https://nodejs.org`],
     [
       "installed-without-program",
       [],
