@@ -97,4 +97,8 @@ export const corrected: readonly Corrected[] = [
     version: 5, call: "data of a node, what version 3 added", at: [path, "state_version"], now: undefined,
     why: "the state version rises soon after an upgrade, so it isn't compared",
   })),
+  ...["early", "late"].flatMap((namespace) => ["labelled", "kept"].map((key) => ({
+    version: 5, call: "data of a backup, what version 5 added", at: [namespace, "stored", key, "result"], now: `${key.repeat(100)} written`,
+    why: "a restore couldn't read the results that its backup had",
+  }))),
 ];
