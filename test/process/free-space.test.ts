@@ -15,7 +15,11 @@ import { layOut, program, ran, until, type RealCluster, type RealNode } from "..
 import { installed, linux, requires, rootUser } from "../support/requires.ts";
 
 const MIB = 2 ** 20;
-const DISK_BYTES = 560 * MIB;
+const DISK_BYTES = 640 * MIB;
+/** Their bodies take 137 MiB. */
+const JOBS = 800;
+/** Once it has been compacted, the log takes less than this, together with the database. */
+const LOG_BYTES = 110 * MIB;
 
 /** The mount is in a namespace of the node's own, and goes with it. Returns the data directory as this process can reach it. */
 function startOnTmpfs(t: TestContext, { dataDir, configFile }: RealNode, mebibytes: number): string {
@@ -46,6 +50,19 @@ async function submit({ client }: RealCluster, id: number | string): Promise<str
   }
 }
 
+/** Another file takes the rest of the room, so that only dropping the bodies can end the shortage. */
+async function fill(cluster: RealCluster, folders: readonly string[]): Promise<void> {
+  for (let id = 1; id <= JOBS; id++) await until("it is accepted", 60_000, async () => (await submit(cluster, id)) === undefined);
+  const total = async (field: "jobs" | "bytes"): Promise<number> =>
+    (await spaceUse(cluster.client)).days.reduce((sum, day) => sum + day[field], 0);
+  await until("the bodies are in files", 60_000, async () => (await total("jobs")) >= JOBS);
+  const settledBytes = DISK_BYTES - (await total("bytes")) - LOG_BYTES;
+  for (const folder of folders) {
+    await until("the log is compacted", 60_000, async () => (await freeSpaceOf(folder)).bytes > settledBytes);
+    writeFileSync(join(folder, "other"), Buffer.alloc((await freeSpaceOf(folder)).bytes - limits.diskReserveEndBytes + LOG_BYTES));
+  }
+}
+
 for (const ids of [["a"], ["a", "b", "c"]]) {
   test(`H49: the command in the refusal frees the full disks of ${ids.join(", ")}`, async (t) => {
     if (!requires(t, linux, rootUser, installed("unshare"))) return;
@@ -54,13 +71,9 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
     const folders = nodes.map((node) => startOnTmpfs(t, node, DISK_BYTES / MIB));
     for (const node of nodes) await until("it is ready", 60_000, () => node.isReady());
     const leastFree = async (): Promise<number> => Math.min(...(await Promise.all(folders.map(freeSpaceOf))).map(({ bytes }) => bytes));
-    let [count, refusal] = [0, undefined as string | undefined];
-    while (refusal === undefined && (await leastFree()) > 200 * MIB) refusal = await submit(cluster, ++count);
-    // Without this file, compacting the log could end the shortage.
-    const bodyBytes = (await spaceUse(client)).days.reduce((sum, { bytes }) => sum + bytes, 0);
-    const other = Buffer.alloc(Math.max(0, DISK_BYTES - limits.diskReserveEndBytes - bodyBytes));
-    for (const folder of folders) writeFileSync(join(folder, "other"), other);
-    refusal = await until("jobs are refused", 60_000, () => submit(cluster, ++count));
+    await fill(cluster, folders);
+    let count = JOBS;
+    const refusal = await until("jobs are refused", 60_000, () => submit(cluster, ++count), 500);
     const [, command = ""] = /`pawl (.+)`/.exec(refusal) ?? [];
     assert.match(await pawl(cluster, command), /MiB\n.*free-space --through DAY/);
     assert.match(await pawl(cluster, `${command} --through today --dry-run`), /^would drop/);
