@@ -36,6 +36,11 @@ export function mayBeItemId(id: string, count: number): boolean {
   return id.startsWith("::", READABLE_CHARS) || Number(/^[^:]+:[^:]+:[^:]+:(\d+)$/.exec(id)?.[1]) < count;
 }
 
+/** How the ids of an item and of the others in its group begin. */
+export function groupPrefix(id: string): string {
+  return id.slice(0, Math.min(READABLE_CHARS, id.lastIndexOf(":") + 1));
+}
+
 export function summaryId(namespace: string, itemType: string, key: string, summaryType: string): Promise<string> {
   return derivedId(namespace, summaryType, key, "of", itemType);
 }

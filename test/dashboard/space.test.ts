@@ -29,7 +29,7 @@ test(
     await page.press("Free space");
     await page.write(`Type ${day}`, day);
     await page.press("Free space");
-    await page.sees(/Dropped the payloads and results of 1 job\./);
+    await page.sees(/Dropped the bodies of up to 1 job\./);
     assert.equal((await client.jobs.get("done")).removed, "expired");
   }),
 );

@@ -13,7 +13,7 @@ import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
 
 function finish(play: BodyPlay, jobId: string, outcome: "completed" | "failed" = "completed"): number {
-  play.create(jobId, play.specOf({ payload: jobId }));
+  play.create(jobId, play.specOf({ payload: jobId, labels: { user: jobId } }));
   return play.run(jobId, outcome, `"result of ${jobId}"`);
 }
 
@@ -55,7 +55,7 @@ test("H49a: waiting and redrivable jobs keep their previous revisions and upstre
   for (const jobId of ["revised", "third"]) play.set(jobId, play.specOf({ payload: "again" }));
   play.run("third");
   const revisions = await play.revisions("revised");
-  assert.equal((await drop(play)).kept, 4);
+  assert.equal((await drop(play)).kept, 5);
   const results = await Promise.all([first, second, third].map(async (sequence) => (await play.execution(sequence ?? 0))?.result));
   assert.deepEqual(results, ['"result of first"', '"result of second"', '"result of third"']);
   assert.deepEqual([await play.revisions("revised"), await shown(play, "other")], [revisions, ["expired"]]);
@@ -85,4 +85,21 @@ test("H49: health notes retention that has fallen behind, and one entry catches 
   machine.one({ kind: "freeSpace", key: undefined, freeing });
   await play.upkeep();
   assert.deepEqual([notes(), await shown(play, "oldest", "old", "kept")], [[], [undefined, undefined, "kept"]]);
+});
+
+test("H49a: a group keeps its results while an item can be redriven", async () => {
+  const play = new BodyPlay(6);
+  for (const jobId of ["default:noop:a:0", "default:noop:b:0"]) finish(play, jobId);
+  finish(play, "default:noop:a:1", "failed");
+  const { jobs, kept } = await drop(play);
+  assert.deepEqual([jobs, kept, await shown(play, "default:noop:a:0", "default:noop:b:0")], [1, 2, ["default:noop:a:0", "expired"]]);
+});
+
+test("H49d: an erasure finds a dropped job by its label before the file is rewritten", async () => {
+  const play = new BodyPlay(6);
+  for (const jobId of ["ada", "grace"]) finish(play, jobId);
+  await drop(play);
+  const scope = { label: "user=ada", erasedIds: [], tracesFrom: 0, isThorough: true, isDryRun: false };
+  const answer = await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope });
+  assert.deepEqual(answer.kind === "erasure_plans" && answer.plans.map(({ jobId }) => jobId), ["ada"]);
 });

@@ -9,7 +9,7 @@ const combined = "test/sim/past.test.ts";
 export const space: readonly Mutant[] = [
   mutant("H49a", "a drop takes a waiting job's upstream result", stateTest, {
     file: "src/cluster/bodies/drop-plan.ts",
-    find: "if (outline?.detailsOf) places.push(outline.body);",
+    find: "if (ended?.outline?.detailsOf) places.push(ended.outline.body, ended.place ?? 0);",
     put: "",
   }),
   mutant("H49a", "a drop takes what a dead letter needs", stateTest, {

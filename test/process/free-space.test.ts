@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { freeSpaceOf } from "../../src/base/freespace.ts";
-import { spaceUse } from "../../src/client/index.ts";
+import { createClient, expireOverdue, freeSpace, spaceUse } from "../../src/client/index.ts";
 import { limits } from "../../src/limits.ts";
 import { layOut, program, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { installed, linux, requires, rootUser } from "../support/requires.ts";
@@ -95,5 +95,10 @@ for (const ids of [["a"], ["a", "b", "c"]]) {
     assert.match(await pawl(cluster, "job erase --label user=1 --thorough --now"), /^erased 1 job\nevery member has wiped/);
     assert.match(await pawl(cluster, "audit ls --json"), /cluster\.drop_bodies/);
     assert.equal(await pawl(cluster, "cluster expire"), "nothing is past its retention\n");
+    const { token } = await client.tokens.add({ name: "team", grants: ["admin@team"] });
+    const team = createClient({ servers: nodes.map(({ api }) => api), token: token ?? "" });
+    t.after(() => team.close());
+    await assert.rejects(freeSpace(team, { through: "today", dry_run: true }), { code: "forbidden" });
+    await assert.rejects(expireOverdue(team, { dry_run: true }), { code: "forbidden" });
   });
 }

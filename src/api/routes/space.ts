@@ -8,13 +8,14 @@ import type { EarlyRemoval } from "../../jobs/space.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import { input } from "../../protocol/schema-parts.ts";
 import type { ExpiredDays, FreedSpace, SpaceUse } from "../../protocol/space.ts";
+import { need } from "../access/authentication.ts";
 import type { Backend } from "../backend.ts";
 import { changes, reads } from "../endpoint.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { readQuery } from "../schemas.ts";
 
-type Request<Body> = Pick<Call<Body & { readonly dry_run?: boolean }, unknown>, "origin" | "body">;
+type Request<Body> = Pick<Call<Body & { readonly dry_run?: boolean }, unknown>, "origin" | "caller" | "body">;
 
 const day = Type.String({ description: "A day in UTC, like 2026-11-21" });
 const bytes = Type.Integer({ description: "An estimate of what dropping the bodies frees on each member" });
@@ -63,7 +64,13 @@ export function spaceRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
+/** With an Idempotency-Key, only a change is checked for permission, and a dry run makes none. */
+function needAdmin({ caller }: Request<unknown>): void {
+  need(caller, "cluster:admin", "*");
+}
+
 async function dropBodies(backend: Backend, request: Request<{ readonly through: string }>): Promise<FreedSpace> {
+  needAdmin(request);
   const { through, dry_run: isDryRun = false } = request.body;
   const throughDay = parseDay(through, (await read(backend, "itself", { kind: "space" })).answer.space.today);
   const { plan } = (await read(backend, "itself", { kind: "space", throughDay })).answer.space;
@@ -83,6 +90,7 @@ function parseDay(text: string, today: number): number {
 }
 
 async function expireDays(backend: Backend, request: Request<unknown>): Promise<ExpiredDays> {
+  needAdmin(request);
   const { today, lag } = (await read(backend, "itself", { kind: "space" })).answer.space;
   const { health } = (await read(backend, "itself", { kind: "cluster", withHealth: true })).answer.cluster;
   const doubt = health?.findings.find(({ code, subject }) => code === "time_ahead" || subject === "history.retention_days");

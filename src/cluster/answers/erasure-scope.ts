@@ -3,7 +3,7 @@
 
 import { supports } from "../../base/state-versions.ts";
 import type { SpecSettings } from "../../definition/spec.ts";
-import { segmentOf } from "../../jobs/bodies.ts";
+import { segmentOf, termOf } from "../../jobs/bodies.ts";
 import { decodeDefinition, settingsOf, type Definition, type Ended } from "../../jobs/definition.ts";
 import { relations, type ErasurePlan, type ErasurePlans, type ErasureScope, type Relation } from "../../jobs/erasure-commands.ts";
 import type { State } from "../../jobs/state.ts";
@@ -15,6 +15,7 @@ import { bodiesIncomplete, removalOf, wholeDefinition } from "../../jobs/views/b
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planErasure, type ErasureSources } from "./erasure-plans.ts";
 import { RelativeSearch, type Kin } from "./erasure-relatives.ts";
+import { leftOfDropped } from "../bodies/dropper.ts";
 
 type Job = { readonly definition: Definition; readonly spec: SpecSettings; readonly revision: number; readonly ended: Ended | undefined };
 type Traced = Kin & { readonly place: number };
@@ -140,11 +141,7 @@ async function findTraced(
     if (place === undefined) {
       const number = segments.shift()?.number;
       if (number === undefined) return true;
-      const found = state.segments.get(number) ? state.bodies.placesWith(number, traceTerm(state, label)) : [];
-      if (found === undefined) throw bodiesIncomplete();
-      places = Array.from(found)
-        .filter((each) => each >= from)
-        .toReversed();
+      places = tracedPlaces(state, number, label).filter((each) => each >= from);
     } else if (traced.length === erasureLimits.jobsPerRequest || looked++ === erasureLimits.relativesMax) tracesFrom = place;
     else traced.push(...confirmed(state, place, label, scope));
     return tracesFrom !== undefined;
@@ -152,11 +149,23 @@ async function findTraced(
   return { traced, tracesFrom };
 }
 
+/** Last first. A dropped body has no trace until this member has rewritten its file (H49). */
+function tracedPlaces(state: State, number: number, label: string): number[] {
+  const segment = state.segments.get(number);
+  const terms = segment === undefined ? [] : [traceTerm(state, label), ...(segment.dropped ? [termOf("label", label)] : [])];
+  const places = terms.flatMap((term) => {
+    const found = state.bodies.placesWith(number, term);
+    if (found === undefined) throw bodiesIncomplete();
+    return Array.from(found);
+  });
+  return [...new Set(places)].sort((a, b) => b - a);
+}
+
 function confirmed(state: State, place: number, label: string, scope: ErasureScope): Traced[] {
   if (state.segments.get(segmentOf(place)) === undefined) return [];
   const entry = state.bodies.body(place);
   if (entry === undefined) throw bodiesIncomplete();
-  const [{ jobId }, digests] = [entry, digestsIn(entry)];
+  const [{ jobId }, digests] = [entry, digestsIn(leftOfDropped(state, entry))];
   const job = lookUp(state, jobId);
   if (job === undefined || job.ended?.removal === "erased" || scope.namespaces?.includes(job.spec.namespace) === false) return [];
   if (job.ended?.place === place) {

@@ -1,9 +1,10 @@
 // Works out what dropping the bodies of the oldest days would take (H49). Apply can't list rows, so the member that was asked does.
 
+import { groupPrefix, mayBeItemId } from "../../base/derived-ids.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { difference, sizeOf, union, type Ranges } from "../../base/ranges.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
-import { decodeDefinition, settingsOf, type Definition } from "../../jobs/definition.ts";
+import { decodeDefinition, decodeRow, settingsOf, type Definition, type EndedFacts } from "../../jobs/definition.ts";
 import { earlierBodyOf } from "../../jobs/earlier-revisions.ts";
 import type { BodyUse, DropPlan, SpaceView } from "../../jobs/space.ts";
 import type { State } from "../../jobs/state.ts";
@@ -44,8 +45,8 @@ export async function planDrop(sources: Sources, throughDay: number): Promise<Dr
     const spared = (needed.get(segment.number) ?? []).map((from) => ({ from, to: from + 1 }));
     return { segment, ranges: difference(ranges, union(spared, [])) };
   });
-  const ranges = parts.flatMap((part) => part.ranges);
-  return { ...useOf(parts, sources.bodies), ranges, kept: sizeOf(all.flatMap((part) => part.ranges)) - sizeOf(ranges) };
+  const use = useOf(parts, sources.bodies);
+  return { ...use, ranges: parts.flatMap((part) => part.ranges), kept: useOf(all, sources.bodies).jobs - use.jobs };
 }
 
 function partsThrough({ segments }: State, day: number): Part[] {
@@ -66,11 +67,16 @@ function useOf(parts: readonly Part[], bodies: Sizes): BodyUse {
 /** The previous revisions of the jobs that can still run, and the results of their upstream jobs (H34f, H35b). */
 async function neededPlaces(sources: Sources): Promise<number[]> {
   const { state, cold, read } = sources;
-  const [places, upstreams] = [[] as number[], new Set<string>()];
+  const [places, upstreams, groups] = [[] as number[], new Set<string>(), new Set<string>()];
+  const spareResult = (ended: EndedFacts | undefined): void => {
+    if (ended?.outline?.detailsOf) places.push(ended.outline.body, ended.place ?? 0);
+  };
   const hasReplaced = (await cold.page({ gt: coldKeys.replacements, lt: `${coldKeys.replacements}\u007f`, limit: 1 })).length > 0;
   const note = (definition: Definition): void => {
     const [earlier, { schedule }] = [earlierBodyOf(definition), settingsOf(definition)];
     if (earlier !== undefined) places.push(earlier.body);
+    // A summary that runs again after a redrive needs the other items' results.
+    if (mayBeItemId(definition.jobId, limits.upstreamsMax)) groups.add(groupPrefix(definition.jobId));
     if (schedule.kind === "after") for (const { jobId } of schedule.upstreams) upstreams.add(jobId);
   };
   // A job that fails meanwhile is found by the second pass, and one that is redriven by the third.
@@ -78,12 +84,11 @@ async function neededPlaces(sources: Sources): Promise<number[]> {
   await eachRow(sources, coldKeys.deadLetters, (key) => {
     const ended = storedEnded(state, key.slice(coldKeys.deadLetters.length));
     if (ended !== undefined) note(decodeDefinition(ended.definition));
+    if (ended?.place !== undefined) places.push(ended.place);
   });
   await eachUnfinished(sources, false, note);
-  await eachOf(read, [...upstreams], (jobId) => {
-    const { outline } = storedEnded(state, jobId) ?? {};
-    if (outline?.detailsOf) places.push(outline.body);
-  });
+  await eachOf(read, [...upstreams], (jobId) => spareResult(storedEnded(state, jobId)));
+  for (const prefix of groups) await eachRow(sources, coldKeys.ended(prefix), (_, row) => spareResult(decodeRow(row)));
   for (const jobId of hasReplaced ? upstreams : [])
     await eachRow(sources, coldKeys.earlier(jobId), (_, value) => places.push(decodeEarlier(value).body));
   return places;

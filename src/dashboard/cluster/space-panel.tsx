@@ -22,7 +22,7 @@ const dropAction: Action = {
   command: (day) => ["pawl", "cluster", "free-space", "--through", day],
   call: async (through) => {
     const { jobs, bytes } = await change<FreedSpace>("Freeing space", "POST", "/cluster/space/free", { through });
-    return { text: `Dropped the payloads and results of ${count(jobs, "job")}. Each member is freeing about ${formatBytes(bytes)}.` };
+    return { text: `Dropped the bodies of up to ${count(jobs, "job")}. Each member is freeing about ${formatBytes(bytes)}.` };
   },
 };
 
