@@ -15,9 +15,9 @@ import { layOut, program, ran, until, type RealCluster, type RealNode } from "..
 import { installed, linux, requires, rootUser } from "../support/requires.ts";
 
 const MIB = 2 ** 20;
-const DISK_BYTES = 640 * MIB;
-/** Their bodies take 137 MiB. */
-const JOBS = 800;
+const DISK_BYTES = 760 * MIB;
+/** Their bodies take 189 MiB. */
+const JOBS = 1_100;
 /** Once it has been compacted, the log takes less than this, together with the database. */
 const LOG_BYTES = 110 * MIB;
 
@@ -56,10 +56,10 @@ async function fill(cluster: RealCluster, folders: readonly string[]): Promise<v
   const total = async (field: "jobs" | "bytes"): Promise<number> =>
     (await spaceUse(cluster.client)).days.reduce((sum, day) => sum + day[field], 0);
   await until("the bodies are in files", 60_000, async () => (await total("jobs")) >= JOBS);
-  const settledBytes = DISK_BYTES - (await total("bytes")) - LOG_BYTES;
+  const restBytes = DISK_BYTES - (await total("bytes"));
   for (const folder of folders) {
-    await until("the log is compacted", 60_000, async () => (await freeSpaceOf(folder)).bytes > settledBytes);
-    writeFileSync(join(folder, "other"), Buffer.alloc((await freeSpaceOf(folder)).bytes - limits.diskReserveEndBytes + LOG_BYTES));
+    await until("the log is compacted", 60_000, async () => (await freeSpaceOf(folder)).bytes > restBytes - LOG_BYTES);
+    writeFileSync(join(folder, "other"), Buffer.alloc(restBytes - limits.diskReserveBytes));
   }
 }
 
