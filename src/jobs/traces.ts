@@ -7,6 +7,7 @@ import { digest } from "../base/checksum.ts";
 import { supports } from "../base/state-versions.ts";
 import type { SpecSettings } from "../definition/spec.ts";
 import { indexEntry, rowTerms, termOf, type Body } from "./bodies.ts";
+import { decodeDefinition, settingsOf } from "./definition.ts";
 
 type Cluster = { readonly idSpace: string; readonly version: number };
 
@@ -39,6 +40,11 @@ export function entryOf({ jobId, terms, digests }: Trace): Body {
 /** The index entry of a job that will outlast its body. */
 export function tracedEntry(cluster: Cluster, jobId: string, spec: SpecSettings, terms: readonly number[] = rowTerms(spec)): Body {
   return supports(cluster, "oneRemoval") ? entryOf(traceOf(cluster, jobId, spec, terms)) : indexEntry(jobId, terms);
+}
+
+/** An index entry stays as it is, because it may be a trace already. */
+export function leftOfDropped(cluster: Cluster, body: Body): Body {
+  return body.definition.length === 0 ? body : tracedEntry(cluster, body.jobId, settingsOf(decodeDefinition(body.definition)));
 }
 
 export function digestsIn({ definition, details }: Body): string[] {

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { difference, rangeAt } from "../../src/base/ranges.ts";
-import { leftOfDropped } from "../../src/cluster/bodies/dropper.ts";
+import { leftOfDropped } from "../../src/jobs/traces.ts";
 import { segmentOf, type Body } from "../../src/jobs/bodies.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";

@@ -10,12 +10,11 @@ import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { findJob } from "../../jobs/tables/job-ids.ts";
-import { digestsIn, traceDigest, traceTerm, type Trace } from "../../jobs/traces.ts";
+import { digestsIn, leftOfDropped, traceDigest, traceTerm, type Trace } from "../../jobs/traces.ts";
 import { bodiesIncomplete, removalOf, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planErasure, type ErasureSources } from "./erasure-plans.ts";
 import { RelativeSearch, type Kin } from "./erasure-relatives.ts";
-import { leftOfDropped } from "../bodies/dropper.ts";
 
 type Job = { readonly definition: Definition; readonly spec: SpecSettings; readonly revision: number; readonly ended: Ended | undefined };
 type Traced = Kin & { readonly place: number };

@@ -4,10 +4,9 @@
 import type { Rewrite } from "../../base/parts.ts";
 import { rangeAt, sizeOf, type Ranges } from "../../base/ranges.ts";
 import type { Body } from "../../jobs/bodies.ts";
-import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";
 import type { Dropped, Segment } from "../../jobs/tables/segments.ts";
-import { tracedEntry } from "../../jobs/traces.ts";
+import { leftOfDropped } from "../../jobs/traces.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
@@ -83,11 +82,6 @@ export class Dropper {
 /** Assumes that a segment's bodies are of one size. */
 export function freedBytes({ number, count }: Segment, ranges: Ranges, bodies: Pick<BodyStore, "bytesOf">): number {
   return Math.round(sizeOf(ranges) * Math.max(0, bodies.bytesOf(number) / count - spaceLimits.indexEntryBytes));
-}
-
-/** An index entry stays as it is, because it may be a trace already. */
-export function leftOfDropped(state: State, body: Body): Body {
-  return body.definition.length === 0 ? body : tracedEntry(state, body.jobId, settingsOf(decodeDefinition(body.definition)));
 }
 
 function generationAfter({ times }: Dropped): number {

@@ -11,7 +11,7 @@ import { limits } from "../../limits.ts";
 import { erasing } from "../../storage/bodies.ts";
 import type { HistoryBatch } from "../../storage/history.ts";
 import type { FetchedHistory } from "../snapshots/historyfetch.ts";
-import { leftOfDropped } from "./dropper.ts";
+import { leftOfDropped } from "../../jobs/traces.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
 export class FetchIntake implements FetchedHistory {
