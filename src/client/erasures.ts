@@ -8,7 +8,7 @@ const PATH = "/api/v1/erasures";
 type Json = <T>(call: ClientCall) => Promise<T>;
 export type EraseSelection = { readonly [Name in Exclude<keyof EraseRequest, "cursor">]?: EraseRequest[Name] | undefined };
 /** `erasure_id` is that of the last page that had one. */
-export type EraseOutcome = Pick<Erased, "erased" | "refused" | "erasure_id" | "left" | "warnings" | "dry_run">;
+export type EraseOutcome = Pick<Erased, "erased" | "refused" | "erasure_id" | "wipe_id" | "left" | "warnings" | "dry_run">;
 
 export type ErasureCalls = {
   /** Erases one finished job, or all that a selection matches. Rejects if the one job is refused; a selection lists those in `refused`. */
@@ -38,6 +38,14 @@ export async function eraseAll(json: Json, selection: EraseSelection): Promise<E
     if (cursor !== undefined) continue;
     const staying = [...left.values()].filter(({ job_id: jobId }) => !erased.has(jobId));
     const gaps = { ...(staying.length > 0 && { left: staying }), ...(warnings.size > 0 && { warnings: [...warnings] }) };
-    return { erased: [...erased], refused: [...refused.values()], erasure_id: id, ...gaps, ...(page.dry_run && { dry_run: true }) };
+    const wipe = id === null && page.wipe_id !== undefined && { wipe_id: page.wipe_id };
+    return {
+      erased: [...erased],
+      refused: [...refused.values()],
+      erasure_id: id,
+      ...wipe,
+      ...gaps,
+      ...(page.dry_run && { dry_run: true }),
+    };
   }
 }

@@ -248,7 +248,8 @@ export const keys = {
   ),
   logKeepMib: key(
     "storage.log_keep_mib", "integer", `an integer from 1 to ${limits.logKeepMaxMib}`, "64",
-    "MiB of log to keep for members that fall behind; then they get a snapshot; default 64", between(1, limits.logKeepMaxMib),
+    "MiB of log to keep, for up to two days, for members that fall behind; then they get a snapshot; default 64",
+    between(1, limits.logKeepMaxMib),
   ),
   logMemoryMib: key(
     "storage.log_memory_mib", "integer", `an integer from ${limits.logMemoryMinMib} to ${limits.logKeepMaxMib}`, "128",

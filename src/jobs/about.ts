@@ -40,6 +40,8 @@ export type About = {
   readonly isErased?: true;
   /** Present once the job's `keep` has removed the run's values (H50). */
   readonly hadResult?: boolean;
+  /** The job that finished with this result, for when no record says so (lost-runs.ts). Since state version 6. */
+  readonly lastOf?: string;
 };
 
 /** A live execution's saved progress. `text` is any JSON value, and `token` is the fencing token of the attempt that saved it. */

@@ -62,6 +62,7 @@ export type ErasureView = {
   readonly jobs: number;
   /** One for each job. */
   readonly namespaces: readonly string[];
+  readonly askedIn?: readonly string[] | undefined;
   readonly isWiping: boolean;
   /** The members that haven't confirmed it. */
   readonly waitingFor: readonly string[];
@@ -72,6 +73,8 @@ export type Erase = {
   readonly jobs: readonly ErasedJob[];
   readonly isUrgent: boolean;
   readonly wipesAlone?: true | undefined;
+  /** With `wipesAlone`: the namespaces of a caller who may not erase everywhere. */
+  readonly askedIn?: readonly string[] | undefined;
   /** Of the relatives that stay. */
   readonly traces?: readonly Trace[] | undefined;
 };
@@ -110,8 +113,8 @@ export function isOfErasures(command: { readonly kind: string }): command is Era
   return kinds.has(command.kind);
 }
 
-export function eraseFields({ jobs, isUrgent, wipesAlone, traces }: Erase): Erase {
-  return { jobs, isUrgent, wipesAlone, traces };
+export function eraseFields({ jobs, isUrgent, wipesAlone, askedIn, traces }: Erase): Erase {
+  return { jobs, isUrgent, wipesAlone, askedIn, traces };
 }
 
 /** What follows the key of a keyed command. */

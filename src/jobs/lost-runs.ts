@@ -1,5 +1,6 @@
 // A backup has the details of past runs, but not the records that say whose they are. After a restore nobody can read those details, and
 // an erasure can't tell which of them belong to its jobs, so it takes them all (H35h). The same goes for history that was given up.
+// The exception is a finished job's last result, which names its job and can still be read.
 
 import { rangeAt, union, type Ranges } from "../base/ranges.ts";
 import { supports } from "../base/state-versions.ts";
@@ -8,6 +9,7 @@ import { decodeAbout, encodeAbout, withoutValues } from "./about.ts";
 import { branchOf } from "./lineage.ts";
 import type { State } from "./state.ts";
 import { coldKeys } from "./tables/cold.ts";
+import { storedEnded } from "./tables/endedrows.ts";
 import { settingNames } from "./tables/settings.ts";
 
 /** Spares erasures a look at the runs that come after this restore. */
@@ -40,7 +42,21 @@ export function possiblyLostRun(state: State, key: string, value: Uint8Array): n
   if ((branchOf(state) === 0 && lastGivenUpSequence(state) === 0) || !key.startsWith(coldKeys.abouts)) return undefined;
   if (key > coldKeys.about(Number(state.settings.get(settingNames.lostRuns) || state.lastSequence))) return undefined;
   const sequence = Number.parseInt(key.slice(coldKeys.abouts.length), 16);
-  return state.live.find(sequence) === 0 && withoutDetails(value) !== undefined ? sequence : undefined;
+  return state.live.find(sequence) === 0 && withoutDetails(value) !== undefined && !isLastResult(state, sequence, value)
+    ? sequence
+    : undefined;
+}
+
+function isLastResult(state: State, sequence: number, value: Uint8Array): boolean {
+  const { lastOf } = decodeAbout(value);
+  const ended = lastOf === undefined ? undefined : storedEnded(state, lastOf);
+  return ended !== undefined && ended.removal !== "erased" && (ended.outline?.detailsOf ?? ended.lastRun) === sequence;
+}
+
+/** Of a run that the history doesn't find: whether its record may have been lost, rather than expired. */
+export function mayHaveLostRecord(state: State, sequence: number): boolean {
+  const lastLost = Number(state.settings.get(settingNames.lostRuns) || (branchOf(state) === 0 ? 0 : state.lastSequence));
+  return sequence <= lastLost || (state.historySink.holes?.all.length ?? 0) > 0;
 }
 
 export function scrubLostRun({ cold }: State, sequence: number): void {

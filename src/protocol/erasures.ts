@@ -33,8 +33,9 @@ export const erased = Type.Object({
   warnings: Type.Optional(Type.Array(text, { description: "Why the erasure may be incomplete" })),
   dry_run: Type.Optional(Type.Boolean({ description: "True if nothing was changed" })),
   erasure_id: Type.Union([Type.Integer(), Type.Null()], {
-    description: "Listed until every member has wiped it. Null if nothing was erased, unless `now` began a wipe",
+    description: "Listed until every member has wiped it. Null if nothing was erased, unless `now` found an earlier erasure",
   }),
+  wipe_id: Type.Optional(Type.Integer({ description: "The wipe for a `now` that found nothing. It is listed as an erasure of no jobs" })),
   cursor: Type.Union([text, Type.Null()], { description: "Unless it is null, send the request again with this cursor" }),
 });
 

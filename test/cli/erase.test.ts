@@ -40,3 +40,12 @@ test("a job that finishes between two pages is reported as erased, and not as re
   assert.deepEqual([code, stderr], [0, ""]);
   assert.match(stdout, /^erased 1 job\nevery member has wiped its disk\n/);
 });
+
+test("--now with nothing to erase ends although a member never wipes", async (t) => {
+  const { env } = await fakeServer(t, {
+    "POST /api/v1/erasures": () => ({ body: { ...nothing, wipe_id: 7 } }),
+    "GET /api/v1/erasures": () => ({ body: [{ erasure_id: 7, status: "wiping", waiting_for: ["c"] }] }),
+  });
+  const { code, stdout } = await ranWith(["job", "erase", "--label", "user=42", "--now"], { env });
+  assert.deepEqual([code, stdout.includes("still wiping")], [0, true]);
+});

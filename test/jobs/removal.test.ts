@@ -3,14 +3,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
+import { executionId } from "../../src/base/token.ts";
+import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
+import type { ErasurePlans } from "../../src/jobs/erasure-commands.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { BLOCK_JOBS, definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { traceTerm } from "../../src/jobs/traces.ts";
 import { startAbout } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
-import { queriesOf } from "../cluster/answering.ts";
+import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
 import { HOUR, hourly } from "./machine.ts";
 
@@ -173,4 +176,94 @@ test("H50d: a label finds the jobs past their keep, also from before an upgrade,
     await play.dropPastDays();
     assert.equal(play.machine.state.endedJobs, 0);
   }
+});
+
+const [ITEM, SUMMARY] = ["default:item:k:0", "default:sum:k:of:item"];
+
+function finishedGroup(version: number): BodyPlay {
+  const play = new BodyPlay(version);
+  const schedule = { kind: "after", upstreams: [{ jobId: ITEM, on: "completion" }] } as const;
+  play.create(ITEM);
+  play.create(SUMMARY, play.specOf({ schedule, labels: { "pawl-group": "hash" } }));
+  play.run(ITEM, "completed", "1");
+  play.run(SUMMARY, "completed", RESULT);
+  return play;
+}
+
+async function planned({ machine }: BodyPlay, jobId: string, isThorough = false): Promise<ErasurePlans> {
+  const scope = { erasedIds: [], isThorough, isDryRun: false };
+  const answer = await queriesOf(machine).answer({ kind: "erasure_plans", jobIds: [jobId], scope });
+  assert.ok(answer.kind === "erasure_plans");
+  return answer;
+}
+
+async function erase(play: BodyPlay, jobId: string): Promise<void> {
+  play.machine.one({ kind: "erase", key: undefined, jobs: (await planned(play, jobId)).plans[0]?.jobs ?? [], isUrgent: false });
+}
+
+function loseHistory({ machine }: BodyPlay): void {
+  machine.one({ kind: "giveUpHistory", key: undefined, ranges: [], records: [{ from: 1, to: machine.history.length + 1 }] });
+  machine.history.fill(undefined as never);
+}
+
+test("H50e: an item that was set again and its old summary don't take each other", async () => {
+  const play = finishedGroup(6);
+  play.set(ITEM, play.specOf({ payload: 43 }));
+  play.run(ITEM, "completed", "2");
+  for (const jobId of [SUMMARY, ITEM]) {
+    const { plans, warnings } = await planned(play, jobId, true);
+    assert.deepEqual([plans.length, /used again/.test(String(warnings))], [1, true]);
+  }
+});
+
+test("a last result without a record outlasts a stranger's erasure, but not its own", async () => {
+  const play = finishedGroup(6);
+  const { machine } = play;
+  loseHistory(play);
+  const rows = await coldOf(machine).page({ gt: coldKeys.abouts, lt: `${coldKeys.abouts}~`, limit: 10 });
+  machine.entry([{ kind: "scrubRows", ...(planScrub(machine.state, historyOf(machine), rows) ?? assert.fail()) }]);
+  assert.equal((await play.outcome(SUMMARY))?.result, RESULT);
+  await erase(play, SUMMARY);
+  assert.deepEqual(rowsWithSecret(play), []);
+});
+
+test("missing bodies refuse only a thorough erasure", async (t) => {
+  const play = finishedGroup(5);
+  t.mock.method(play.machine.state.bodies, "body", () => undefined);
+  const { plans, warnings } = await planned(play, ITEM);
+  assert.deepEqual([plans[0]?.jobs.length, /may have missed/.test(String(warnings))], [1, true]);
+  await assert.rejects(planned(play, ITEM, true), { code: "history_incomplete" });
+});
+
+test("H50e: a summary that was erased before an upgrade still leads to its items", async () => {
+  const play = finishedGroup(5);
+  await erase(play, SUMMARY);
+  assert.deepEqual((await planned(play, SUMMARY)).left, [{ jobId: ITEM, reason: "item" }]);
+});
+
+test("H50e: an erasure warns if lost history hides a parent", async () => {
+  const play = new BodyPlay(6);
+  play.create("parent");
+  const child = `${executionId(play.machine.state.idSpace, play.run("parent"))}:child`;
+  loseHistory(play);
+  play.create(child);
+  play.run(child);
+  assert.match(String((await planned(play, child)).warnings), /erase those parents by id/);
+});
+
+test("H50d: a label warns of jobs whose keep passed before an upgrade, until they expire", async () => {
+  const play = new BodyPlay(5);
+  const scope = { label: "user=42", erasedIds: [], isThorough: false, isDryRun: true };
+  const warns = async (): Promise<boolean> =>
+    JSON.stringify(await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope })).includes("0.5.0");
+  play.create("a", play.specOf({ keep, labels: { user: "42" } }));
+  play.run("a", "completed", "1");
+  assert.equal(await warns(), false);
+  await play.pass(2 * HOUR);
+  assert.equal(await warns(), true);
+  play.machine.entry([{ kind: "raiseVersion", to: 6 }]);
+  assert.equal(await warns(), true);
+  await play.pass(2 * DAY_MS);
+  await play.dropPastDays();
+  assert.equal(await warns(), false);
 });

@@ -80,3 +80,14 @@ test("relatives and jobs past their keep are found across pages", async () => {
   assert.equal((await pawl.erase(summary, thorough)).erased.length, list.length + 1);
   assert.deepEqual(told(await pawl.erase({ label })), []);
 });
+
+test("H50e: a parent that was set again is named, and not erased", async () => {
+  await using pawl = await testPawl({ jobs, now });
+  const parent = await pawl.enqueue(middle, undefined, { key: "k" });
+  await pawl.advance("1m");
+  const child = (await pawl.erase(parent, { dryRun: true })).left?.[0]?.id ?? "";
+  await pawl.set(middle, undefined, { key: "k", in: "1s" });
+  await pawl.advance("1m");
+  const { erased, warnings } = await pawl.erase(child, thorough);
+  assert.deepEqual([erased, warnings?.map((each) => each.split(" ")[0])], [[child], [parent.id]]);
+});

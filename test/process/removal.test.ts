@@ -91,7 +91,8 @@ test("keep leaves only errors and output, which an erasure by label names, and a
   await restart(cluster, 2);
   await isAsTableSays(cluster, "keep", false);
   const told = await pawl(cluster, "job", "erase", "--label", "user=42", "--now");
-  assert.match(told, /^erased 0 jobs\nevery member has wiped.*left: default:flow:dead \(past its keep\).*add --thorough/s);
+  assert.match(told, /^erased 0 jobs\n.*left: default:flow:dead \(past its keep\).*add --thorough/s);
+  await until("the wipe has ended", WITHIN_MS, async () => (await cluster.client.erasures.list()).length === 0);
   await isAsTableSays(cluster, "keep", true);
   await pawl(cluster, "job", "erase", "--label", "user=42", "--thorough", "--now");
   await isAsTableSays(cluster, "erasure", true);
@@ -101,7 +102,7 @@ test("expired data leaves the log and backups, and a wipe that matches no job ta
   const cluster = await filled(t, false);
   await restart(cluster, 42);
   await isAsTableSays(cluster, "expiry", false);
-  await pawl(cluster, "job", "erase", "--label", "user=42", "--now");
+  await pawl(cluster, "job", "erase", "--label", "user=42", "--thorough", "--now");
   await isAsTableSays(cluster, "expiry", true);
 });
 

@@ -66,7 +66,7 @@ async function erasePage(backend: Backend, request: Request, selected: Selected)
   const reply = { status: "erased" as const, erased, refused, ...gapsIn(answer, new Set(erased)), erasure_id: null, cursor };
   if (body.dry_run === true) return { ...reply, dry_run: true };
   const isUrgent = body.now === true;
-  if (jobs.length === 0) return isUrgent && cursor === null ? { ...reply, erasure_id: await hurry(backend, request, answer) } : reply;
+  if (jobs.length === 0) return isUrgent && cursor === null ? { ...reply, ...(await hurry(backend, request, answer)) } : reply;
   const traces = answer.traces?.length ? { traces: answer.traces } : {};
   return { ...reply, erasure_id: (await backend.change({ kind: "erase", jobs, isUrgent, ...traces }, origin)).index };
 }
@@ -84,16 +84,21 @@ function gapsIn({ plans, left = [], warnings = [] }: ErasurePlans, erased: Reado
   return { ...(staying.size > 0 && { left: [...staying.values()] }), ...(all.length > 0 && { warnings: all }) };
 }
 
-/** The jobs may match no more because they were erased earlier, or have expired. Returns the erasure to wait for. */
-async function hurry(backend: Backend, { caller, origin }: Request, { canWipeAlone }: ErasurePlans): Promise<number | null> {
+type Hurried = Partial<Pick<schemas.Erased, "erasure_id" | "wipe_id">>;
+
+/** The jobs may match no more because they were erased earlier, or have expired. Callers may repeat this until `erasure_id` is null. */
+async function hurry(backend: Backend, { caller, origin }: Request, { canWipeAlone }: ErasurePlans): Promise<Hurried> {
+  const allowed = caller.rights.where("jobs:erase");
   // An Idempotency-Key gets a caller this far without the permission.
-  if (caller.rights.where("jobs:erase")?.size === 0) return null;
-  const { erasures } = (await read(backend, "itself", { kind: "erasures" })).answer;
-  const newest = visibleTo(caller, erasures).at(-1);
+  if (allowed?.size === 0) return {};
+  const pending = visibleTo(caller, (await read(backend, "itself", { kind: "erasures" })).answer.erasures);
+  const newest = pending.findLast(({ jobs }) => jobs > 0);
   const change = { kind: "erase", jobs: [], isUrgent: true } as const;
   if (newest?.isWiping === false) await backend.change(change, origin);
-  else if (canWipeAlone === true) return (await backend.change({ ...change, wipesAlone: true }, origin)).index;
-  return newest?.index ?? null;
+  if (newest !== undefined) return { erasure_id: newest.index };
+  if (canWipeAlone !== true) return {};
+  const wipe = pending.at(-1) ?? (await backend.change({ ...change, wipesAlone: true, askedIn: allowed && [...allowed] }, origin));
+  return { wipe_id: wipe.index };
 }
 
 function visibleTo({ rights }: Request["caller"], erasures: readonly ErasureView[]): readonly ErasureView[] {
@@ -101,7 +106,7 @@ function visibleTo({ rights }: Request["caller"], erasures: readonly ErasureView
   if (allowed === undefined) return erasures;
   return erasures.flatMap((erasure) => {
     const jobs = erasure.namespaces.filter((name) => allowed.has(name)).length;
-    return jobs === 0 && erasure.jobs > 0 ? [] : [{ ...erasure, jobs }];
+    return jobs === 0 && !erasure.askedIn?.some((name) => allowed.has(name)) ? [] : [{ ...erasure, jobs }];
   });
 }
 

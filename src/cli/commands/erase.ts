@@ -55,13 +55,14 @@ async function erase(id: string | undefined, options: EraseOptions, context: Con
   if ((id ?? label ?? prefix) === undefined) throw new PawlError("invalid", "name a job, or give --label or --prefix");
   const client = context.connect(options);
   const outcome = await client.erasures.start({ job_id: id, label, prefix, namespace, job_type: type, now, thorough, dry_run: dryRun });
-  const { erased, refused, erasure_id: erasureId } = outcome;
+  const { erased, refused, erasure_id: erasureId, wipe_id: wipeId } = outcome;
   if (!options.json) out.line(`${dryRun ? "would erase" : "erased"} ${jobCount(erased.length)}`);
   if (!options.json && dryRun) for (const jobId of erased) out.line(`  ${plain(jobId)}`);
   for (const { message } of refused) io.stderr.write(`not erased: ${plain(message)}\n`);
   reportGaps(outcome, context);
   if (now === true && erasureId !== null) await untilWiped(client, erasureId, context);
-  if (erasureId === null && !dryRun) await noteEarlier(client, context);
+  if (wipeId !== undefined) await followWipe(client, wipeId, options, context);
+  else if (erasureId === null && !dryRun) await noteEarlier(client, context);
   if (options.json) out.json(outcome);
   else if (erasureId !== null) {
     out.line(
@@ -89,16 +90,26 @@ async function noteEarlier(client: Client, { io }: Context): Promise<void> {
   io.stderr.write("an earlier erasure, which may have had these jobs, isn't wiped yet; see `pawl job erasures`\n");
 }
 
-async function untilWiped(client: Client, erasureId: number, { io }: Context): Promise<void> {
-  for (let polls = 1, told = ""; ; polls++) {
+/** Scripts rely on a plain erasure of nothing to end, even while a member is down. */
+async function followWipe(client: Client, wipeId: number, { thorough, json }: EraseOptions, context: Context): Promise<void> {
+  const isWiped = await untilWiped(client, wipeId, context, thorough ? Infinity : JOBLESS_WAIT_MS / erasureLimits.pollMs);
+  if (!json)
+    context.out.line(isWiped ? "every member has wiped its disk" : "members are still wiping their disks; see `pawl job erasures`");
+}
+
+const JOBLESS_WAIT_MS = 30_000;
+
+async function untilWiped(client: Client, erasureId: number, { io }: Context, pollsMax = Infinity): Promise<boolean> {
+  for (let polls = 1, told = ""; polls <= pollsMax; polls++) {
     // The wipe goes on through an election or an outage, so the wait does too.
     const all = await client.erasures.list().catch(unlessDenied);
     const pending = all?.find((each) => each.erasure_id === erasureId);
-    if (all !== undefined && pending === undefined) return;
+    if (all !== undefined && pending === undefined) return true;
     const members = all === undefined ? "the cluster to answer" : (pending?.waiting_for ?? []).map(plain).join(", ");
     if (polls > QUIET_POLLS && members !== "" && members !== told) io.stderr.write(`waiting for ${(told = members)}\n`);
     await new Promise<void>((resolve) => io.system.after(erasureLimits.pollMs, resolve));
   }
+  return false;
 }
 
 const QUIET_POLLS = 15;

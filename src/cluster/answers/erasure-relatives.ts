@@ -5,14 +5,19 @@ import { hookedJobId } from "../../base/abilities.ts";
 import { GROUP_LABEL, mayBeItemId } from "../../base/derived-ids.ts";
 import { executionId, parseExecutionId } from "../../base/token.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
+import type { SpecSettings } from "../../definition/spec.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
-import { decodeDefinition, settingsOf, specOf, type Definition } from "../../jobs/definition.ts";
+import { decodeDefinition, settingsOf, type Definition, type Ended } from "../../jobs/definition.ts";
 import type { Relation } from "../../jobs/erasure-commands.ts";
-import { ancestorsFrom, itemsOf } from "../../jobs/families/relatives.ts";
+import { ancestorsFrom } from "../../jobs/families/relatives.ts";
+import type { HistoryRow } from "../../jobs/history.ts";
+import { mayHaveLostRecord } from "../../jobs/lost-runs.ts";
+import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
+import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { extrasOf } from "../../jobs/views/abouts.ts";
 import { bodiesIncomplete, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
@@ -24,7 +29,27 @@ import { findJob } from "../../jobs/tables/job-ids.ts";
 /** A job without a `relation` was selected itself. */
 export type Kin = { readonly jobId: string; readonly relation?: Relation | undefined };
 
+/** If it `isReused`, one of the two jobs was set again since they were related, so it may be somebody else's. */
+type Found = Kin & { readonly isReused?: boolean };
+type Parent = { readonly jobId: string; readonly record?: HistoryRow };
+export type Job = {
+  readonly definition: Definition;
+  readonly spec: SpecSettings;
+  readonly revision: number;
+  readonly ended: Ended | undefined;
+};
+
+export function lookUp(state: State, jobId: string): Job | undefined {
+  const row = findJob(state, jobId);
+  const ended = row === 0 ? findEnded(state, jobId) : undefined;
+  const definition = row === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, row);
+  const revision = ended?.revision ?? (state.jobs.revision[row] as number);
+  return definition && { definition, spec: settingsOf(definition), revision, ended };
+}
+
 export class RelativeSearch {
+  /** A lost record hid some job's parent. */
+  hasLostParent = false;
   private readonly sources: ErasureSources;
   /** By the item's id, from the table and from the index terms that were `searched`. */
   private readonly summaries = new Map<string, Set<string>>();
@@ -39,19 +64,22 @@ export class RelativeSearch {
   }
 
   /** It never turns around, because a parent's other children and a summary's other items may be other people's. */
-  async next({ jobId, relation }: Kin): Promise<Kin[]> {
-    const ended = findEnded(this.sources.state, jobId);
-    if (ended === undefined) return [];
-    const spec = specOf(decodeDefinition(ended.definition));
-    const found: Kin[] = [];
-    const add = (as: Relation, ids: Iterable<string>): void => {
-      for (const id of ids) found.push({ jobId: id, relation: as });
+  async next({ jobId, relation }: Kin): Promise<Found[]> {
+    const { state } = this.sources;
+    const job = lookUp(state, jobId);
+    if (job?.ended === undefined) return [];
+    const { spec, definition } = job;
+    const found: Found[] = [];
+    const add = (as: Relation, ids: Iterable<string>, isReused?: (id: string) => boolean): void => {
+      for (const id of ids) found.push({ jobId: id, relation: as, isReused: isReused?.(id) === true });
     };
-    if (relation === undefined) add("item", itemsOf(spec)?.map((item) => item.jobId) ?? []);
+    if (relation === undefined) add("item", itemIdsOf(definition), (id) => hasLeftGroup(lookUp(state, id), job));
     if (relation !== "parent" && !BUILT_IN_TYPES.has(spec.class.jobType)) add("child", await this.childrenOf(jobId, spec.namespace));
     if (relation === "child" || relation === "item") return found;
-    add("parent", await this.parentOf(jobId));
-    if (mayBeItemId(jobId, limits.upstreamsMax)) add("summary", await this.summariesOf(jobId));
+    const parent = await this.parentOf(jobId);
+    if (parent) found.push({ jobId: parent.jobId, relation: "parent", isReused: await this.wasSetAgain(parent, definition) });
+    if (mayBeItemId(jobId, limits.upstreamsMax))
+      add("summary", await this.summariesOf(jobId), (id) => hasLeftGroup(job, lookUp(state, id)));
     return found;
   }
 
@@ -96,16 +124,29 @@ export class RelativeSearch {
     return runs;
   }
 
-  private async parentOf(jobId: string): Promise<string[]> {
+  private async parentOf(jobId: string): Promise<Parent | undefined> {
     const { state, history, cold } = this.sources;
     const owner = hookedJobId(jobId);
-    if (owner !== undefined) return [owner];
+    if (owner !== undefined) return { jobId: owner };
     const root = parseExecutionId(state.idSpace, /^([^:]+):/.exec(jobId)?.[1] ?? "");
-    if (root === undefined) return [];
+    if (root === undefined) return undefined;
     const [parent] = ancestorsFrom(state, root);
-    if (parent?.job) return [definitionOf(state, parent.job).jobId];
+    if (parent?.job) return { jobId: definitionOf(state, parent.job).jobId };
     const [record, owners] = [recordOfRun(history, root), new Owners(state, cold)];
-    return record === undefined ? [] : [owners.known(record) ?? (await owners.at(record))];
+    if (record === undefined && mayHaveLostRecord(state, root)) this.hasLostParent = true;
+    return record && { jobId: owners.known(record) ?? (await owners.at(record)), record };
+  }
+
+  private async wasSetAgain({ jobId, record }: Parent, child: Definition): Promise<boolean> {
+    const parent = lookUp(this.sources.state, jobId);
+    if (parent === undefined) return false;
+    if (parent.definition.createdAtMs > child.createdAtMs) return true;
+    // A job that is set again before its definition has left the state gets no "earlier" row.
+    const { schedule } = parent.spec;
+    if (parent.revision > 1 && schedule.kind === "at" && schedule.atMs > (record?.scheduledAtMs ?? child.createdAtMs)) return true;
+    if (record === undefined) return false;
+    const earlier = await rowsUnder(this.sources.cold, coldKeys.earlier(jobId));
+    return earlier.some(([, value]) => decodeEarlier(value).ordinal >= record.ordinal);
   }
 
   private async summariesOf(itemId: string): Promise<Iterable<string>> {
@@ -138,10 +179,8 @@ export class RelativeSearch {
     if (left.length === 0) return;
     await this.sources.read.runToEnd(() => {
       const definition = definitionAt(left.pop() as number);
-      // Its label may be gone, but its id says that it is a summary.
-      const schedule = definition && /:of:|::/.test(definition.jobId) ? settingsOf(definition).schedule : undefined;
-      if (definition === undefined || schedule?.kind !== "after") return left.length === 0;
-      for (const { jobId } of schedule.upstreams)
+      if (definition === undefined) return left.length === 0;
+      for (const jobId of SUMMARY_ID.test(definition.jobId) ? itemIdsOf(definition) : [])
         if (this.wanted.has(jobId)) this.summaries.set(jobId, (this.summaries.get(jobId) ?? new Set<string>()).add(definition.jobId));
       return left.length === 0;
     });
@@ -149,3 +188,20 @@ export class RelativeSearch {
 }
 
 const ROWS_PER_STEP = 256;
+const SUMMARY_ID = /:of:|::/;
+
+/** Before state version 6, a summary lost its label with its body. Its id still says what it is. */
+function itemIdsOf(definition: Definition): string[] {
+  const { schedule, labels } = settingsOf(definition);
+  if (schedule.kind !== "after" || schedule.upstreams.some(({ on }) => on !== "completion")) return [];
+  const ids = schedule.upstreams.map(({ jobId }) => jobId);
+  const hasGroupIds = SUMMARY_ID.test(definition.jobId) && ids.every((id) => mayBeItemId(id, limits.upstreamsMax));
+  return hasGroupIds || Object.hasOwn(labels, GROUP_LABEL) ? ids : [];
+}
+
+/** Whether the item's id was used again after its summary had finished. */
+function hasLeftGroup(item: Job | undefined, summary: Job | undefined): boolean {
+  if (item === undefined || summary?.ended === undefined) return false;
+  const isChanged = item.revision > 1 || item.definition.createdAtMs > summary.definition.createdAtMs;
+  return isChanged && (item.ended === undefined || item.ended.ordinal > summary.ended.ordinal);
+}

@@ -1,26 +1,27 @@
 // Finds the jobs that an erasure's selection misses: relatives, and jobs whose labels went with their `keep` (H50). A thorough erasure
 // takes them, and any other reports them. An erased job matches no label, so the relatives that stay get a trace of that label.
 
+import { PawlError } from "../../base/errors.ts";
 import { supports } from "../../base/state-versions.ts";
-import type { SpecSettings } from "../../definition/spec.ts";
+import { mayHaveUnlabeled } from "../../jobs/apply/applyleftovers.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
-import { decodeDefinition, settingsOf, type Definition, type Ended } from "../../jobs/definition.ts";
+import { settingsOf } from "../../jobs/definition.ts";
 import { relations, type ErasurePlan, type ErasurePlans, type ErasureScope, type Relation } from "../../jobs/erasure-commands.ts";
 import type { State } from "../../jobs/state.ts";
-import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import { findEnded } from "../../jobs/tables/endedrows.ts";
-import { findJob } from "../../jobs/tables/job-ids.ts";
 import { digestsIn, leftOfDropped, traceDigest, traceTerm, type Trace } from "../../jobs/traces.ts";
 import { bodiesIncomplete, removalOf, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planErasure, type ErasureSources } from "./erasure-plans.ts";
-import { RelativeSearch, type Kin } from "./erasure-relatives.ts";
+import { lookUp, RelativeSearch, type Job, type Kin } from "./erasure-relatives.ts";
 
-type Job = { readonly definition: Definition; readonly spec: SpecSettings; readonly revision: number; readonly ended: Ended | undefined };
 type Traced = Kin & { readonly place: number };
 type Relative = Kin & { readonly plan?: ErasurePlan };
 
 const LOST = "some finished jobs have lost their bodies, so no label finds them; erase those by id or prefix";
+const UNSEARCHED =
+  "this member lacks some bodies or history, so it may have missed relatives and jobs past their keep; see `pawl cluster bodies`";
+const NO_PARENT = "the history that leads to some jobs' parents was lost, or left out by a restore; erase those parents by id";
+const UNLABELED = "a label can't find jobs whose keep passed while a member ran 0.5.0, and there may be some; erase those by id or prefix";
 const TOO_MANY = "these jobs have more relatives than can be listed; a thorough erasure of their ids takes them all";
 
 /** Throws PawlError("history_incomplete") if this node lacks one of the records or bodies. */
@@ -29,65 +30,70 @@ export async function planErasures(sources: ErasureSources, jobIds: readonly str
   const plans: ErasurePlan[] = [];
   for (const jobId of jobIds) plans.push(await planErasure(sources, jobId));
   if (scope === undefined) return { plans };
-  const { traced, tracesFrom } = await findTraced(sources, scope);
+  const warnings = new Set<string>();
+  // A search that only fills `left` must not hold up the erasure.
+  const warnIfMissing = (error: unknown): undefined => {
+    if (scope.isThorough || !(error instanceof PawlError) || error.code !== "history_incomplete") throw error;
+    warnings.add(UNSEARCHED);
+  };
+  const { traced = [], tracesFrom } = (await findTraced(sources, scope).catch(warnIfMissing)) ?? {};
   if (scope.isThorough) for (const each of traced) plans.push(withTrace(await planErasure(sources, each.jobId), each));
   const kin = new Map<string, Kin>(traced.map((each) => [each.jobId, each]));
   const starts = [...plans.flatMap(({ jobId, jobs }) => (jobs.length > 0 ? [jobId] : [])), ...scope.erasedIds];
-  const { relatives, isCut } = await findRelatives(
-    sources,
-    scope,
-    starts.map((jobId) => kin.get(jobId) ?? { jobId }),
-  );
+  const from = starts.map((jobId) => kin.get(jobId) ?? { jobId });
+  const { relatives = [], isCut = false } = (await findRelatives(sources, scope, from, warnings).catch(warnIfMissing)) ?? {};
   const theirs = relatives.flatMap(({ plan }) => plan ?? []);
   // The selected jobs go last, because only they lead to the others.
   if (isCut && !scope.isDryRun && theirs.some(({ jobs }) => jobs.length > 0)) return { plans: theirs, isCut };
   const isUpgraded = supports(state, "oneRemoval");
   const staying = relatives.filter(({ plan }) => !plan?.jobs.length);
+  if (scope.label !== undefined && mayHaveUnlabeled(state)) warnings.add(UNLABELED);
   const hasLost = scope.label !== undefined && state.segments.list().some(({ lost }) => lost.length > 0);
   return {
     plans: [...theirs, ...plans],
     left: scope.isThorough ? [] : [...traced, ...staying].map(({ jobId, relation }) => ({ jobId, reason: relation ?? "past_keep" })),
     traces: isUpgraded ? staying.flatMap((each) => traceOfRelative(state, each, scope) ?? []) : [],
-    warnings: [...(hasLost ? [LOST] : []), ...(isCut ? [TOO_MANY] : [])],
+    warnings: [...warnings, ...(hasLost ? [LOST] : []), ...(isCut ? [TOO_MANY] : [])],
     tracesFrom,
     canWipeAlone: isUpgraded,
   };
-}
-
-function lookUp(state: State, jobId: string): Job | undefined {
-  const row = findJob(state, jobId);
-  const ended = row === 0 ? findEnded(state, jobId) : undefined;
-  const definition = row === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, row);
-  const revision = ended?.revision ?? (state.jobs.revision[row] as number);
-  return definition && { definition, spec: settingsOf(definition), revision, ended };
 }
 
 async function findRelatives(
   sources: ErasureSources,
   scope: ErasureScope,
   starts: Kin[],
+  warnings: Set<string>,
 ): Promise<{ relatives: Relative[]; isCut: boolean }> {
   const { state, read } = sources;
   const search = new RelativeSearch(sources, starts);
   const [seen, relatives] = [new Set(starts.map(({ jobId }) => jobId)), [] as Relative[]];
+  const reused = new Set<string>();
+  let looked = 0;
   let room = scope.isDryRun ? Number.POSITIVE_INFINITY : erasureLimits.relativesPerEntry;
   for (const from of starts) {
     const namespace = lookUp(state, from.jobId)?.spec.namespace;
     if (namespace === undefined || scope.namespaces?.includes(namespace) === false) continue;
     for (const each of await search.next(from)) {
       if (seen.has(each.jobId)) continue;
-      if (seen.add(each.jobId).size % JOBS_PER_STEP === 0) await read.runToEnd(() => true);
+      if (++looked % JOBS_PER_STEP === 0) await read.runToEnd(() => true);
+      if (!each.isReused) seen.add(each.jobId);
       const job = lookUp(state, each.jobId);
       // A relative that the selection matches has its own turn, on this page or another.
       if (job?.spec.namespace !== namespace || isSelected(state, job, scope)) continue;
-      starts.push(each);
+      if (!each.isReused) starts.push(each);
       if (job.ended?.removal === "erased") continue;
+      if (each.isReused && reused.size < erasureLimits.relativesMax) reused.add(each.jobId);
+      if (each.isReused) continue;
       if (room === 0 || relatives.length === erasureLimits.relativesMax) return { relatives, isCut: true };
       const plan = scope.isThorough ? await planErasure(sources, each.jobId) : undefined;
       relatives.push(plan ? { ...each, plan } : each);
       if (plan?.jobs.length) room--;
     }
   }
+  if (search.hasLostParent) warnings.add(NO_PARENT);
+  for (const id of reused)
+    if (!seen.has(id)) warnings.add(`${id} is related only through an id that was used again, so it stays; check it, and erase it by id`);
   return { relatives, isCut: false };
 }
 

@@ -71,11 +71,12 @@ export class Erasing {
   async view(): Promise<ErasureView[]> {
     const { erasures } = this.parts.state;
     const answers = erasures.wipeIndex === 0 ? undefined : await this.poll();
-    return [...erasures.rows.values()].map(({ index, atMs, jobIds, namespaces = [], wipeIndex }) => ({
+    return [...erasures.rows.values()].map(({ index, atMs, jobIds, namespaces = [], askedIn, wipeIndex }) => ({
       index,
       atMs,
       jobs: jobIds.length,
       namespaces,
+      ...(askedIn && { askedIn }),
       isWiping: wipeIndex !== 0,
       waitingFor: membersOf(this.parts).filter((id) => wipeIndex === 0 || (answers?.get(id) ?? 0) < wipeIndex),
     }));

@@ -31,8 +31,8 @@ export class LogAge {
   /** Called in every turn. Only a leader has a `desk`. */
   tick(nowMs: number, desk: { add(command: Command): void } | undefined): void {
     const { state, log, checkpointer, system } = this.parts;
-    // A member that is still joining can take no checkpoint.
-    if (nowMs < this.lookAtMs || state.appliedIndex === 0) return;
+    // A member that is still joining can take no checkpoint. During an upgrade, the member that is down needs the tail.
+    if (nowMs < this.lookAtMs || state.appliedIndex === 0 || !supports(state, "oneRemoval")) return;
     this.lookAtMs = nowMs + erasureLimits.pollMs;
     if (Math.abs(system.wallMs() - this.noted.atMs) >= erasureLimits.logAgeMs) {
       const { oldest, newest } = log.segmentSpan;
@@ -45,6 +45,6 @@ export class LogAge {
     // A log shrinks only when it is written to. Whoever misses these entries finishes with the hourly marks.
     this.nudgesLeft--;
     if (log.isRolling) checkpointer.hurry();
-    if (supports(state, "erasures")) desk?.add({ kind: "beginWipe", upTo: 0 });
+    desk?.add({ kind: "beginWipe", upTo: 0 });
   }
 }

@@ -48,7 +48,7 @@ function isAsPlanned(state: State, { jobId, uid, revision, ordinal }: ErasedJob)
 }
 
 export function applyErase(state: State, body: ByteReader, index: number): Reply {
-  const { jobs, isUrgent, wipesAlone, traces = [] } = JSON.parse(body.string()) as Erase;
+  const { jobs, isUrgent, wipesAlone, askedIn = [], traces = [] } = JSON.parse(body.string()) as Erase;
   const { erasures } = state;
   const done: Reply = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
   if (jobs.length === 0 && wipesAlone !== true) {
@@ -62,12 +62,14 @@ export function applyErase(state: State, body: ByteReader, index: number): Reply
     return refused("capacity", "too many erasures aren't wiped yet; `pawl job erasures` shows which members they wait for");
   }
   const { jobIds = [], bodies = [], ordinals = [], sequences = [], isUrgent: wasUrgent = false } = erasures.rows.get(index) ?? {};
+  const askers = [...(erasures.rows.get(index)?.askedIn ?? []), ...askedIn];
   erasures.put({
     index,
     atMs: state.clockMs,
     isUrgent: isUrgent || wasUrgent,
     jobIds: [...jobIds, ...jobs.map(({ jobId }) => jobId)],
     namespaces: [...(erasures.rows.get(index)?.namespaces ?? []), ...jobs.map(({ jobId }) => namespaceOf(state, jobId))],
+    ...(askers.length > 0 && { askedIn: askers }),
     bodies: [...bodies, ...jobs.flatMap((job) => eraseRows(state, job))],
     ordinals: [...ordinals, ...runs.flatMap(([ordinal, , hasNote]) => (hasNote === 1 ? [ordinal] : []))],
     sequences: [...sequences, ...runs.flatMap(([, sequence]) => (sequence === 0 ? [] : [sequence]))],

@@ -1,6 +1,7 @@
 // Takes a job's leftovers out of the state when its `keep` ends (H50). Apply can't read the history, so the leader names the runs.
 
 import type { ByteReader } from "../../base/bytes.ts";
+import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { limits } from "../../limits.ts";
@@ -116,7 +117,15 @@ export function untracedOf({ settings }: State): { readonly from: number; readon
   return text === "" ? undefined : (JSON.parse(text) as { from: number; to: number });
 }
 
-export function noteUntraced({ segments, settings }: State): void {
+/** Whether there may be jobs whose `keep` took their labels before state version 6, so that they have no traces. */
+export function mayHaveUnlabeled(state: State): boolean {
+  if (!supports(state, "oneRemoval")) return state.segments.mayHaveDroppedTimed(state.historyFromDay);
+  const day = state.settings.get(settingNames.unlabeledDay);
+  return day !== "" && Number(day) >= state.historyFromDay;
+}
+
+export function noteUntraced({ segments, settings, historyFromDay, clockMs }: State): void {
+  if (segments.mayHaveDroppedTimed(historyFromDay)) settings.put(settingNames.unlabeledDay, String(Math.floor(clockMs / DAY_MS)));
   const last = segments.list().findLast(({ untilMs }) => untilMs !== undefined);
   if (last !== undefined) settings.put(settingNames.untraced, JSON.stringify({ from: 0, to: firstPlaceOf(last.number) + last.count }));
 }

@@ -13,6 +13,8 @@ export type Erasure = {
   readonly jobIds: readonly string[];
   /** One for each job. */
   readonly namespaces?: readonly string[];
+  /** The namespaces that see it although it has none of their jobs, because they asked for a wipe. Since state version 6. */
+  readonly askedIn?: readonly string[];
   /** The places of bodies, each with the terms that its index entry keeps. */
   readonly bodies: readonly (readonly [place: number, terms: readonly number[]])[];
   /** The history records that have a note, and the runs that may have output. */

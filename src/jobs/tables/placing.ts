@@ -7,6 +7,7 @@
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
+import { decodeAbout, encodeAbout } from "../about.ts";
 import { indexEntry, rowTerms, traitTerms } from "../bodies.ts";
 import { decodeDefinition, encodeDefinition, settingsOf, type Definition, type Ended } from "../definition.ts";
 import { encodePlaced, outlineOf, type EndedFacts } from "../endedrow.ts";
@@ -58,6 +59,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
     }
     const entry = untilMs === undefined ? indexEntry(jobId, terms) : tracedEntry(state, jobId, spec, terms);
     const lastRun = supports(state, "oneRemoval") ? sequence : 0;
+    markLastResult(state, jobId, lastRun);
     if (untilMs !== undefined && lastRun !== 0)
       listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence, uid: definition.uid });
     return encodePlaced({ ...facts, keptUntilMs: untilMs, lastRun, place: segments.add(day, entry, state) }, encoded);
@@ -67,6 +69,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const isReserved = untilMs !== undefined && supports(state, "families") && mayBeItemId(jobId, limits.upstreamsMax);
   if (details !== undefined && isReserved) listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence });
   else if (details !== undefined && !isShared) cold.del(coldKeys.about(sequence));
+  if (isReserved || (isShared && untilMs !== undefined)) markLastResult(state, jobId, sequence);
   const own = { jobId, terms: untilMs === undefined ? terms : traitTerms(spec), definition: encoded, details: details ?? NO_BYTES };
   const body = segments.add(day, own, state, untilMs);
   const listed = untilMs === undefined ? body : segments.add(day, tracedEntry(state, jobId, spec), state);
@@ -75,6 +78,13 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, keepsId, removal } = facts;
   const row = { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, keepsId, removal, place: listed, outline };
   return encodePlaced(row, NO_BYTES);
+}
+
+/** For a result that has no copy in a body, or may outlast that copy. */
+function markLastResult(state: State, jobId: string, sequence: number): void {
+  const stored = sequence !== 0 && supports(state, "oneRemoval") ? state.cold.get(coldKeys.about(sequence)) : undefined;
+  const about = stored && decodeAbout(stored);
+  if (about?.result !== undefined) state.cold.put(coldKeys.about(sequence), encodeAbout({ ...about, lastOf: jobId }));
 }
 
 /** Called when a row goes, or no longer holds its definition. */

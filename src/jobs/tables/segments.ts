@@ -85,6 +85,15 @@ export class Segments {
     return oldest;
   }
 
+  /**
+   * Whether a timed segment may have gone while its jobs are listed. It leaves a gap in the numbers. So does expiry, but at the front,
+   * and only for the days before `fromDay`.
+   */
+  mayHaveDroppedTimed(fromDay: number): boolean {
+    const [first] = this.list();
+    return first !== undefined && this.size < this.last - (first.day > fromDay ? 0 : first.number - 1);
+  }
+
   get hasTimed(): boolean {
     return this.timed.size > 0;
   }

@@ -48,6 +48,8 @@ export const settingNames = {
   sharedKeysSince: "shared-keys-since",
   /** The finished jobs that an upgrade has yet to give traces (applyleftovers.ts). */
   untraced: "untraced",
+  /** The day of that upgrade, if `keep` may have removed labels before it. */
+  unlabeledDay: "unlabeled-day",
   /** The outcome of scheduled backups (backups.ts). */
   backup: "backup",
 } as const;

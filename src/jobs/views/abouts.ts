@@ -67,7 +67,7 @@ export function resultWithoutRecord(state: State, jobId: string, ordinal: number
   const sequence = ended?.ordinal === ordinal ? (ended.outline?.detailsOf ?? ended.lastRun) : undefined;
   if (!sequence) return undefined;
   const stored = resultOf(state, sequence, jobId, isNeeded);
-  // Any erasure takes the copy in the state (H35h).
+  // Any erasure may take the copy in the state (H35h).
   const found = stored?.result === undefined && stored?.removal === undefined ? filedDetails(state, jobId, sequence, ended) : stored;
   const extras: Extras | undefined = typeof found === "string" ? { atMs: 0, resultOmitted: whyRemoved(found) } : found;
   return extras && (extras.result ?? extras.resultOmitted) !== undefined ? { ...extras, sequence } : undefined;

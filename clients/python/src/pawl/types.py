@@ -1918,6 +1918,7 @@ class _ErasuresStartResponseOptional(TypedDict, total=False):
     left: list[ErasuresStartResponseLeftItem]
     warnings: list[str]
     dry_run: bool
+    wipe_id: int
 
 
 class ErasuresStartResponse(_ErasuresStartResponseRequired, _ErasuresStartResponseOptional):
