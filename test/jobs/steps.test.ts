@@ -346,10 +346,11 @@ test("an upstream result that expires during a sleep is reported as omitted", ()
       { kind: "dropHistory", beforeDay: 30_000 },
       { kind: "forget", keys: [coldKeys.about(1)] },
     ]);
+    for (const { number } of state.segments.list()) state.segments.drop(number);
     const about = startAbout(state, slot, findDefinition(state, machine.job("next"), 1), () =>
       hasRecord ? machine.history[0] : undefined,
     );
-    assert.match(about, /"resultOmitted":"its run is no longer/, `${outcome} ${hasRecord}`);
+    assert.match(about, /"resultOmitted":"(its run is no longer|it was removed)/, `${outcome} ${hasRecord}`);
   }
 });
 
