@@ -19,7 +19,7 @@ export type StaleReads = {
 const COLLECTIONS =
   "apply|erasures|jobs|executions|nodes|queues|operations|secrets|calendars|alerts|dead-letters|namespaces|users|groups|tokens|audit|" +
   "counts|suggestions|job-types|job-groups|holds";
-const TAKES_CONSISTENCY = new RegExp(`^/api/v1/(?:(?:${COLLECTIONS})(?:[/?]|$)|cluster(?:/backup/schedule|/bodies)?(?:[?]|$))`);
+const TAKES_CONSISTENCY = new RegExp(`^/api/v1/(?:(?:${COLLECTIONS})(?:[/?]|$)|cluster(?:/backup/schedule|/bodies|/space)?(?:[?]|$))`);
 /** A job's result is never read stale, because a lagging node could return the result of an earlier run. */
 const RESULT = /^\/api\/v1\/jobs\/[^/?]+\/result(?:\?|$)/;
 
