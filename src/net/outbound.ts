@@ -323,7 +323,7 @@ export class Outbound {
     this.pending = [];
     this.pendingBytes = 0;
     stream.cork();
-    for (const part of joined(pending)) stream.write(part, () => this.stream === stream && this.tellDrained());
+    for (const part of joined(pending)) stream.write(part, () => this.stream === stream && !stream.closed && this.tellDrained());
     stream.uncork();
   }
 
