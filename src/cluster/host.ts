@@ -471,11 +471,11 @@ export class Host {
     await backups?.stop();
   }
 
-  private backupsOf({ store, history: { bodies }, checkpointer }: Assembled): Backups {
+  private backupsOf({ store, history: { bodies }, checkpointer, replica }: Assembled): Backups {
     const { options, post } = this.parts;
     return new Backups({
       name: `backup.${options.node}.${options.incarnation}`,
-      store, bodies,
+      store, bodies, hasLostBodies: () => replica.bodies.holdings.hasLost("bodies"),
       checkpointed: () => checkpointer.reached(),
       send: (id, bytes, error) => post({ kind: "backup_chunk", id, bytes, ...(error ? { error: sendable(error) } : {}) }),
       failed: (error) => this.fail(error),
@@ -495,9 +495,10 @@ export class Host {
     const { options, certificateOf } = this.parts;
     const versionOf = (id: string): string | undefined => (id === options.node ? options.version : this.peers.identityOf(id)?.version);
     const isMember = (id: string): boolean => core.replica.raft.membership().membership.places.has(id);
-    if (query.kind === "bodies" || query.kind === "erasures") return core.replica.bodies.answer(query.kind);
+    const { bodies } = core.replica;
+    if (query.kind === "bodies" || query.kind === "erasures") return bodies.answer(query.kind);
     if (query.kind === "space") return { kind: "space", space: await spaceView(core, query.throughDay, caller) };
-    if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf, isMember, caller);
+    if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf, isMember, caller).catch(bodies.holdings.explain);
     const [figures, health] = await Promise.all([figuresFor(query, core, this.waits), query.withHealth && this.health.report(core)]);
     const settings = this.health.settingsOf(query.settingsOf ?? "")?.given;
     const known = { clusterId: this.clusterId, versionOf, certificateOf, figures, health, settings };

@@ -78,7 +78,7 @@ test("H15: a backup begins a cluster of one voter, whose past is unknown and who
   assert.deepEqual([backup.header.cluster, backup.end.index], ["test", index]);
   const tokenCounter = tokenFloorAt(BEGIN_MS);
   const live = { goOn: 1, unknown: 1, cancelled: 0 };
-  assert.deepEqual(outlook, { jobs: 2, unsureJobs: 2, unsureFromMs: NOON + HOUR, ...live, tokenCounter, principals: 0 });
+  assert.deepEqual(outlook, { jobs: 2, finishedJobs: 0, unsureJobs: 2, unsureFromMs: NOON + HOUR, ...live, tokenCounter, principals: 0 });
   const { state, voters, hard, close } = await started(disk);
   assert.deepEqual([voters, hard], [[[["d"]]], { term: 4, vote: "d", commit: index + 2 }]);
   assert.deepEqual([state.clusterId, state.idSpace, state.unsureUntilMs, state.tokenCounter], ["new-d", "space", BEGIN_MS, tokenCounter]);

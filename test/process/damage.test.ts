@@ -122,11 +122,15 @@ test("a single node loses only what was damaged, and says what, even if an earli
   });
   assert.ok(lost !== null && lost.jobs <= 16 && runs <= JOBS);
   assert.match(await pawl(cluster, "cluster", "status"), /no member has the payloads[^]*no member has the history/);
+  assert.match(await pawl(cluster, "cluster", "bodies"), /a lacks the bodies of \d+ job[^]*no member has the bodies of .*restore a backup/);
+  await assert.rejects(listed(client.jobs), { code: "history_incomplete", message: /^no member has .*--give-up/ });
+  assert.match(await pawl(cluster, "backup", join(cluster.folder, "backup")), /no member has the bodies .*--without-bodies/);
   assert.match(await pawl(cluster, "cluster", "bodies", "--give-up"), /gave up the bodies of \d+ job.*\ngave up the history of/);
   assert.match(JSON.stringify(await listed(client.audit)), new RegExp(`${lost.jobs} jobs, ${runs} runs`));
   const after = await pastOf(node);
   const gone = after.jobs.filter(({ removed }) => removed === "lost").map(({ job_id: id }) => id);
   const logged = /finished jobs?: ([\w -]+)/.exec(`${node.process?.stdout}${node.process?.stderr}`)?.[1]?.split(" ");
+  assert.doesNotMatch(`${node.process?.stdout}${node.process?.stderr}`, /complete again/);
   assert.deepEqual([gone.length, gone.sort()], [lost.jobs, logged?.sort()]);
   const payloads = ({ jobs }: Past): unknown[] =>
     jobs.flatMap((job) => (gone.includes(job.job_id) ? [] : ["payload" in job && job.payload]));

@@ -30,13 +30,16 @@ async function show(options: GlobalOptions, context: Context): Promise<void> {
   if (options.json) return out.json(holders);
   for (const { id, missing, missing_runs: runs, repairing } of holders.members) {
     const unknown = repairing === true ? "is repairing a damaged file" : "didn't answer";
-    out.line(`${plain(id)} ${missing === null ? unknown : missing === 0 ? "has all bodies" : `lacks ${formatCount(missing)}`}`);
+    const lacks = `lacks the bodies of ${formatCount(missing ?? 0)} ${missing === 1 ? "job" : "jobs"}`;
+    out.line(`${plain(id)} ${missing === null ? unknown : missing === 0 ? "has all bodies" : lacks}`);
     if (runs !== undefined) out.line(`${plain(id)} lacks ${recordsText(runs)}`);
   }
-  if (holders.scarce !== null) out.line(`fewer than a majority have those of ${inWords(holders.scarce)}`);
-  if (holders.lost !== null) out.line(`no member has those of ${inWords(holders.lost)}; add one that does, or use --give-up`);
-  if (holders.given_up !== null) out.line(`given up: those of ${inWords(holders.given_up)}`);
-  if (holders.lost_runs !== undefined) out.line(`no member has ${recordsText(holders.lost_runs)}; add one that does, or use --give-up`);
+  if (holders.scarce !== null) out.line(`fewer than a majority have the bodies of ${inWords(holders.scarce)}`);
+  if (holders.lost !== null)
+    out.line(`no member has the bodies of ${inWords(holders.lost)}; add a member that does, restore a backup, or use --give-up`);
+  if (holders.given_up !== null) out.line(`given up: the bodies of ${inWords(holders.given_up)}`);
+  if (holders.lost_runs !== undefined)
+    out.line(`no member has ${recordsText(holders.lost_runs)}; add a member that does, or use --give-up`);
   if (holders.given_up_runs !== undefined) out.line(`given up: ${recordsText(holders.given_up_runs)}`);
 }
 

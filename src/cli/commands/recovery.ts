@@ -85,7 +85,7 @@ function outlookJson(outlook: Outlook): Readonly<Record<string, unknown>> {
 
 function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   const { jobs, unsureJobs, unsureFromMs, goOn, unknown, cancelled } = outlook;
-  out.line(`jobs: ${jobs}`);
+  out.line(`jobs: ${jobs}${outlook.finishedJobs === 0 ? "" : ` unfinished, ${outlook.finishedJobs} finished`}`);
   if (unsureFromMs !== undefined) {
     const from = timeText(unsureFromMs, { out });
     out.line(`runs due from ${from} until now, in ${counted(unsureJobs, "job")}: recorded as unknown (${reason}) and not started`);

@@ -17,6 +17,7 @@ const rewrites: readonly Rewrite[] = [
   ["conflict", /, or start fresh$/, ", or start over with --fresh"],
   ["conflict", /with retry: .+$/, (advice) => withRetryFlags(advice)],
   ["has_dependants", /dependants=cancel/, "--dependants"],
+  ["history_incomplete", /leave bodies out of the backup$/, "back up the rest with `pawl backup --without-bodies FILE`"],
   ["no_quorum", /, or read with \?consistency=stale/, ""],
   ["invalid", /^the body names nothing to change/, "specify what to change, for example with --cron, --timeout or a command after --"],
   ["invalid", /DELETE ends the job/, `to delete the job, use ${line("job", "rm")}`],

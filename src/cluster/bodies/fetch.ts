@@ -86,7 +86,11 @@ export class BodyFetch {
   }
 
   private finish(): void {
-    if (!this.wasWhole) this.parts.note("the payloads and results of finished jobs are complete again");
+    if (!this.wasWhole) {
+      const hasGivenUp = this.parts.state.segments.list().some(({ lost }) => lost.length > 0);
+      const whole = "the payloads and results of finished jobs are complete again";
+      this.parts.note(hasGivenUp ? "no payloads or results are left to fetch; those that were given up stay lost" : whole);
+    }
     [this.wasWhole, this.isIdle, this.request] = [true, true, undefined];
   }
 

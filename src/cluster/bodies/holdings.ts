@@ -3,11 +3,14 @@
 // - A report is as of the member's last checkpoint, and its age counts from the question. So it never says more than is true.
 // - A member with a damaged file counts as silent until it knows what it has lost: it is no copy, and nothing is given up without it.
 
+import { PawlError } from "../../base/errors.ts";
 import type { Ranges } from "../../base/ranges.ts";
 import { supports } from "../../base/state-versions.ts";
-import { holdersView, neededOf, type HolderReports } from "../../jobs/health/holders.ts";
+import { holdersView, judgeHolders, lostRecords, neededOf, type HolderReports } from "../../jobs/health/holders.ts";
 import { spanText, type HoldersView } from "../../jobs/health/holders-view.ts";
+import { bodiesIncomplete } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
+import { incomplete as recordsIncomplete } from "../../storage/history/historyholes.ts";
 import type { BodyFrame, HoldingsReport } from "./frames.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
 
@@ -92,6 +95,26 @@ export class Holdings {
       repairing,
     };
   }
+
+  /** Whether every member lacks some of the same ones. It asks without waiting, so a follower knows only from the caller's next try. */
+  hasLost(what: "bodies" | "records"): boolean {
+    const { state, system } = this.parts;
+    if (this.hasNothingToAsk) return false;
+    const nowMs = system.monotonicMs();
+    if (nowMs >= this.askedAtMs + limits.holdingsAskMs) this.ask(nowMs);
+    const reports = this.reported();
+    return what === "bodies" ? judgeHolders(state, reports).lost !== undefined : lostRecords(state, reports).length > 0;
+  }
+
+  /** Throws a read's error, but without the advice to wait if there is no copy to wait for. */
+  readonly explain = (error: unknown): never => {
+    if (!(error instanceof PawlError) || error.code !== "history_incomplete") throw error;
+    const isOfBodies = error.message === bodiesIncomplete().message;
+    if ((!isOfBodies && error.message !== recordsIncomplete().message) || !this.hasLost(isOfBodies ? "bodies" : "records")) throw error;
+    const what = isOfBodies ? "the payloads and results of some finished jobs" : "the history of some finished runs";
+    const next = isOfBodies ? "add a member that does, restore a backup" : "add a member that does";
+    throw new PawlError(error.code, `no member has ${what}; ${next}, or accept the loss with \`pawl cluster bodies --give-up\``);
+  };
 
   /** Asks all members, and waits a moment for their answers. */
   async view(): Promise<HoldersView> {

@@ -79,6 +79,10 @@ export class FetchIntake implements FetchedHistory {
     return this.parts.history.knowsHoles;
   }
 
+  get hasGivenUp(): boolean {
+    return givenUpRecords(this.parts.state).length > 0;
+  }
+
   get missing(): number {
     return this.parts.history.missing;
   }

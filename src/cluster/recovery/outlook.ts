@@ -10,6 +10,7 @@ import type { Entry } from "../../raft/types.ts";
 
 export type Outlook = {
   readonly jobs: number;
+  readonly finishedJobs: number;
   /** Jobs with due times that an earlier life may have run, and the first of these times; undefined for none. */
   readonly unsureJobs: number;
   readonly unsureFromMs: number | undefined;
@@ -58,5 +59,6 @@ export function outlookOf(state: State, entries: readonly Entry[]): Outlook {
   }
   const ended = (name: (typeof endings)[number]): number => tally.counts.get(name) ?? 0;
   const counts = { jobs: jobs.pool.count, unsureJobs, goOn: live.pool.count, unknown: ended("unknown"), cancelled: ended("cancelled") };
-  return { ...counts, unsureFromMs, tokenCounter: state.tokenCounter, principals: state.principals.rows.size };
+  const finishedJobs = state.endedJobs + jobs.pool.parkedCount;
+  return { ...counts, finishedJobs, unsureFromMs, tokenCounter: state.tokenCounter, principals: state.principals.rows.size };
 }

@@ -21,6 +21,8 @@ export type BackupParts = {
   readonly name: string;
   readonly store: StateStore;
   readonly bodies?: BodyStore;
+  /** Whether there are bodies that no member has. */
+  hasLostBodies?(): boolean;
   /** Resolves when a checkpoint of what is applied now, or of later, is durable. */
   checkpointed(): Promise<void>;
   /** No bytes after the last chunk, and with an error. */
@@ -88,10 +90,10 @@ export class Backups {
     while (!backup.isOver) {
       const missing = bodies.damagedSegments().length > 0 ? Number.POSITIVE_INFINITY : sizeOf(bodies.missing());
       if (missing === 0) return;
+      if (this.parts.hasLostBodies?.() === true) throw lacking("no member has the bodies of some finished jobs");
       [fewest, stalledMs] = missing < fewest ? [missing, 0] : [fewest, stalledMs + limits.heartbeatMs];
       const count = Number.isFinite(missing) ? missing : "some";
-      const why = `can't fetch the bodies of ${count} finished jobs; see \`pawl cluster bodies\`, or leave bodies out of the backup`;
-      if (stalledMs >= limits.backupFetchStallMs) throw new PawlError("history_incomplete", why);
+      if (stalledMs >= limits.backupFetchStallMs) throw lacking(`can't fetch the bodies of ${count} finished jobs`);
       await new Promise<void>((resolve) => this.parts.after(limits.heartbeatMs, resolve));
     }
   }
@@ -115,6 +117,10 @@ export class Backups {
     }
     await Promise.all(reading);
   }
+}
+
+function lacking(why: string): PawlError {
+  return new PawlError("history_incomplete", `${why}; see \`pawl cluster bodies\`, or leave bodies out of the backup`);
 }
 
 function givenUp(): PawlError {

@@ -25,6 +25,7 @@ export interface FetchedHistory {
   readonly hole: Hole | undefined;
   readonly knowsHoles: boolean;
   readonly missing: number;
+  readonly hasGivenUp?: boolean;
   giveUp(hole: Hole): void;
   batch(from: number, to: number): HistoryBatch;
   fill(batch: HistoryBatch): void;
@@ -109,7 +110,10 @@ export class HistoryFetch {
   }
 
   private whole(): void {
-    if (!this.wasWhole && this.io.history.missing === 0) this.io.note("the run history is complete again");
+    if (!this.wasWhole && this.io.history.missing === 0) {
+      const { hasGivenUp } = this.io.history;
+      this.io.note(hasGivenUp ? "no run history is left to fetch; what was given up stays lost" : "the run history is complete again");
+    }
     this.wasWhole = true;
     this.asked = undefined;
   }
