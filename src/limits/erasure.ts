@@ -12,6 +12,9 @@ export const erasureLimits = {
   /** One request lists this many relatives, and erases this many. */
   relativesMax: 5_000,
   relativesPerEntry: 500,
+  /** A search for parents that have no record reads this many rows, and this many jobs near each child. */
+  parentRowsMax: 100_000,
+  parentNeighborsMax: 2_000,
   /** How many dependents a finished job remembers, and how often they are checked while they need its result. Apply reads these. */
   readersMax: 100,
   recheckMinMs: 10_000,

@@ -41,11 +41,8 @@ test("a job that finishes between two pages is reported as erased, and not as re
   assert.match(stdout, /^erased 1 job\nevery member has wiped its disk\n/);
 });
 
-test("--now with nothing to erase ends although a member never wipes", async (t) => {
-  const { env } = await fakeServer(t, {
-    "POST /api/v1/erasures": () => ({ body: { ...nothing, wipe_id: 7 } }),
-    "GET /api/v1/erasures": () => ({ body: [{ erasure_id: 7, status: "wiping", waiting_for: ["c"] }] }),
-  });
-  const { code, stdout } = await ranWith(["job", "erase", "--label", "user=42", "--now"], { env });
-  assert.deepEqual([code, stdout.includes("still wiping")], [0, true]);
+test("--now with nothing to erase doesn't wait for the wipe", async (t) => {
+  const { env } = await fakeServer(t, { "POST /api/v1/erasures": () => ({ body: { ...nothing, wipe_id: 7 } }) });
+  const { code, stdout, stderr } = await ranWith(["job", "erase", "--label", "user=42", "--now"], { env });
+  assert.deepEqual([code, stdout, stderr.includes("still wiping")], [0, "erased 0 jobs\n", true]);
 });

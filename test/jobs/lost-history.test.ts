@@ -49,12 +49,11 @@ test("a job's list of runs goes on beyond the lost ones", async () => {
   }
 });
 
-test("a backfill doesn't take lost runs for missed ones", async () => {
+test("a backfill sees the runs before a gap, and warns of those in it", async () => {
   const { queries } = withLostRuns(3, 5);
-  const from = (fromMs: number): Promise<unknown> =>
-    queries.answer({ kind: "due_times", jobId: "tick", fromMs, toMs: Infinity, isAll: false });
-  await assert.rejects(from(NOON), /history was lost/);
-  await from(NOON + 6 * SECOND);
+  const answer = await queries.answer({ kind: "due_times", jobId: "tick", fromMs: NOON + SECOND, toMs: Infinity, isAll: false });
+  assert.ok(answer.kind === "due_times");
+  assert.deepEqual([answer.found?.times, answer.found?.hasGap], [[NOON + 3 * SECOND, NOON + 4 * SECOND], true]);
 });
 
 test("an erasure takes the results of lost runs, and warns about the runs before them", async () => {
@@ -62,7 +61,7 @@ test("an erasure takes the results of lost runs, and warns about the runs before
   play.cancel("tick");
   const rows = await coldOf(play.machine).page({ gt: coldKeys.abouts, lt: `${coldKeys.abouts}~`, limit: 10 });
   assert.deepEqual(planScrub(play.machine.state, history, rows)?.lostRuns, [3, 4]);
-  assert.match(JSON.stringify(await queries.answer({ kind: "erasure_plans", jobIds: ["tick"] })), /history of tick was lost/);
+  assert.match(JSON.stringify(await queries.answer({ kind: "erasure_plans", jobIds: ["tick"] })), /history .* was lost/);
 });
 
 test("a lookup by label uses the other segments' indexes, and never skips a body that it can't read", async (t) => {
@@ -84,11 +83,11 @@ test("a lookup by label uses the other segments' indexes, and never skips a body
   await assert.rejects(play.list(filter), { code: "history_incomplete" });
 });
 
-test("an erasure is refused until its job's lost history is given up, because only then does a wipe take those runs' output", async () => {
+test("an erasure goes ahead with a warning before its job's lost history is given up", async () => {
   const { play, queries } = withLostRuns(3, 5);
   play.cancel("tick");
   const { settings, historySink } = play.machine.state;
   settings.put(settingNames.lostRecords, "");
   Object.assign(historySink, { holes: { all: [{ from: 3, to: 5 }] } });
-  await assert.rejects(queries.answer({ kind: "erasure_plans", jobIds: ["tick"] }), { code: "history_incomplete" });
+  assert.match(JSON.stringify(await queries.answer({ kind: "erasure_plans", jobIds: ["tick"] })), /"runs".*history .* was lost/);
 });

@@ -241,6 +241,20 @@ test("H50e: a summary that was erased before an upgrade still leads to its items
   assert.deepEqual((await planned(play, SUMMARY)).left, [{ jobId: ITEM, reason: "item" }]);
 });
 
+test("H50e: a parent without a record is found by its row or its dead letter", async () => {
+  for (const outcome of ["completed", "failed"] as const) {
+    const play = new BodyPlay(6);
+    play.create("parent");
+    const child = `${executionId(play.machine.state.idSpace, play.run("parent", outcome, "1"))}:child`;
+    loseHistory(play);
+    play.create(child);
+    play.run(child);
+    const { left, warnings } = await planned(play, child);
+    assert.deepEqual([left, warnings], [[{ jobId: "parent", reason: "parent" }], []], outcome);
+    assert.equal((await planned(play, child, true)).plans[0]?.jobs[0]?.jobId, "parent");
+  }
+});
+
 test("H50e: an erasure warns if lost history hides a parent", async () => {
   const play = new BodyPlay(6);
   play.create("parent");

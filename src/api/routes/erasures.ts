@@ -80,7 +80,7 @@ function scopeOf({ body, caller }: Request, { erasedIds, tracesFrom }: Selected)
 
 function gapsIn({ plans, left = [], warnings = [] }: ErasurePlans, erased: ReadonlySet<string>): Pick<schemas.Erased, "left" | "warnings"> {
   const staying = new Map(left.flatMap(({ jobId, reason }) => (erased.has(jobId) ? [] : [[jobId, { job_id: jobId, reason }] as const])));
-  const all = [...warnings, ...plans.flatMap(({ jobId, warning }) => (erased.has(jobId) ? (warning ?? []) : []))];
+  const all = [...warnings, ...new Set(plans.flatMap(({ jobId, warning }) => (erased.has(jobId) ? (warning ?? []) : [])))];
   return { ...(staying.size > 0 && { left: [...staying.values()] }), ...(all.length > 0 && { warnings: all }) };
 }
 
@@ -152,10 +152,10 @@ function choose(plans: readonly ErasurePlan[], request: Request): { jobs: Erased
   return { jobs: [...jobs.values()], refused: refused.filter(({ job_id: id }) => !jobs.has(id)), isCut: runs > erasureLimits.runsMax };
 }
 
-function refusalOf({ namespace, refusal }: ErasurePlan, { caller: { rights, name } }: Request): ErasurePlan["refusal"] {
+function refusalOf({ jobId, namespace, refusal }: ErasurePlan, { caller: { rights, name } }: Request): ErasurePlan["refusal"] {
   if (namespace !== undefined && rights.may("jobs:erase", namespace)) return refusal;
-  if (namespace === undefined || !rights.may("jobs:read", namespace)) return { code: "not_found", message: "no such job" };
-  return { code: "forbidden", message: `${name} lacks jobs:erase in ${namespace}` };
+  if (namespace === undefined || !rights.may("jobs:read", namespace)) return { code: "not_found", message: `no such job: ${jobId}` };
+  return { code: "forbidden", message: `${name} lacks jobs:erase in ${namespace}, the namespace of ${jobId}` };
 }
 
 function presentErasure({ index, atMs, jobs, isWiping, waitingFor }: ErasureView): schemas.PendingErasure {

@@ -90,26 +90,24 @@ async function noteEarlier(client: Client, { io }: Context): Promise<void> {
   io.stderr.write("an earlier erasure, which may have had these jobs, isn't wiped yet; see `pawl job erasures`\n");
 }
 
-/** Scripts rely on a plain erasure of nothing to end, even while a member is down. */
+/** Scripts rely on a plain erasure of nothing to end at once. */
 async function followWipe(client: Client, wipeId: number, { thorough, json }: EraseOptions, context: Context): Promise<void> {
-  const isWiped = await untilWiped(client, wipeId, context, thorough ? Infinity : JOBLESS_WAIT_MS / erasureLimits.pollMs);
-  if (!json)
-    context.out.line(isWiped ? "every member has wiped its disk" : "members are still wiping their disks; see `pawl job erasures`");
+  if (thorough) await untilWiped(client, wipeId, context);
+  if (json) return;
+  if (thorough) context.out.line("every member has wiped its disk");
+  else context.io.stderr.write("members are still wiping what has expired; see `pawl job erasures`, or add --thorough to wait\n");
 }
 
-const JOBLESS_WAIT_MS = 30_000;
-
-async function untilWiped(client: Client, erasureId: number, { io }: Context, pollsMax = Infinity): Promise<boolean> {
-  for (let polls = 1, told = ""; polls <= pollsMax; polls++) {
+async function untilWiped(client: Client, erasureId: number, { io }: Context): Promise<void> {
+  for (let polls = 1, told = ""; ; polls++) {
     // The wipe goes on through an election or an outage, so the wait does too.
     const all = await client.erasures.list().catch(unlessDenied);
     const pending = all?.find((each) => each.erasure_id === erasureId);
-    if (all !== undefined && pending === undefined) return true;
+    if (all !== undefined && pending === undefined) return;
     const members = all === undefined ? "the cluster to answer" : (pending?.waiting_for ?? []).map(plain).join(", ");
     if (polls > QUIET_POLLS && members !== "" && members !== told) io.stderr.write(`waiting for ${(told = members)}\n`);
     await new Promise<void>((resolve) => io.system.after(erasureLimits.pollMs, resolve));
   }
-  return false;
 }
 
 const QUIET_POLLS = 15;

@@ -16,6 +16,7 @@ import type { DueTimesAsked, DueTimesView } from "../../jobs/manyjobs.ts";
 import { limits } from "../../limits.ts";
 import { withDays } from "../../planner/calendars.ts";
 import { scheduleOfJob, type DueTimes } from "../../schedule/schedule.ts";
+import { presentOwner } from "./owners.ts";
 import type { Slices } from "./slices.ts";
 import type { HistoryReader } from "./stores.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
@@ -27,7 +28,7 @@ const PER_STEP = 64;
 
 export async function dueTimes(
   state: State,
-  history: Pick<HistoryReader, "record">,
+  history: Pick<HistoryReader, "record" | "scan">,
   slices: Slices,
   { jobId, fromMs, toMs: requestedToMs, isAll }: DueTimesAsked,
 ): Promise<DueTimesView | undefined> {
@@ -47,17 +48,18 @@ export async function dueTimes(
   const { jobs, clockMs } = state;
   const dueMs = jobs.dueAtMs[job] as number;
   const toMs = Math.min(requestedToMs, clockMs, dueMs === 0 ? clockMs : dueMs - 1);
-  const ran = isAll ? new Set<number>() : await coveredTimes(state, history, slices, job, fromMs);
-  return { uid: definition.uid, ...(await missingTimes(scheduleOfJob(schedule, jobs.idHash[job] as number), slices, fromMs, toMs, ran)) };
+  const { ran, hasGap } = isAll ? { ran: new Set<number>(), hasGap: false } : await coveredTimes(state, history, slices, job, fromMs);
+  const missing = await missingTimes(scheduleOfJob(schedule, jobs.idHash[job] as number), slices, fromMs, toMs, ran);
+  return { uid: definition.uid, ...missing, ...(hasGap && missing.count > 0 && { hasGap }) };
 }
 
 async function coveredTimes(
   state: State,
-  history: Pick<HistoryReader, "record">,
+  history: Pick<HistoryReader, "record" | "scan">,
   slices: Slices,
   job: number,
   fromMs: number,
-): Promise<Set<number>> {
+): Promise<{ ran: Set<number>; hasGap: boolean }> {
   const keptFromMs = state.historyFromDay * DAY_MS;
   if (fromMs < keptFromMs) {
     const from = formatInstant(keptFromMs);
@@ -70,11 +72,19 @@ async function coveredTimes(
     ran.add(live.scheduledAtMs[slot] as number);
   }
   let ordinal = jobs.history(job);
+  let [hasGap, isCrossing] = [false, false];
   await slices.whole(() => {
+    // A lost record breaks the job's chain, so the one before it has to be searched for (H48g).
+    if (isCrossing) {
+      const { rows, next = 0 } = history.scan({ job, fromMs, beforeOrdinal: ordinal, limit: 1 });
+      const [found] = rows;
+      [ordinal, isCrossing] = [found?.ordinal ?? next, found === undefined];
+      return ordinal === 0 || (found !== undefined && presentOwner(state, found) === undefined);
+    }
     const record = ordinal === 0 ? undefined : history.record(ordinal);
     if (record === undefined && isLostRecord(state, ordinal)) {
-      const hint = 'start later, or run all of them with "only": "all"';
-      throw new PawlError("unprocessable", `from: some of the job's history was lost, so its runs are unknown; ${hint}`, { field: "from" });
+      hasGap = isCrossing = true;
+      return false;
     }
     // Stop at the first run that ended before the range began. That run was due before the range, and so were all older runs.
     if (record === undefined || record.endAtMs < fromMs) return true;
@@ -83,7 +93,7 @@ async function coveredTimes(
     ordinal = record.previous;
     return false;
   });
-  return ran;
+  return { ran, hasGap };
 }
 
 /** Finds the due times that still need a run. Returns the oldest ones, along with a total count, which is capped. */

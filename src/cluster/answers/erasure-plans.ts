@@ -1,14 +1,12 @@
 // Finds everything that belongs to a finished job, for its erasure (H35), and hides the notes that are erased but not yet wiped.
 
 import { hookId, hookNames } from "../../base/abilities.ts";
-import { PawlError } from "../../base/errors.ts";
-import { rangeAt } from "../../base/ranges.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
-import { givenUpRecords, isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
+import { isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
@@ -61,9 +59,11 @@ export async function planErasure(sources: ErasureSources, jobId: string): Promi
   }
   const isTooLong = jobs.reduce((sum, { runs }) => sum + runs.length, 0) > erasureLimits.runsMax;
   if (isTooLong) return refuse(`${jobId} has more than the ${erasureLimits.runsMax} runs that can be erased`);
-  const warning = `some history of ${jobId} was lost; if it had runs before the gap, their data stays until it expires`;
-  return { jobId, namespace, jobs, ...(broken.size > 0 && { warning }) };
+  return { jobId, namespace, jobs, ...(broken.size > 0 && { warning: GAP }) };
 }
+
+/** It names no job, so that a request and its pages say it once. */
+const GAP = "some history of the erased jobs was lost, so the data of their runs in and before the gap may stay until it expires";
 
 function namespaceOf(state: State, jobId: string): string | undefined {
   const job = findJob(state, jobId);
@@ -92,12 +92,7 @@ export async function planJob(
     if (record !== undefined) {
       runs.set(ordinal, [ordinal, record.sequence, record.sequence !== 0 && record.note !== "" ? 1 : 0]);
       left.push(record.previous);
-    } else if (!runs.has(ordinal) && isLostRecord(state, ordinal)) {
-      // A wipe looks for the output and details of runs without a record only once they are given up.
-      const why = `no member has some history of ${jobId}; add one that does, or run \`pawl cluster bodies --give-up\``;
-      if (rangeAt(givenUpRecords(state), ordinal) === undefined) throw new PawlError("history_incomplete", why);
-      broken?.add(jobId);
-    }
+    } else if (!runs.has(ordinal) && isLostRecord(state, ordinal)) broken?.add(jobId);
     return left.length === 0 || runs.size > erasureLimits.runsMax;
   });
   const { revision, ordinal } = ended;

@@ -9,7 +9,7 @@ import type { SpecSettings } from "../../definition/spec.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
 import { decodeDefinition, settingsOf, type Definition, type Ended } from "../../jobs/definition.ts";
 import type { Relation } from "../../jobs/erasure-commands.ts";
-import { ancestorsFrom } from "../../jobs/families/relatives.ts";
+import { ancestorsFrom, itemsOf } from "../../jobs/families/relatives.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
 import { mayHaveLostRecord } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
@@ -18,10 +18,10 @@ import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
-import { extrasOf } from "../../jobs/views/abouts.ts";
 import { bodiesIncomplete, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { planJob, recordOfRun, rowsUnder, type ErasureSources } from "./erasure-plans.ts";
+import { LostParents, redriveChain } from "./lost-parents.ts";
 import { Owners } from "./owners.ts";
 import { placesWith } from "./search/endedindex.ts";
 import { findJob } from "../../jobs/tables/job-ids.ts";
@@ -31,7 +31,8 @@ export type Kin = { readonly jobId: string; readonly relation?: Relation | undef
 
 /** If it `isReused`, one of the two jobs was set again since they were related, so it may be somebody else's. */
 type Found = Kin & { readonly isReused?: boolean };
-type Parent = { readonly jobId: string; readonly record?: HistoryRow };
+/** It `isSure` if its own row names the run. */
+type Parent = { readonly jobId: string; readonly record?: HistoryRow; readonly isSure?: boolean };
 export type Job = {
   readonly definition: Definition;
   readonly spec: SpecSettings;
@@ -51,6 +52,7 @@ export class RelativeSearch {
   /** A lost record hid some job's parent. */
   hasLostParent = false;
   private readonly sources: ErasureSources;
+  private readonly lostParents: LostParents;
   /** By the item's id, from the table and from the index terms that were `searched`. */
   private readonly summaries = new Map<string, Set<string>>();
   private readonly searched = new Set<number>();
@@ -60,6 +62,7 @@ export class RelativeSearch {
 
   constructor(sources: ErasureSources, starts: readonly Kin[]) {
     this.sources = sources;
+    this.lostParents = new LostParents(sources);
     this.wanted = new Set(starts.map(({ jobId }) => jobId));
   }
 
@@ -76,7 +79,7 @@ export class RelativeSearch {
     if (relation === undefined) add("item", itemIdsOf(definition), (id) => hasLeftGroup(lookUp(state, id), job));
     if (relation !== "parent" && !BUILT_IN_TYPES.has(spec.class.jobType)) add("child", await this.childrenOf(jobId, spec.namespace));
     if (relation === "child" || relation === "item") return found;
-    const parent = await this.parentOf(jobId);
+    const parent = await this.parentOf(jobId, job.ended);
     if (parent) found.push({ jobId: parent.jobId, relation: "parent", isReused: await this.wasSetAgain(parent, definition) });
     if (mayBeItemId(jobId, limits.upstreamsMax))
       add("summary", await this.summariesOf(jobId), (id) => hasLeftGroup(job, lookUp(state, id)));
@@ -118,13 +121,13 @@ export class RelativeSearch {
     const { state } = this.sources;
     const [plan, ended] = [await planJob(this.sources, jobId, namespace), findEnded(state, jobId)];
     const runs = new Set(typeof plan === "string" ? [] : plan.runs.map(([, sequence]) => sequence));
-    let run = ended?.outline?.detailsOf ?? ended?.lastRun ?? findDeadLetter(state, jobId)?.sequence;
-    for (; run && !runs.has(run); run = extrasOf(state, run, jobId)?.redriveOf) runs.add(run);
+    const last = ended?.outline?.detailsOf ?? ended?.lastRun ?? findDeadLetter(state, jobId)?.sequence;
+    if (last && !runs.has(last)) for (const run of redriveChain(state, jobId, last)) runs.add(run);
     runs.delete(0);
     return runs;
   }
 
-  private async parentOf(jobId: string): Promise<Parent | undefined> {
+  private async parentOf(jobId: string, { place }: Ended): Promise<Parent | undefined> {
     const { state, history, cold } = this.sources;
     const owner = hookedJobId(jobId);
     if (owner !== undefined) return { jobId: owner };
@@ -133,13 +136,16 @@ export class RelativeSearch {
     const [parent] = ancestorsFrom(state, root);
     if (parent?.job) return { jobId: definitionOf(state, parent.job).jobId };
     const [record, owners] = [recordOfRun(history, root), new Owners(state, cold)];
-    if (record === undefined && mayHaveLostRecord(state, root)) this.hasLostParent = true;
-    return record && { jobId: owners.known(record) ?? (await owners.at(record)), record };
+    if (record !== undefined) return { jobId: owners.known(record) ?? (await owners.at(record)), record };
+    if (!mayHaveLostRecord(state, root)) return undefined;
+    const found = await this.lostParents.find(root, parent?.sequence || root, place);
+    this.hasLostParent ||= found === undefined;
+    return found === undefined ? undefined : { jobId: found, isSure: true };
   }
 
-  private async wasSetAgain({ jobId, record }: Parent, child: Definition): Promise<boolean> {
+  private async wasSetAgain({ jobId, record, isSure }: Parent, child: Definition): Promise<boolean> {
     const parent = lookUp(this.sources.state, jobId);
-    if (parent === undefined) return false;
+    if (parent === undefined || (isSure === true && parent.ended !== undefined)) return false;
     if (parent.definition.createdAtMs > child.createdAtMs) return true;
     // A job that is set again before its definition has left the state gets no "earlier" row.
     const { schedule } = parent.spec;
@@ -192,11 +198,10 @@ const SUMMARY_ID = /:of:|::/;
 
 /** Before state version 6, a summary lost its label with its body. Its id still says what it is. */
 function itemIdsOf(definition: Definition): string[] {
-  const { schedule, labels } = settingsOf(definition);
-  if (schedule.kind !== "after" || schedule.upstreams.some(({ on }) => on !== "completion")) return [];
-  const ids = schedule.upstreams.map(({ jobId }) => jobId);
+  const spec = settingsOf(definition);
+  const ids = itemsOf(spec, true)?.map(({ jobId }) => jobId) ?? [];
   const hasGroupIds = SUMMARY_ID.test(definition.jobId) && ids.every((id) => mayBeItemId(id, limits.upstreamsMax));
-  return hasGroupIds || Object.hasOwn(labels, GROUP_LABEL) ? ids : [];
+  return hasGroupIds || itemsOf(spec) !== undefined ? ids : [];
 }
 
 /** Whether the item's id was used again after its summary had finished. */

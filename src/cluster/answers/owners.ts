@@ -35,13 +35,8 @@ export class Owners {
   }
 
   /** The id of the number's present holder, if the record is known to be that one's. */
-  present({ job, jobId: idOfLeft, endAtMs }: HistoryRow): string | undefined {
-    if (idOfLeft !== "") return undefined;
-    const { state } = this;
-    const wasNeverSetBack = state.redueAfterMs === 0;
-    if (!wasNeverSetBack || !state.jobs.pool.has(job) || state.jobs.has(job, jobFlags.revived)) return undefined;
-    const { jobId, createdAtMs } = definitionOf(state, job);
-    return endAtMs > createdAtMs ? jobId : undefined;
+  present(row: HistoryRow): string | undefined {
+    return presentOwner(this.state, row);
   }
 
   /** The next to leave the number, or its present holder; "" when nobody knows any more. */
@@ -51,4 +46,12 @@ export class Owners {
     if (row) return decodeLeft(row[1]).jobId;
     return this.state.jobs.pool.has(job) ? this.now(job) : "";
   }
+}
+
+export function presentOwner(state: State, { job, jobId: idOfLeft, endAtMs }: HistoryRow): string | undefined {
+  if (idOfLeft !== "") return undefined;
+  const wasNeverSetBack = state.redueAfterMs === 0;
+  if (!wasNeverSetBack || !state.jobs.pool.has(job) || state.jobs.has(job, jobFlags.revived)) return undefined;
+  const { jobId, createdAtMs } = definitionOf(state, job);
+  return endAtMs > createdAtMs ? jobId : undefined;
 }

@@ -6,7 +6,7 @@ import { GROUP_LABEL } from "../../base/derived-ids.ts";
 import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
 import type { Relatives } from "../../definition/actions.ts";
-import type { JobSpec, UpstreamSpec } from "../../definition/spec.ts";
+import type { JobSpec, SpecSettings, UpstreamSpec } from "../../definition/spec.ts";
 import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
@@ -62,9 +62,12 @@ export function findChild(state: State, root: number, name: string): FoundChild 
   return { jobId, job: isOwn(state.ties.of(job).parent) ? job : 0, letter: isOwn(letter?.parent) ? letter : undefined };
 }
 
-/** Returns undefined if the job isn't the summary of any items. */
-export function itemsOf({ labels, schedule }: JobSpec): readonly UpstreamSpec[] | undefined {
-  const isSummary = schedule.kind === "after" && Object.hasOwn(labels, GROUP_LABEL);
+/** Returns undefined if the job isn't the summary of any items. `isMarked` is for a job that has lost its labels. */
+export function itemsOf(
+  { labels, schedule }: Pick<SpecSettings, "labels" | "schedule">,
+  isMarked = false,
+): readonly UpstreamSpec[] | undefined {
+  const isSummary = schedule.kind === "after" && (isMarked || Object.hasOwn(labels, GROUP_LABEL));
   return isSummary && schedule.upstreams.every(({ on }) => on === "completion") ? schedule.upstreams : undefined;
 }
 
