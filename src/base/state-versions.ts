@@ -117,6 +117,8 @@ export const introducedIn = {
   /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
   keyOrder: 6,
   ratesByValue: 6,
+  /** Finished jobs are counted by status, namespace, queue and type, and completion reads them in the order of their files. */
+  endedCounts: 6,
   /** `keep` and expiry reach blocks and the details of runs, labels leave traces, and a wipe needs no erased job. */
   oneRemoval: 6,
   /** A replaced run leaves its job's dead letter alone even if the next run is already queued. */

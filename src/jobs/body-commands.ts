@@ -7,6 +7,8 @@ import type { EarlyRemoval } from "./space.ts";
 type Keyed = { readonly key: { readonly scope: string; readonly bodyHash: string } | undefined };
 
 export type BodyCommand =
+  /** Counts some more finished jobs (apply/recount.ts). */
+  | { readonly kind: "recount" }
   /** Drops these segments, if they have expired. */
   | { readonly kind: "dropBodies"; readonly segments: readonly number[] }
   | ({ readonly kind: "freeSpace"; readonly freeing: EarlyRemoval } & Keyed)
@@ -19,6 +21,7 @@ export type BodyCommand =
   | ({ readonly kind: "giveUpHistory"; readonly ranges: Ranges; readonly records: Ranges } & Keyed);
 
 const kinds: ReadonlySet<string> = new Set<BodyCommand["kind"]>([
+  "recount",
   "dropBodies",
   "freeSpace",
   "moveBodies",
@@ -37,6 +40,7 @@ export function isOfBodies(command: { readonly kind: string }): command is BodyC
 
 /** The key of a keyed command has been written already. */
 export function encodeBodyCommand(out: ByteWriter, command: BodyCommand): void {
+  if (command.kind === "recount") return;
   if (command.kind === "dropBodies") return out.string(JSON.stringify(command.segments));
   if (command.kind === "freeSpace") return out.string(JSON.stringify(command.freeing));
   if (command.kind === "moveBodies") return out.string(JSON.stringify(command.jobIds));

@@ -75,6 +75,7 @@ export const commandKind = {
   dropBodies: 130,
   freeSpace: 175,
   moveBodies: 131,
+  recount: 195,
   carryBody: 132,
   giveUpBodies: 133,
   giveUpHistory: 170,

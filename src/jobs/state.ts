@@ -65,6 +65,7 @@ import { Streaks } from "./tables/streaks.ts";
 import { Hooks } from "./families/hook-table.ts";
 import { CompletedRuns } from "./tables/completions.ts";
 import { Segments } from "./tables/segments.ts";
+import { EndedCounts } from "./tables/ended-counts.ts";
 import { Erasures } from "./tables/erasures.ts";
 import { MemoryBodies } from "./bodies.ts";
 import type { BodyReader, BodySink } from "./bodies.ts";
@@ -131,6 +132,7 @@ export class State {
   readonly formerNodes: FormerNodes;
   readonly everyNode: EveryNodeTable;
   readonly segments: Segments;
+  readonly endedCounts: EndedCounts;
   readonly erasures: Erasures;
   /** For views only: apply never reads a body (H34). */
   bodies: BodyReader = new MemoryBodies();
@@ -239,6 +241,7 @@ export class State {
     this.formerNodes = new FormerNodes(this.cold);
     this.everyNode = new EveryNodeTable(this.cold);
     this.segments = new Segments(this.cold, capacity.segmentJobs);
+    this.endedCounts = new EndedCounts(this.cold);
     this.erasures = new Erasures(this.cold);
     this.useBodies(new MemoryBodies());
     this.jobs = new JobTable(this.jobRoom, memory.dueAtMs);
@@ -422,6 +425,7 @@ export class State {
       [coldKeys.calendars, (_, value) => calendars.restore(value)],
       [coldKeys.refreshes, (_, value) => calendars.restoreRefresh(value)],
       [coldKeys.segments, (_, value) => this.segments.restoreClosed(value)],
+      [coldKeys.endedCounts, (key, value) => this.endedCounts.restore(key, value)],
       [coldKeys.erasures, (_, value) => this.erasures.restore(value)],
       [coldKeys.holds, (key, value) => this.holds.restore(number(key), value)],
       [coldKeys.ties, (key, value) => this.ties.restore(number(key), value)],

@@ -53,7 +53,7 @@ export const ownVersions: Versions = {
     .set(commandKind.storeSteps, 4).set(commandKind.wake, 4)
     .set(commandKind.pod, 4).set(commandKind.adopt, 4)
     .set(commandKind.wakeJob, introducedIn.wakeAnyWait).set(commandKind.summarize, introducedIn.groupActions)
-    .set(commandKind.release, introducedIn.orderedChanges)
+    .set(commandKind.release, introducedIn.orderedChanges).set(commandKind.recount, introducedIn.endedCounts)
     .set(commandKind.restart, introducedIn.workflows).set(commandKind.signal, introducedIn.workflows)
     .set(commandKind.tend, introducedIn.workflows).set(commandKind.freeSpace, introducedIn.freeingSpace)
     .set(commandKind.dropBodies, introducedIn.bodyFiles).set(commandKind.moveBodies, introducedIn.bodyFiles)

@@ -25,6 +25,9 @@ export const retentionLimits = {
   segmentMaxBytes: 256 * MIB,
   segmentListIds: 64,
   segmentsOpenMax: 512,
+  /** How many combinations of status, namespace, queue and type have a count of finished jobs. Apply reads both. */
+  endedCountsMax: 50_000,
+  recountJobsPerEntry: 256,
   /** Bodies are compressed in frames of about this size, and reading one body reads its whole frame. */
   bodyFrameBytes: 16 * 1024,
   bodyFrameJobs: 128,
@@ -40,6 +43,12 @@ export const retentionLimits = {
   /** What a list may spend on finished jobs beyond its usual share, if it is selective. */
   lookupSpendMs: 500,
   lookupPagesMax: 64,
+  /** With more unfinished jobs than this, their runs are found by a scan. */
+  lookupActiveMax: 1_000,
+  /** A list of runs follows its jobs' chains until it has passed this many more records than it has jobs. Then it scans the history. */
+  lookupRecordsPassedMax: 2_048,
+  /** How many jobs' next records are remembered between pages, over all lists of runs. */
+  lookupChainsKeptMax: 500_000,
   /** How many bodies that readers have asked for are fetched ahead of the others. */
   bodiesWantedMax: 64,
   /** How many ranges of history records one request gives up. */

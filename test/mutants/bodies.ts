@@ -5,6 +5,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 const jobsTest = "test/jobs/bodies.test.ts";
 const storageTest = "test/storage/bodies.test.ts";
 const plays = "test/sim/bodies.test.ts";
+const reads = "test/cluster/finished-reads.test.ts";
 const store = "src/storage/bodies.ts";
 
 export const bodies: readonly Mutant[] = [
@@ -17,6 +18,31 @@ export const bodies: readonly Mutant[] = [
     file: "src/storage/damage.ts",
     find: "if (size !== length) this.files.truncate(",
     put: "if (size < 0) this.files.truncate(",
+  }),
+  mutant("H54a", "a changed row stays in its old count", reads, {
+    file: "src/jobs/tables/endedrows.ts",
+    find: "    state.endedCounts.add(decodeRow(state.cold.get(coldKeys.ended(jobId)) as Uint8Array), -1);\n",
+    put: "",
+  }),
+  mutant("H54a", "a row ahead of a recount is counted twice", reads, {
+    file: "src/jobs/tables/ended-counts.ts",
+    find: " || (row.place >= this.recount.from && row.place < this.recount.to)",
+    put: "",
+  }),
+  mutant("H54b", "a label's runs leave out earlier jobs with the same id", reads, {
+    file: "src/cluster/answers/search/run-index.ts",
+    find: "heads.push(decodeEarlier(value).ordinal)",
+    put: "decodeEarlier(value)",
+  }),
+  mutant("H54b", "a label's runs end at a lost record", reads, {
+    file: "src/cluster/answers/search/run-index.ts",
+    find: "range?.to ?? 0",
+    put: "0 * (range?.to ?? 0)",
+  }),
+  mutant("H54c", "completion offers the labels of erased and replaced jobs", reads, {
+    file: "src/cluster/answers/search/suggestions.ts",
+    find: "newsIn(spec).length > 0",
+    put: "offer(spec) !== undefined",
   }),
   mutant("H34b", "a missing body counts as expired", jobsTest, {
     file: "src/jobs/views/bodies.ts",

@@ -5,8 +5,10 @@ import { isDeepStrictEqual } from "node:util";
 import { difference, rangeAt } from "../../src/base/ranges.ts";
 import { leftOfDropped } from "../../src/jobs/traces.ts";
 import { segmentOf, type Body } from "../../src/jobs/bodies.ts";
+import { decodeRow } from "../../src/jobs/definition.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
+import { countPlaceOf } from "../../src/jobs/tables/ended-counts.ts";
 import { storedEnded } from "../../src/jobs/tables/endedrows.ts";
 import { rangeOf } from "../../src/jobs/tables/segments.ts";
 import { FOLDER } from "../../src/storage/bodies/bodyfile.ts";
@@ -22,6 +24,7 @@ function plain({ jobId, terms, definition, details }: Body): unknown {
 export function bodiesAgree(nodes: readonly SimNode[], isOneLost: boolean, reference: Reference): void {
   const { state } = reference;
   rowsArePlaced(reference);
+  rowsAreCounted(reference);
   for (const { id, assembled, damaged, storage } of nodes) {
     if (assembled === undefined || damaged) continue;
     const { bodies } = assembled.history;
@@ -67,4 +70,20 @@ function rowsArePlaced({ state, rows }: Reference): void {
     if (place === undefined || state.segments.get(segmentOf(place)) === undefined) continue;
     demand(state.segments.idsFrom(place)[0] === jobId, "H34", `${jobId} isn't on the list of its place`);
   }
+}
+
+/** No count is too high, so they are exact whenever they add up. */
+function rowsAreCounted({ state, rows }: Reference): void {
+  const filters = rows.under(coldKeys.ended("")).map((key) => {
+    const row = decodeRow(rows.get(key) as Uint8Array);
+    const { namespace, ...rest } = countPlaceOf(row);
+    return { ...rest, namespaces: [namespace], status: row.status };
+  });
+  let total = 0;
+  for (const [name, same] of Map.groupBy(filters, (filter) => JSON.stringify(filter))) {
+    const count = state.endedCounts.of(same[0] ?? {});
+    demand(count <= same.length, "H54", `${count} finished jobs are counted for ${name}, but ${same.length} have rows`);
+    total += count;
+  }
+  demand(total === state.endedCounts.total, "H54", "finished jobs without rows are counted");
 }

@@ -31,12 +31,15 @@ import { SeenRecords } from "./namespaces/historyfilter.ts";
 import type { Read } from "./slices.ts";
 import { jobMatcher } from "./search/jobmatch.ts";
 import { containsError, searchOf } from "../../jobs/views/searchtext.ts";
+import type { RunChains, RunIndex } from "./search/run-index.ts";
 
 /** Rows of the live table, and links of one job's list, that one step looks at. */
 const STEP_ROWS = 32_768;
 const STEP_LINKS = 1_024;
 /** Records that are read at once where few of them may fit. */
 const RECORDS = 128;
+/** If fewer than one in so many records fit, their jobs are looked up. */
+const SPARSE = 32;
 const ANY = -1;
 
 /** The next record of a chain, and below which ordinal the index is to be asked for one that fits (E3). */
@@ -46,8 +49,10 @@ export class ExecutionList {
   private readonly state: State;
   private readonly history: HistoryReader;
   private readonly owners: Owners;
+  private readonly index: RunIndex;
 
-  constructor(state: State, history: HistoryReader, owners: Owners) {
+  constructor(state: State, history: HistoryReader, owners: Owners, index: RunIndex) {
+    this.index = index;
     this.state = state;
     this.history = history;
     this.owners = owners;
@@ -137,26 +142,44 @@ export class ExecutionList {
     let rows: readonly HistoryRow[] = [];
     let taken = 0;
     let next: number | undefined = below;
-    await read.run(() => {
+    const isCovered = this.index.covers(filter);
+    let chains: RunChains | undefined = isCovered ? this.index.resume(filter, below) : undefined;
+    let looked = 0;
+    const isSparse = (doubt: number): boolean => isCovered && chains === undefined && looked > SPARSE * (found.length + doubt);
+    const isOver = (): boolean => items.length + found.length >= limit || (taken === rows.length && next === undefined);
+    const place = (): number | undefined => (taken < rows.length ? (rows[taken] as HistoryRow).ordinal + 1 : next);
+    const step = (): boolean => {
       const row = rows[taken];
       if (row) {
         taken++;
+        looked++;
         const isSeen = (): boolean => (isByError(row) ? seenByError : seen)?.has(row) !== false;
         if (this.passes(row, filter) && isSeen()) found.push({ row, jobId: needsJob ? this.owners.known(row) : "" });
       } else if (next !== undefined) {
         const question = { endingMask, jobType, fromMs, toMs, beforeOrdinal: next };
         const left = limit - items.length - found.length;
-        ({ rows, next } = this.history.scan({ ...question, limit: (seen ?? ranOn) === undefined ? left : Math.max(RECORDS, left) }));
+        const most = (seen ?? ranOn) === undefined ? left : Math.max(RECORDS, left);
+        const chained = chains?.next(next, (each) => recordFits(each, filter, endingMask));
+        ({ rows, next } = chained ?? this.history.scan({ ...question, limit: most }));
         taken = 0;
+        // The chains have moved past this record, so the page must not end before it.
+        if (chained?.rows.length === 1) return step();
       }
-      return items.length + found.length >= limit || (taken === rows.length && next === undefined);
-    });
+      return isOver() || isSparse(2);
+    };
+    await read.run(step);
+    if (isSparse(0) && !isOver()) {
+      [next, rows, taken] = [place(), [], 0];
+      chains = await this.index.find(read, filter, limit);
+      await read.run(step);
+    }
     for (const { row, jobId } of found) {
       const owner = jobId ?? (await this.owners.at(row));
       if (jobId !== undefined || (isByError(row) ? others : matches)?.(owner) !== false) items.push(showRecord(this.state, row, owner));
     }
-    const untaken = rows[taken];
-    return untaken ? untaken.ordinal + 1 : next;
+    const rest = place();
+    if (chains !== undefined && rest !== undefined) this.index.pause(filter, rest, chains);
+    return rest;
   }
 
   /** Checks the filters that the history's index doesn't have. */

@@ -58,6 +58,8 @@ export type JobSink = {
   readonly needsSpec?: true;
   /** Leaves out the jobs whose last record was written after `finishedCursor` was taken. */
   readonly skipsLater?: true;
+  /** Ends before the rows of archived jobs. */
+  readonly skipsArchived?: boolean;
   /** How many more jobs a page takes. If absent, there is no limit, and finished jobs come without their last run. */
   readonly room?: () => number;
 };
@@ -134,6 +136,20 @@ export class JobList {
     return fits;
   }
 
+  /** The ids of the jobs that fit, among those that are finished but not archived at the moment of the call. */
+  async unarchived(read: Read, filter: JobFilter): Promise<string[]> {
+    const { jobs } = this.state;
+    const ordinals = jobs.pool.allParked().map((job) => jobs.history(job)).sort((a, b) => b - a);
+    const jobIds: string[] = [];
+    if (ordinals.length > 0)
+      await read.runToEnd(() => {
+        const record = this.history.record(ordinals.pop() as number);
+        if (record !== undefined && this.endedWith(record.jobId, undefined, filter)) jobIds.push(record.jobId);
+        return ordinals.length === 0;
+      });
+    return jobIds;
+  }
+
   private async walk(read: Read, filter: JobFilter, cursor: string | undefined, sink: JobSink): Promise<string | undefined> {
     const [place, at] = cursorOf(cursor, "n", "f", "g", "e");
     if (place === "n") {
@@ -148,6 +164,7 @@ export class JobList {
       const next = await this.finished(read, filter, place === "f" ? Number(rest) : span.from, span, sink);
       if (next !== undefined) return `f:${spanText}${next}`;
     }
+    if (sink.skipsArchived === true) return undefined;
     const after = await this.ended(read, filter, place === "e" || place === "g" ? rest : "", span, sink);
     return after === undefined ? undefined : span === noSpan ? `e:${after}` : `g:${spanText}${after}`;
   }
@@ -222,7 +239,7 @@ export class JobList {
   }
 
   /** Filters first: a body, and then a record of the history, are read only for a job that may still fit. */
-  private addIfFits(ended: Ended, filter: JobFilter, sink: JobSink): void {
+  addIfFits(ended: Ended, filter: JobFilter, sink: JobSink): void {
     if (!outlineFits(ended, filter)) return;
     const needsBody = sink.room !== undefined || sink.needsSpec === true || asksForTraits(filter) || filter.search !== undefined;
     const definition = needsBody ? wholeDefinition(this.state, ended) : decodeDefinition(ended.definition);

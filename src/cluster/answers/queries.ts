@@ -41,6 +41,7 @@ import { FollowUps } from "./followups.ts";
 import { jobGraph } from "./jobgraph.ts";
 import { Forecasts } from "./forecast/forecastcache.ts";
 import { JobList } from "./joblist.ts";
+import { RunIndex } from "./search/run-index.ts";
 import { SortedJobs } from "./search/sortedjobs.ts";
 import { survey, type Lists } from "./search/surveys.ts";
 import { managedAnswer } from "./managedanswers.ts";
@@ -121,7 +122,7 @@ export class Queries {
     this.spaceCounts = new SpaceCounts(tables);
     this.jobs = new JobList(state, history, cold);
     this.sorted = new SortedJobs(state, this.jobs, this.slices, system);
-    this.executions = new ExecutionList(state, history, this.owners);
+    this.executions = new ExecutionList(state, history, this.owners, new RunIndex({ state, history, cold, jobs: this.jobs }));
     this.followUps = new FollowUps({ state, cold, slices: this.slices, kept, retentionDays });
     this.recent = new RecentRuns(state, history, (jobId) => this.chainOf(jobId));
     this.jobTypes = new JobTypeCounts(state, kept, this.slices);

@@ -5,6 +5,7 @@
 //   need are carried back into the state. If this node lacks one, only its segment stays, until the next round.
 
 import { hasExpired } from "../../jobs/apply/applybodies.ts";
+import { needsRecount } from "../../jobs/apply/recount.ts";
 import type { Command } from "../../jobs/command.ts";
 import { decodeRow } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";
@@ -48,7 +49,8 @@ export class Expiry {
   /** When there is more to do. */
   get nextWakeMs(): number {
     const { historyFromDay, segments } = this.parts.state;
-    return this.isReading || (historyFromDay === this.cleanFromDay && segments.unplaced <= 0) ? Number.POSITIVE_INFINITY : this.dueAtMs;
+    const isIdle = historyFromDay === this.cleanFromDay && segments.unplaced <= 0 && !needsRecount(this.parts.state);
+    return this.isReading || isIdle ? Number.POSITIVE_INFINITY : this.dueAtMs;
   }
 
   tick(nowMs: number): void {
@@ -56,6 +58,8 @@ export class Expiry {
     if (nowMs < this.nextWakeMs) return;
     this.dueAtMs = nowMs + pace.agingPageMs;
     const isAging = state.historyFromDay !== this.cleanFromDay;
+    // A recount would miss the rows of a dropped segment, so it waits until they are forgotten.
+    if (!isAging && needsRecount(state)) return this.io.propose({ kind: "recount" });
     if (isAging) this.round ??= { ranges: agingRangesOf(state), fromDay: state.historyFromDay, aged: 0, after: "" };
     const { gt, lt, limit } = this.round?.ranges[0] ?? endedRange;
     this.isReading = true;

@@ -46,6 +46,7 @@ import { applyCopies } from "./applycopies.ts";
 import { endParents } from "./everynode.ts";
 import { applyForgetKeys } from "./forget-keys.ts";
 import { applyUnshare } from "./reclass.ts";
+import { applyRecount } from "./recount.ts";
 import { applyRecreate } from "./recreate.ts";
 import { applyStartNew } from "./startnew.ts";
 import { supports } from "../../base/state-versions.ts";
@@ -128,6 +129,7 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   if (state.version > 1) state.audit.turn(state.clockMs);
   state.keys.flush();
   state.windows.pages.flush();
+  state.endedCounts.flush();
   state.jobs.rows.keepUp(state.live.pool.count);
   state.live.rows.keepUp(state.live.pool.count);
   return replies;
@@ -156,6 +158,7 @@ function applyUpkeep(state: State, index: number, kind: number, body: ByteReader
   if (kind === commandKind.dropHistory) return applyDropHistory(state, body.u32());
   if (kind === commandKind.redue) return applyRedue(state, body);
   if (kind === commandKind.refresh) return applyRefresh(state, body);
+  if (kind === commandKind.recount) return applyRecount(state);
   if (kind === commandKind.forget) return applyForget(state, body);
   if (kind === commandKind.dropBodies) return applyDropBodies(state, body);
   if (kind === commandKind.moveBodies) return applyMoveBodies(state, body);

@@ -42,6 +42,7 @@ export const coldKeys = {
   /** What became of a job that left the table, by its id and by its last status. */
   ended: (jobId: string): string => `ended/${jobId}`,
   endedBy: (status: string, jobId: string): string => `by/${status}/${jobId}`,
+  endedCounts: "count/",
   /** Closed segments of finished jobs, and the ids of their jobs, by day and first place (segments.ts). */
   segments: "segment/",
   segment: (number: number): string => `segment/${hex(number, 8)}`,

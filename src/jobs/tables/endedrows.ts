@@ -10,7 +10,7 @@
 import { hashText } from "../../base/checksum.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "./cold.ts";
-import { decodeDefinition, decodeEnded, encodeDefinition, encodeEnded, encodeEndedNow } from "../definition.ts";
+import { decodeDefinition, decodeEnded, decodeRow, encodeDefinition, encodeEnded, encodeEndedNow } from "../definition.ts";
 import type { Definition, Ended, EndedFacts } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf, dropDefinition } from "./definitionrows.ts";
@@ -104,17 +104,27 @@ export function addEnded(state: State, facts: EndedFacts, definition: Definition
   if (facts.status === "cancelled") state.recentDeletions.add({ job, jobId, atMs: state.clockMs });
   const row = supports(state, "bodyFiles") ? place(state, facts, definition, leaving, job) : encodeEndedNow(facts, definition);
   state.cold.add(coldKeys.ended(jobId), row);
+  if (supports(state, "endedCounts")) state.endedCounts.add(decodeRow(row), 1);
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
   state.endedIds.add(hashText(jobId));
   state.endedWatcher?.wrote(jobId);
   state.endedJobs++;
 }
 
+/** Every change to a row must come through here, or the counts go wrong (H54). */
+function replaceRow(state: State, jobId: string, row: Uint8Array): void {
+  if (supports(state, "endedCounts")) {
+    state.endedCounts.add(decodeRow(state.cold.get(coldKeys.ended(jobId)) as Uint8Array), -1);
+    state.endedCounts.add(decodeRow(row), 1);
+  }
+  state.cold.put(coldKeys.ended(jobId), row);
+  state.endedWatcher?.wrote(jobId);
+}
+
 /** What is kept of an ended job changes. */
 export function changeEnded(state: State, jobId: string, before: Ended, ended: Ended): void {
   const archived = archiveIfFinished(state, jobId) ? storedEnded(state, jobId) : undefined;
-  state.cold.put(coldKeys.ended(jobId), encodeEnded({ ...archived, ...ended }));
-  state.endedWatcher?.wrote(jobId);
+  replaceRow(state, jobId, encodeEnded({ ...archived, ...ended }));
   if (before.status === ended.status) return;
   if (isListedByStatus(before.status)) state.cold.del(coldKeys.endedBy(before.status, jobId));
   if (isListedByStatus(ended.status)) state.cold.put(coldKeys.endedBy(ended.status, jobId), NOTHING);
@@ -124,8 +134,7 @@ export function changeEnded(state: State, jobId: string, before: Ended, ended: E
 export function moveEnded(state: State, jobId: string, ended: Ended, isNeeded: boolean): void {
   dropKeep(state, jobId, ended);
   const leaving = { isNeeded, isEarlier: ended.place === undefined };
-  state.cold.put(coldKeys.ended(jobId), place(state, ended, decodeDefinition(ended.definition), leaving));
-  state.endedWatcher?.wrote(jobId);
+  replaceRow(state, jobId, place(state, ended, decodeDefinition(ended.definition), leaving));
   if (ended.place === undefined) countPlaced(state);
 }
 
@@ -144,12 +153,13 @@ export function forgetEnded(state: State, jobId: string, isBack = false): void {
 }
 
 /** Removes the row of an archived job. */
-export function removeEnded(state: State, jobId: string, ended: EndedFacts, isBack = false): void {
+export function removeEnded(state: State, jobId: string, ended: Ended, isBack = false): void {
   const { cold } = state;
   cold.del(coldKeys.ended(jobId));
   if (isListedByStatus(ended.status)) cold.del(coldKeys.endedBy(ended.status, jobId));
   state.endedJobs--;
   if (!supports(state, "bodyFiles")) return;
+  if (supports(state, "endedCounts")) state.endedCounts.add(ended, -1);
   if (ended.place === undefined) countPlaced(state);
   dropKeep(state, jobId, ended);
   if (!isBack && ended.revision > 1 && cold.get(coldKeys.carried(jobId)) !== undefined) cold.del(coldKeys.carried(jobId));

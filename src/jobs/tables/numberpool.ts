@@ -65,6 +65,14 @@ export class NumberPool {
     return (this.lowestParked = (word << 5) + lowestZeroOfWord(~(this.parked[word] as number)));
   }
 
+  allParked(): number[] {
+    const numbers: number[] = [];
+    for (let word = this.lowestParked >>> 5; numbers.length < this.parkedCount; word++) {
+      for (let bits = this.parked[word] as number; bits !== 0; bits &= bits - 1) numbers.push((word << 5) + lowestZeroOfWord(~bits));
+    }
+    return numbers;
+  }
+
   /** The lowest free number, taken; 0 when all are in use. */
   take(): number {
     if (this.count + this.parkedCount >= this.capacity) return 0;

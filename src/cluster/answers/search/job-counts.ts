@@ -1,6 +1,7 @@
 // Counts the jobs of a list: first those in the table, then those that had left it before, so that a job that moves counts once (H42e).
 
 import { supports } from "../../../base/state-versions.ts";
+import { hasExactCounts } from "../../../jobs/apply/recount.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isAt } from "../../../jobs/places.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -8,6 +9,7 @@ import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { Deletion } from "../../../jobs/tables/recent-deletions.ts";
 import type { JobFilter, Query } from "../../../jobs/views.ts";
 import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
+import { limits } from "../../../limits.ts";
 import { mayHaveEnded, type JobList } from "../joblist.ts";
 import type { Owners } from "../owners.ts";
 import type { Read } from "../slices.ts";
@@ -27,6 +29,8 @@ type Counting = JobCountSources & { readonly read: Read; readonly filter: JobFil
 /** Bounds the work for a cursor that was left lying. */
 const RECORDS_MAX = 100_000;
 const KEPT_FILTERS: ReadonlySet<string> = new Set<keyof JobFilter>(["namespaces", "jobType", "queue"]);
+/** Stands for the cursor of the finished jobs, if they were counted at the start. */
+const COUNTED = "f:0";
 
 export async function countJobs(
   sources: JobCountSources,
@@ -51,6 +55,7 @@ async function count(counting: Counting, cursor: string | undefined): Promise<st
   if (!isKept || cursor !== undefined) return countByScan(counting, cursor, given.length > 0);
   await tables.catchUp();
   addKept(counting);
+  if (given.length > 0 && hasKeptFinished(counting)) return void (await addKeptFinished(counting));
   if (given.length > 0) return scanFinished(counting, jobs.finishedCursor(filter), state.clockMs);
   counts.finished = state.endedJobs + state.jobs.pool.parkedCount;
   return undefined;
@@ -63,7 +68,9 @@ async function countByScan(counting: Counting, cursor: string | undefined, isFil
   const { state, jobs, filter } = counting;
   const parts = /^(n:\d+)\/(\d{1,16})\/(\d{1,16})\/(f:[\d.]+)\/(\d{1,16})$/.exec(cursor ?? "") ?? [];
   const [, position = cursor ?? "n:0", ordinal = state.lastOrdinal, lookedAtMs = state.clockMs] = parts;
-  const [finished = jobs.finishedCursor(filter), beganAtMs = state.clockMs] = parts.slice(4);
+  const isKept = cursor === undefined && isFiltered && hasKeptFinished(counting);
+  const [finished = isKept ? COUNTED : jobs.finishedCursor(filter), beganAtMs = state.clockMs] = parts.slice(4);
+  if (isKept) await addKeptFinished(counting);
   const passed = new Uint8Array(state.jobs.rows.rowCount()).fill(1, 0, Number(position.slice("n:".length)) + 1);
   const next = await scanTable(counting, position, passed);
   // An older member that began a count without a filter has added the finished jobs.
@@ -73,7 +80,21 @@ async function countByScan(counting: Counting, cursor: string | undefined, isFil
   const ahead = deletions.filter(({ job, atMs }) => atMs > Number(lookedAtMs) && passed[job] === 0);
   await addDeleted(counting, ahead);
   await addDeparted(counting, passed, Number(ordinal), upTo, new Set(deletions.map(({ jobId }) => jobId)));
-  return next === undefined ? scanFinished(counting, finished, Number(beganAtMs)) : [next, upTo, nowMs, finished, beganAtMs].join("/");
+  if (next !== undefined) return [next, upTo, nowMs, finished, beganAtMs].join("/");
+  return finished === COUNTED ? undefined : scanFinished(counting, finished, Number(beganAtMs));
+}
+
+/** Jobs that aren't archived yet are read one by one, and in one request. */
+function hasKeptFinished({ state, filter }: Counting): boolean {
+  const isKept = Object.entries(filter).every(([name, value]) => value === undefined || name === "status" || KEPT_FILTERS.has(name));
+  return isKept && mayHaveEnded(filter) && hasExactCounts(state) && state.jobs.pool.parkedCount <= limits.lookupSortedMax;
+}
+
+/** Adds the jobs that are finished at the moment of the call (H54). */
+async function addKeptFinished({ state, jobs, read, filter, counts }: Counting): Promise<void> {
+  const archived = state.endedCounts.of(filter);
+  const others = (filter.status ?? "completed") === "completed" ? await jobs.unarchived(read, filter) : [];
+  counts.finished += archived + others.length;
 }
 
 /** Adds the jobs that were deleted before the scan came to their rows. */

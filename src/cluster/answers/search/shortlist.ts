@@ -12,6 +12,12 @@ export class Shortlist<T> {
     this.compare = compare;
   }
 
+  /** Whether adding it would change anything. */
+  isNews(item: T): boolean {
+    const { items, compare } = this;
+    return !(this.isMore && compare(item, items.at(-1) as T) >= 0) && items.every((each) => compare(item, each) !== 0);
+  }
+
   add(item: T): void {
     const { items, compare } = this;
     if (this.isMore && compare(item, items[items.length - 1] as T) >= 0) return;

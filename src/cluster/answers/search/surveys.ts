@@ -1,17 +1,14 @@
-// Counts and suggestions. Each uses the same scan as the list that it describes, so they agree.
+// Counts and suggestions. Each uses the same filters as the list that it describes, so they agree.
 
-import { specOf } from "../../../jobs/definition.ts";
-import type { ExecutionFilter, ExecutionView, JobView, Page, Query } from "../../../jobs/views.ts";
-import { containsText, searchedTexts, searchOf } from "../../../jobs/views/searchtext.ts";
+import type { ExecutionFilter, ExecutionView, Page, Query } from "../../../jobs/views.ts";
 import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { cursorOf } from "../cursor.ts";
 import type { Read } from "../slices.ts";
 import { countJobs, type JobCountSources } from "./job-counts.ts";
-import { mayHaveTraits } from "./namefilter.ts";
 import { previewOperation, type PreviewSources } from "./operationpreview.ts";
-import { ascending, Shortlist } from "./shortlist.ts";
+import { suggest } from "./suggestions.ts";
 
 const RUNS_PER_PAGE = 256;
 
@@ -43,23 +40,4 @@ async function countRuns({ state, runs, system }: Lists, read: Read, query: Surv
     next = page.cursor;
   } while (next !== undefined && read.leftMs > 0 && system.monotonicMs() < untilMs);
   return { kind, counts, cursor: next && `c:${ordinal}/${next}` };
-}
-
-async function suggest({ jobs }: Lists, read: Read, { kind, field, filter, limit, cursor }: Survey<"suggestions">): Promise<SurveyAnswer> {
-  const values = new Shortlist<string>(limit, ascending);
-  const byWords = { ...filter, byWords: true };
-  const search = searchOf(byWords);
-  const offer = ({ labels, owner }: JobView["spec"]): void => {
-    const texts = field === "owner" ? [owner] : Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-    for (const text of texts) if (text && containsText(searchedTexts(text, {}), search, {})) values.add(text);
-  };
-  const next = await jobs.scan(read, byWords, cursor, {
-    active: (job, table) => {
-      const definition = table.definitionOf(job);
-      if (mayHaveTraits(definition)) offer(specOf(definition));
-    },
-    ended: ({ spec }) => offer(spec),
-    needsSpec: true,
-  });
-  return { kind, values: values.items, isMore: values.isMore, cursor: next };
 }
