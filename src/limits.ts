@@ -289,7 +289,7 @@ export const limits = {
   recentRowsMaxBytes: 4 * MIB,
   definitionBlocksKeptMaxBytes: 16 * MIB,
   oneShotBlocksKeptTimes: 4,
-  dataFilesOpenMax: 64,
+  dataFilesOpenMax: 256,
   /** Of values that are kept apart from their keys: definitions of sixteen jobs with any payload. */
   valueApartBytes: 1.5 * KIB,
   valueFileBytes: 64 * MIB,

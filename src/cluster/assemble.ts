@@ -15,7 +15,7 @@ import type { Disk } from "../storage/disk.ts";
 import { HistoryStore } from "../storage/history.ts";
 import type { RaftLog } from "../storage/log.ts";
 import type { StateStore } from "../storage/state.ts";
-import { HistoryScrub } from "../storage/history/historyscrub.ts";
+import { FileScrub } from "../storage/file-scrub.ts";
 import { LogScrub, StateScrub } from "../storage/state/scrub.ts";
 import type { State } from "../jobs/state.ts";
 import type { System } from "../system.ts";
@@ -40,7 +40,6 @@ import type { FoundStored, Stored } from "./recovery/stored.ts";
 import { Timings } from "./figures/timings.ts";
 import { Voter } from "./voter.ts";
 import { HealthMonitor, type HealthSources } from "./health/monitor.ts";
-import { BodyScrub } from "../storage/bodies.ts";
 import { supports } from "../base/state-versions.ts";
 import { Wiper, type WiperParts } from "./bodies/wiper.ts";
 import { Dropper } from "./bodies/dropper.ts";
@@ -141,7 +140,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const replica: Replica = new Replica(parts, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
-  const scrubs = [new StateScrub(store), new LogScrub(log), new HistoryScrub(history), new BodyScrub(history.bodies)];
+  const scrubs = [new StateScrub(store), new LogScrub(log), new FileScrub(disk.files, history)];
   // A node that started empty has nothing on disk that it didn't write itself, so its first round needn't hurry.
   const scrubPace = store.restored === undefined ? { ...pace, scrubFirstStepMs: pace.scrubStepMs } : pace;
   const scrubber = new Scrubber(system, scrubPace, scrubs, (error) => replica.fail(error));

@@ -31,7 +31,8 @@ export const retentionLimits = {
   /** Bodies are compressed in frames of about this size, and reading one body reads its whole frame. */
   bodyFrameBytes: 16 * 1024,
   bodyFrameJobs: 128,
-  bodyIndexesCachedBytes: 8 * MIB,
+  /** How much the scrub of bodies and history reads before it notes where it is. */
+  scrubNoteBytes: 16 * MIB,
   bodyFetchBytes: MIB / 4,
   bodyFetchPaceMs: 2,
   bodyWorkPaceMs: 2,

@@ -5,17 +5,17 @@
 // - A pin keeps the files of dropped segments readable, for a backup of a state that still names them.
 
 import { PawlError } from "../base/errors.ts";
-import { Kept } from "../base/kept.ts";
 import type { Parts, Rewrite } from "../base/parts.ts";
 import { difference, intersection, rangeAt, sizeOf, union, type Range, type Ranges } from "../base/ranges.ts";
 import { indexEntry, segmentOf, type Body, type BodyReader, type BodySink } from "../jobs/bodies.ts";
 import { rangeOf, type Segments } from "../jobs/tables/segments.ts";
 import { limits } from "../limits.ts";
-import { BodyFile, FOLDER, type IndexCache } from "./bodies/bodyfile.ts";
+import { BodyFile, FOLDER } from "./bodies/bodyfile.ts";
 import { encodeFrame, framesIn, type PackedFrame } from "./bodies/bodyframe.ts";
 import { lastUpTo } from "./bodies/bodyindex.ts";
 import { DamageLog } from "./damage.ts";
 import type { Files } from "./disk.ts";
+import type { ScrubbedFile } from "./file-scrub.ts";
 import type { BodyMark } from "./history/historymarks.ts";
 
 export type SegmentTable = Pick<Segments, "list" | "get" | "isOpen">;
@@ -49,7 +49,6 @@ export class BodyStore implements BodySink, BodyReader {
   private readonly holes = new Map<number, Ranges>();
   private readonly own = new Map<number, BodyFile>();
   private readonly files: Files;
-  private readonly indexes: IndexCache = new Kept(limits.bodyIndexesCachedBytes, ({ bytes }) => bytes);
   /** The frame that was read last. A job's definition and its result are read one after the other. */
   private near: PackedFrame | undefined;
   /** Files that the state no longer needs: still named by the newest marks, and no longer. */
@@ -61,7 +60,7 @@ export class BodyStore implements BodySink, BodyReader {
 
   constructor(files: Files, marks: readonly BodyMark[] = []) {
     this.files = files;
-    for (const mark of marks) this.own.set(mark.segment, new BodyFile(files, this.indexes, this.damage, mark));
+    for (const mark of marks) this.own.set(mark.segment, new BodyFile(files, this.damage, mark));
     const named = new Set([...this.own.values()].map(({ name }) => name));
     for (const name of files.list(FOLDER)) if (!named.has(name)) files.remove(name);
     for (const file of this.own.values()) file.checkLength();
@@ -292,16 +291,8 @@ export class BodyStore implements BodySink, BodyReader {
     return () => ![...this.dropped, ...this.removable].some((file) => unneeded.has(file));
   }
 
-  /** Reads all files again, and yields the size of each part. It leaves a file at its first damage. */
-  *check(): Generator<number, void> {
-    for (const file of Array.from(this.own.values())) {
-      const parts = file.check();
-      while (this.isInUse(file) && !file.health.isDamaged) {
-        const part = file.health.unlessDamaged(() => parts.next());
-        if (part === undefined || part.done === true) break;
-        yield part.value;
-      }
-    }
+  scrubbed(): ScrubbedFile[] {
+    return Array.from(this.own.values(), (file) => ({ file, isInUse: () => this.isInUse(file) }));
   }
 
   private isInUse(file: BodyFile): boolean {
@@ -363,10 +354,7 @@ export class BodyStore implements BodySink, BodyReader {
   checkpointed(): void {
     this.durable = this.marked;
     if (this.isPinned) return;
-    for (const file of this.removable.splice(0)) {
-      this.indexes.forget(file);
-      this.files.remove(file.name);
-    }
+    for (const file of this.removable.splice(0)) this.files.remove(file.name);
   }
 
   private holdings(): DurableBodies {
@@ -380,7 +368,7 @@ export class BodyStore implements BodySink, BodyReader {
   }
 
   private newFile(segment: number, generation: number): BodyFile {
-    return new BodyFile(this.files, this.indexes, this.damage, { segment, generation, length: 0, indexAt: 0, held: [] });
+    return new BodyFile(this.files, this.damage, { segment, generation, length: 0, indexAt: 0, held: [] });
   }
 }
 
@@ -395,26 +383,4 @@ export function erasing(erased: ReadonlyMap<number, readonly number[]>): BodyCha
 
 function invalidBatch(what: string): PawlError {
   return new PawlError("invalid", `a batch of bodies ${what}`);
-}
-
-/** Rounds over the bodies, as in history/historyscrub.ts. */
-export class BodyScrub {
-  private readonly store: BodyStore;
-  private round: Generator<number, void> | undefined;
-
-  constructor(store: BodyStore) {
-    this.store = store;
-  }
-
-  step(maxBytes: number): boolean {
-    for (let bytes = 0; bytes < maxBytes;) {
-      const part = (this.round ??= this.store.check()).next();
-      if (part.done === true) {
-        this.round = undefined;
-        return true;
-      }
-      bytes += part.value;
-    }
-    return false;
-  }
 }

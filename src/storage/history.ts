@@ -29,6 +29,7 @@ import type { DayMark, HistoryMarks, Hole } from "./history/historymarks.ts";
 import type { FindAt, Found, HistoryPage, HistoryQuery, Searched } from "./history/historysearch.ts";
 import type { HistoryRow, HistorySink } from "../jobs/history.ts";
 import { BodyStore } from "./bodies.ts";
+import type { ScrubbedFile } from "./file-scrub.ts";
 
 const DAY_MS = 86_400_000;
 const FILLED = ".filled";
@@ -40,9 +41,6 @@ export type HistoryBatch = {
   /** Where the hole ends that `from` lies in. */
   readonly lackingTo?: number;
 };
-
-/** A frame of a file. */
-export type FrameAt = { readonly name: string; readonly offset: number; readonly length: number };
 
 export class HistoryStore implements HistorySink {
   /** The bodies of finished jobs are flushed, marked and removed with the records. */
@@ -272,15 +270,10 @@ export class HistoryStore implements HistorySink {
     return this.holes.first;
   }
 
-  /** Reads and checks the frame that comes after this one, by files and places; undefined behind the last. */
-  checkNext(after: FrameAt | undefined): FrameAt | undefined {
-    for (const name of [...this.days.keys()].sort()) {
-      if (after !== undefined && name < after.name) continue;
-      const from = after?.name === name ? after.offset + after.length : 0;
-      const length = (this.days.get(name) as HistoryDay).check(from);
-      if (length !== undefined) return { name, offset: from, length };
-    }
-    return undefined;
+  /** Includes the files of bodies. */
+  scrubbed(): ScrubbedFile[] {
+    const days = Array.from(this.days.values(), (file) => ({ file, isInUse: () => this.days.get(file.name) === file }));
+    return [...this.bodies.scrubbed(), ...days];
   }
 
   /** How many records are missing. */

@@ -22,6 +22,7 @@ import { encodeDelta, encodeHeader, encodePage, encodeSummary, keys } from "./st
 import { ApartKv } from "./state/apartkv.ts";
 import { APART, ColdRows } from "./state/coldrows.ts";
 import { markKeys } from "./state/installmark.ts";
+import { MarkPages } from "./state/mark-pages.ts";
 import { sealIn } from "./quarantine.ts";
 import { Sweep } from "./state/sweep.ts";
 import { findState } from "./state/restore.ts";
@@ -96,6 +97,7 @@ export class StateStore {
   readonly tables: readonly PagedTable[];
   readonly soon: Soon;
   private readonly sweep: Sweep;
+  private readonly markPages = new MarkPages();
   /** How many deltas each checkpoint has whose changes are still stored, oldest first. */
   private readonly kept: { readonly number: number; readonly deltas: number }[];
   private headersFrom: number;
@@ -111,7 +113,7 @@ export class StateStore {
   private found: Found | undefined;
 
   private constructor(kv: Kv, tables: readonly PagedTable[], soon: Soon, cold: ColdRows, pace: BatchPace, found: Found | undefined) {
-    const restored = found?.restored;
+    const restored = found && { ...found.restored, historyMarks: this.markPages.read(kv, found.restored.historyMarks) };
     this.found = found;
     this.pace = pace;
     this.kv = kv;
@@ -248,7 +250,8 @@ export class StateStore {
       yield limits.storageRowCostBytes + ("put" in op ? op.value.length : 0);
     }
     const key = keys.summary(number);
-    const summarySeal = put(key, encodeSummary(key, { ...frozen, tables: this.tables }));
+    const marks = this.markPages.write(frozen.marks, frozen.scalars, ops);
+    const summarySeal = put(key, encodeSummary(key, { ...frozen, marks, tables: this.tables }));
     const { from: sweepFrom, table: sweepTable, page: sweepPage, neededFrom } = this.sweep;
     this.kept.push({ number, deltas: deltas.length });
     this.dropOld(number, ops);

@@ -1,4 +1,4 @@
-// The steps of the scrubber: one store after the other, at its pace, never after it was stopped, and damage told once.
+// The steps of the scrubber: the stores in turn, at its pace, never after it was stopped, and damage told once.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -54,13 +54,13 @@ function store(name: string, steps: number, read: string[]): Scrub {
   };
 }
 
-test("stores are read one after the other, quickly at first, and a round is followed by a rest", async () => {
+test("stores are read in turn, quickly at first, and a round is followed by a rest", async () => {
   const clock = new Clock();
   const read: string[] = [];
   const scrubber = new Scrubber(clock.system, pace, [store("state", 3, read), store("log", 2, read)], unexpected);
   scrubber.start();
   for (let ticks = 0; ticks < 6; ticks++) await clock.tick();
-  assert.deepEqual(read, ["state", "state", "state", "log", "log", "state"]);
+  assert.deepEqual(read, ["state", "log", "state", "log", "state", "state"]);
   assert.deepEqual(clock.delays, [1, 1, 1, 1, 1, 1000, 10]);
   assert.equal(scrubber.rounds, 1);
 });

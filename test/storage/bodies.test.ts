@@ -7,7 +7,8 @@ import { allAtOnce } from "../../src/base/parts.ts";
 import { difference, intersection, sizeOf, union, type Range } from "../../src/base/ranges.ts";
 import { firstPlaceOf, MemoryBodies, segmentOf, type Body } from "../../src/jobs/bodies.ts";
 import { rangeOf, Segments } from "../../src/jobs/tables/segments.ts";
-import { BodyScrub, BodyStore } from "../../src/storage/bodies.ts";
+import { BodyStore } from "../../src/storage/bodies.ts";
+import { FileScrub } from "../../src/storage/file-scrub.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory, type BodyMark, type HistoryMarks } from "../../src/storage/history/historymarks.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
@@ -196,11 +197,11 @@ test("H8: any flipped bit of a file is found by the scrub, a short file at the s
     const bit = 1 << Math.floor(random() * 8);
     file.data[at]! ^= bit;
     const store = new BodyStore(node.disk.files, node.marks);
-    new BodyScrub(store).step(Infinity);
+    new FileScrub(node.disk.files, store).step(Infinity);
     assert.deepEqual(store.damagedSegments(), [1], `byte ${at}`);
     file.data[at]! ^= bit;
   }
-  assert.deepEqual([new BodyScrub(node.store).step(Infinity), node.store.damagedSegments()], [true, []]);
+  assert.deepEqual([new FileScrub(node.disk.files, node.store).step(Infinity), node.store.damagedSegments()], [true, []]);
   const { bytes } = node.store.batch(rangeOf(segments.list()[0]!))!;
   assert.throws(() => node.store.fill(bytes.subarray(0, -1)), { code: "invalid" });
   node.disk.files.truncate("bodies/0000000001.0", file.length - 1);

@@ -10,12 +10,12 @@ import { firstPlaceOf, type Body } from "../../src/jobs/bodies.ts";
 import { emptyHistoryRow, type HistoryRow } from "../../src/jobs/history.ts";
 import type { Segment } from "../../src/jobs/tables/segments.ts";
 import { unlessMissing } from "../../src/jobs/views/bodies.ts";
-import { BodyScrub, type SegmentTable } from "../../src/storage/bodies.ts";
+import type { SegmentTable } from "../../src/storage/bodies.ts";
 import { BodyCopy } from "../../src/storage/copies/bodycopy.ts";
 import type { CopyEnd } from "../../src/storage/state/copychunk.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
-import { HistoryScrub } from "../../src/storage/history/historyscrub.ts";
+import { FileScrub } from "../../src/storage/file-scrub.ts";
 import { damageFile } from "../sim/faults/rot.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";
@@ -109,7 +109,7 @@ class Member implements SegmentTable {
 
   repair(meanwhile = (): void => undefined): void {
     const { history } = this;
-    for (const scrub of [new HistoryScrub(history), new BodyScrub(history.bodies)]) scrub.step(Infinity);
+    new FileScrub(this.crashable.disk.files, history).step(Infinity);
     for (const day of [history.damagedDays(), history.blockedDay ?? []].flat()) Array.from(history.rewrite(day), meanwhile);
     for (const segment of history.bodies.damagedSegments()) Array.from(history.bodies.repair(segment), meanwhile);
     Array.from(history.narrow(), meanwhile);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { emptyHistoryRow } from "../../src/jobs/history.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
-import { HistoryScrub } from "../../src/storage/history/historyscrub.ts";
+import { FileScrub } from "../../src/storage/file-scrub.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { Crashable } from "./bench.ts";
 
@@ -27,7 +27,7 @@ function written(crashable: Crashable): HistoryStore {
   return store;
 }
 
-function round(scrub: HistoryScrub): number {
+function round(scrub: FileScrub): number {
   let steps = 1;
   while (!scrub.step(200)) steps++;
   return steps;
@@ -36,14 +36,15 @@ function round(scrub: HistoryScrub): number {
 test("a whole history is passed, a bounded number of bytes in a step, while it grows", () => {
   const crashable = new Crashable(1);
   const store = written(crashable);
-  const scrub = new HistoryScrub(store);
+  const scrub = new FileScrub(crashable.disk.files, store);
   assert.ok(round(scrub) > 5);
   store.append({ ...emptyHistoryRow(), ordinal: 141, endAtMs: START_MS });
   round(scrub);
   store.dropBefore(Math.floor(START_MS / DAY_MS) + 1);
   round(scrub);
-  assert.equal(scrub.rounds, 3);
-  assert.equal(new HistoryScrub(HistoryStore.open(crashable.disk.files, 0, noHistory)).step(1), true, "and an empty one");
+  assert.deepEqual(store.damagedDays(), []);
+  const empty = HistoryStore.open(crashable.disk.files, 0, noHistory);
+  assert.equal(new FileScrub(crashable.disk.files, empty).step(1), true, "and an empty one");
 });
 
 test("a flipped bit anywhere is found, and a file that was cut", () => {
@@ -54,7 +55,7 @@ test("a flipped bit anywhere is found, and a file that was cut", () => {
   const foundAfter = (harm: () => void): number => {
     const opened = HistoryStore.open(crashable.disk.files, 0, marks);
     harm();
-    round(new HistoryScrub(opened));
+    round(new FileScrub(crashable.disk.files, opened));
     return opened.damagedDays().length;
   };
   for (const [name, file] of crashable.storage.files) {
@@ -67,4 +68,31 @@ test("a flipped bit anywhere is found, and a file that was cut", () => {
   assert.equal(foundAfter(() => undefined), 0);
   const [[, file] = assert.fail()] = crashable.storage.files;
   assert.equal(foundAfter(() => file.truncate(file.length - 1)), 1);
+});
+
+test("after a restart, a round goes on where it was and covers everything; a note that is wrong is ignored", () => {
+  const crashable = new Crashable(3);
+  const marks = written(crashable).marks();
+  const { files } = crashable.disk;
+  const isFound = (restarts: number, maxBytes: number): boolean => {
+    const store = HistoryStore.open(files, 0, marks);
+    const scrub = new FileScrub(files, store, 1);
+    for (let steps = 0; steps < 3 && !scrub.step(maxBytes); ) steps++;
+    return store.damagedDays().length > 0 || (restarts > 0 && isFound(restarts - 1, maxBytes));
+  };
+  for (const [name, file] of [...crashable.storage.files]) {
+    for (let at = 0; at < file.length; at += 61) {
+      const flip = (): void => void (file.data[at] = (file.data[at] as number) ^ 2);
+      flip();
+      assert.ok(isFound(20, 1), `byte ${at} of ${name}, in short lives`);
+      flip();
+      assert.equal(isFound(at % 3, 1), false);
+      flip();
+      assert.ok(isFound(0, Infinity), `byte ${at} of ${name}, in one round`);
+      flip();
+    }
+    files.truncate("history/scrubbed", 0);
+    files.append("history/scrubbed", Buffer.from(`${name} 7 123`));
+    assert.equal(isFound(0, Infinity), false);
+  }
 });

@@ -27,7 +27,8 @@ export class Scrubber {
   private readonly pace: ScrubPace;
   private readonly scrubs: readonly Scrub[];
   private readonly failed: (error: unknown) => void;
-  private at = 0;
+  /** The stores that this round has left. They take turns, so that a node that restarts often still reaches them all. */
+  private left: Scrub[] = [];
   private timer: Timer | undefined;
   private reading: Promise<void> = Promise.resolve();
   private stopped = false;
@@ -53,10 +54,12 @@ export class Scrubber {
 
   private async step(): Promise<void> {
     const beganMs = this.system.monotonicMs();
-    const isEnd = await (this.scrubs[this.at] as Scrub).step(limits.scrubStepBytes);
+    if (this.left.length === 0) this.left = [...this.scrubs];
+    const scrub = this.left.shift() as Scrub;
+    const isEnd = await scrub.step(limits.scrubStepBytes);
     if (this.stopped) return;
-    if (isEnd) this.at = (this.at + 1) % this.scrubs.length;
-    const isRound = isEnd && this.at === 0;
+    if (!isEnd) this.left.push(scrub);
+    const isRound = this.left.length === 0;
     if (isRound) this.rounds++;
     const { scrubFirstStepMs, scrubStepMs, scrubRestMs } = this.pace;
     const tookMs = this.system.monotonicMs() - beganMs;

@@ -2,13 +2,13 @@
 // came, so the bodies that apply appends and those that are fetched share the file.
 
 import { assert } from "../../base/errors.ts";
-import type { Kept } from "../../base/kept.ts";
 import type { Parts } from "../../base/parts.ts";
 import { rangeAt, union, type Ranges } from "../../base/ranges.ts";
 import { firstPlaceOf, type Body } from "../../jobs/bodies.ts";
 import { limits } from "../../limits.ts";
 import { FileHealth, type DamageLog } from "../damage.ts";
 import type { Files } from "../disk.ts";
+import type { CheckedPart } from "../file-scrub.ts";
 import type { BodyMark } from "../history/historymarks.ts";
 import { quarantined } from "../quarantine.ts";
 import { decodeHead, encodeFrame, PackedFrame, lengthsIn, PREAMBLE_BYTES, type Blame, type FrameHead } from "./bodyframe.ts";
@@ -20,7 +20,6 @@ const STORE = "bodies";
 const HEAD_BYTES = 512;
 const HEADS_PER_PART = 256;
 
-export type IndexCache = Kept<BodyFile, StoredIndex>;
 type Tail = { readonly from: number; readonly bodies: Body[]; bytes: number };
 
 export class BodyFile {
@@ -38,10 +37,10 @@ export class BodyFile {
   private tail: Tail | undefined;
   /** After a start, it catches up with the file when it is first needed. */
   private growing: GrowingIndex | undefined;
+  private stored: StoredIndex | undefined;
   private readonly files: Files;
-  private readonly cache: IndexCache;
 
-  constructor(files: Files, cache: IndexCache, log: DamageLog, { segment, generation, length, indexAt, held }: BodyMark) {
+  constructor(files: Files, log: DamageLog, { segment, generation, length, indexAt, held }: BodyMark) {
     this.segment = segment;
     this.generation = generation;
     this.name = `${FOLDER}${String(segment).padStart(10, "0")}.${generation}`;
@@ -51,7 +50,6 @@ export class BodyFile {
     this.framed = held;
     this.growing = indexAt === 0 ? new GrowingIndex() : undefined;
     this.files = files;
-    this.cache = cache;
   }
 
   /** At a start, this cuts off what no checkpoint has named. */
@@ -138,11 +136,15 @@ export class BodyFile {
     }
   }
 
-  /** Reads everything from the disk again, and yields the size of each part. */
-  *check(): Generator<number, void> {
+  /** Reads everything from this offset on again. Throws at the first damage. */
+  *check(from: number): Generator<CheckedPart, void> {
     this.checkLength();
-    for (const frame of this.frames()) yield frame?.bytes.length ?? 0;
-    if (this.isSealed) yield* this.readIndex().check();
+    for (let offset = from; offset < (this.indexAt || this.length);) {
+      const { length } = this.frameAt(offset).bytes;
+      yield { offset, length };
+      offset += length;
+    }
+    if (this.isSealed) for (const length of this.readIndex().check()) yield { offset: this.indexAt, length };
   }
 
   /** Appends the index. No body may be added once this has begun. */
@@ -159,14 +161,12 @@ export class BodyFile {
   }
 
   private index(): BodyIndex {
-    const { growing, cache } = this;
+    const { growing } = this;
     if (growing !== undefined) {
       Array.from(this.catchUp(growing));
       return growing;
     }
-    const index = cache.get(this) ?? this.readIndex();
-    cache.add(this, index);
-    return index;
+    return (this.stored ??= this.readIndex());
   }
 
   private readIndex(): StoredIndex {

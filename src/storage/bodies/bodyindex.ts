@@ -1,6 +1,6 @@
 // The index of one file of bodies: where each frame begins, and which bodies have which terms. Both are sorted lists of numbers that pack a
 // key above a value. While a file grows, its index is in memory. Once its segment is closed and complete, the index is appended to the
-// file, so that it costs no memory and expires with the bodies:
+// file, so that it costs little memory and expires with the bodies:
 //   magic u32, number of frames u32, number of postings u32, the first number of each page f64, CRC u32
 //   pages of frames, then pages of postings: up to 256 numbers f64, CRC u32 (seeded with the page's offset)
 
@@ -15,6 +15,8 @@ const COUNTS_BYTES = 12;
 const CRC_BYTES = 4;
 const PAGE_NUMBERS = 256;
 const PAGE_BYTES = 8 * PAGE_NUMBERS + CRC_BYTES;
+/** A stored index holds in memory the first posting of only one in so many pages. It reads the others when it needs them. */
+const GROUP_PAGES = 128;
 const OFFSETS = 2 ** 32;
 const SORT_PASSES = 32;
 
@@ -121,11 +123,15 @@ function pagesFor(count: number): number {
 
 /** Reads a part of the file. It returns fewer bytes where the file ends. */
 type Read = (offset: number, length: number) => Uint8Array;
-type StoredList = { readonly offset: number; readonly count: number; readonly firsts: Float64Array };
+type StoredList = { readonly offset: number; readonly count: number };
 
 export class StoredIndex implements BodyIndex {
-  /** What it takes in memory. */
-  readonly bytes: number;
+  /** The first number of each page of frames. */
+  private readonly frameFirsts: number[];
+  /** Of each group of pages of postings: its first number, and the checksum of its part of the head. */
+  private readonly groupFirsts: number[] = [];
+  private readonly groupChecksums: number[] = [];
+  private readonly groupsAt: number;
   private readonly frames: StoredList;
   private readonly postings: StoredList;
   private readonly read: Read;
@@ -141,35 +147,51 @@ export class StoredIndex implements BodyIndex {
     if (framesAt + 8 * (frames + postings) + CRC_BYTES * pages !== end) throw blame("has an impossible length");
     const firsts = numbersIn(checked(read(offset, length + CRC_BYTES), length, 0, blame).subarray(COUNTS_BYTES));
     const postingsAt = framesAt + 8 * frames + CRC_BYTES * pagesFor(frames);
-    this.frames = { offset: framesAt, count: frames, firsts: firsts.subarray(0, pagesFor(frames)) };
-    this.postings = { offset: postingsAt, count: postings, firsts: firsts.subarray(pagesFor(frames)) };
-    this.bytes = length + PAGE_BYTES;
+    this.frames = { offset: framesAt, count: frames };
+    this.postings = { offset: postingsAt, count: postings };
+    this.frameFirsts = Array.from(firsts.subarray(0, pagesFor(frames)));
+    this.groupsAt = offset + COUNTS_BYTES + 8 * pagesFor(frames);
+    for (let page = pagesFor(frames); page < pages; page += GROUP_PAGES) {
+      const group = firsts.subarray(page, page + GROUP_PAGES);
+      this.groupFirsts.push(group[0] as number);
+      this.groupChecksums.push(checksum(new Uint8Array(group.buffer, group.byteOffset, group.byteLength)));
+    }
     this.read = read;
     this.blame = blame;
   }
 
   offsetOf(index: number): number | undefined {
-    const page = lastUpTo(this.frames.firsts, (index + 1) * OFFSETS - 1);
+    const page = lastUpTo(this.frameFirsts, (index + 1) * OFFSETS - 1);
     return page < 0 ? undefined : offsetIn(this.page(this.frames, page), index);
   }
 
   indexesWith(term: number): Float64Array {
-    const { firsts } = this.postings;
     const from = term * SEGMENT_PLACES;
-    const [first, last] = [Math.max(0, lastUpTo(firsts, from - 1)), lastUpTo(firsts, from + SEGMENT_PLACES - 1)];
     const found: number[] = [];
-    for (let page = first; page <= last; page++) {
+    for (let page = this.pageBefore(from); page < pagesFor(this.postings.count); page++) {
       const numbers = this.page(this.postings, page);
       const end = lastUpTo(numbers, from + SEGMENT_PLACES - 1);
       for (let at = lastUpTo(numbers, from - 1) + 1; at <= end; at++) found.push((numbers[at] as number) - from);
+      if (end < numbers.length - 1) break;
     }
     return Float64Array.from(found);
+  }
+
+  /** The last page that begins before this posting, or else the first. */
+  private pageBefore(posting: number): number {
+    const group = Math.max(0, lastUpTo(this.groupFirsts, posting - 1));
+    const first = group * GROUP_PAGES;
+    const pages = Math.min(GROUP_PAGES, pagesFor(this.postings.count) - first);
+    if (pages <= 1) return first;
+    const bytes = this.read(this.groupsAt + 8 * first, 8 * pages);
+    if (checksum(bytes) !== this.groupChecksums[group]) throw this.blame("fails its checksum");
+    return first + Math.max(0, lastUpTo(numbersIn(bytes), posting - 1));
   }
 
   /** Reads every page, and yields its size. */
   *check(): Generator<number, void> {
     for (const list of [this.frames, this.postings]) {
-      for (let page = 0; page < list.firsts.length; page++) yield this.page(list, page).byteLength;
+      for (let page = 0; page < pagesFor(list.count); page++) yield this.page(list, page).byteLength;
     }
   }
 

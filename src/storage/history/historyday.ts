@@ -20,6 +20,7 @@ import type { Filter } from "./historyframe.ts";
 import type { Entry } from "./historyindex.ts";
 import type { DayMark, Hole } from "./historymarks.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
+import type { CheckedPart } from "../file-scrub.ts";
 
 /** Frames that were read, of all days. */
 export interface Frames {
@@ -99,14 +100,15 @@ export class HistoryDay {
     this.lastOrdinal = summaryIn(offset, header)[field.last] as number;
   }
 
-  /** Reads the frame that begins at this byte, and checks it; its length, or undefined at the end of the file or after damage. */
-  check(offset: number): number | undefined {
-    if (offset === 0) this.health.fitTo(this.length);
-    if (offset >= this.length || this.health.isDamaged) return undefined;
-    return this.health.unlessDamaged(() => {
+  /** Reads everything from this offset on again. Throws at the first damage. */
+  *check(from: number): Generator<CheckedPart, void> {
+    this.health.fitTo(this.length);
+    for (let offset = from; offset < this.length; ) {
       const { length } = decodeHeader(this.name, offset, this.read(offset, HEADER_BYTES));
-      return checkFrame(this.name, offset, this.read(offset, length)).length;
-    });
+      checkFrame(this.name, offset, this.read(offset, length));
+      yield { offset, length };
+      offset += length;
+    }
   }
 
   read(offset: number, length: number): Uint8Array {

@@ -5,6 +5,7 @@
 //   p/<table>/<k>  base page k of a table, with the number of the checkpoint that wrote it
 //   x/<key>        cold rows (coldrows.ts)
 //   m/             how a state came that was laid down by a copy (installmark.ts); not a part of the state
+//   marks/<k>      the files of bodies, if there are many (mark-pages.ts); not a part of the state either
 // (K1) Every value is sealed over key and value. A header holds the seals of all other values of its checkpoint but cold rows.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";

@@ -30,8 +30,9 @@ export type InstallMark = {
 
 const VERSION = 3;
 const NONE = new Uint8Array(0);
-/** All keys that are no part of the state begin so; END sorts behind them. */
-export const BESIDE = "m/";
+/** All keys that are no part of the state begin so: those of mark-pages.ts, and this file's, from OWN up to END. */
+export const BESIDE = "m";
+const OWN = "m/";
 const END = "m0";
 const PAGE_ROWS = 1024;
 
@@ -77,7 +78,7 @@ export async function readMark(kv: Kv): Promise<InstallMark | undefined> {
   if (kv.get(markKeys.stage) !== undefined) throw quarantined(STORE, "a copy was started here and never finished");
   const value = kv.get(markKeys.install);
   if (value === undefined) {
-    const [stray] = await kv.page({ gte: BESIDE, lt: END, limit: 1 });
+    const [stray] = await kv.page({ gte: OWN, lt: END, limit: 1 });
     if (stray !== undefined) throw quarantined(STORE, `${stray[0]} exists without ${markKeys.install}`);
     return undefined;
   }
@@ -97,7 +98,7 @@ export function decodeInstall(value: Uint8Array): InstallMark {
 export async function checkChunks(kv: Kv, count: number): Promise<void> {
   let number = 0;
   let after: string = markKeys.chunk(0).slice(0, -14);
-  const end = `${BESIDE}chunk0`;
+  const end = `${OWN}chunk0`;
   for (;;) {
     const rows = await kv.page({ gt: after, lt: end, limit: PAGE_ROWS });
     for (const [key, value] of rows) {
