@@ -282,8 +282,6 @@ export const limits = {
   historyFetchPaceMs: 25,
   historyAskMs: 2_000,
   scrubPageRows: 1_024,
-  /** Hashes of ids of jobs that ended: about seven bytes each. With more, new jobs look for each id on disk. */
-  endedIdsMax: 4_000_000,
   endedReadStepMs: 20,
   endedReadCheckMs: 10_000,
   recentRowsMaxBytes: 4 * MIB,

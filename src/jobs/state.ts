@@ -27,7 +27,6 @@ import { restoreGoneWorker } from "./tables/gone-workers.ts";
 import { Windows } from "./tables/windows.ts";
 import { Departed } from "./tables/departed.ts";
 import { RecentDeletions } from "./tables/recent-deletions.ts";
-import { EndedIds } from "./tables/endedids.ts";
 import { FirstSpaces } from "./tables/legacynamespaces.ts";
 import { FormerNodes } from "./tables/formernodes.ts";
 import type { ShardClass } from "./tables/classes.ts";
@@ -153,12 +152,12 @@ export class State {
   /** Of definitions, by number, read lately (definitionrows.ts). Memory of this process, not state. */
   readonly blocks = new Kept<number, Block>(limits.definitionBlocksKeptMaxBytes, ({ weight }) => weight);
 
-  /** Of jobs that ended, in memory of this process (endedrows.ts). */
-  readonly endedIds = new EndedIds(limits.endedIdsMax);
   /** Hears of each archived job, once somebody has searched them. Memory of this process, not state. */
   endedWatcher: { wrote(jobId: string): void } | undefined = undefined;
   /** Called when a run starts or ends, or a job ends. Set only while somebody waits for a result on this node. */
   onRunChange: ((job: number) => void) | undefined = undefined;
+  /** Called when the id lists after this key are the next to expire. */
+  onExpiry: ((lastList: string) => void) | undefined = undefined;
   /** Called after a dead letter has changed, with its earlier row. Set once somebody has asked this node for their counts. */
   onDeadLetter: ((jobId: string, before: Uint8Array | undefined) => void) | undefined = undefined;
 
@@ -379,7 +378,6 @@ export class State {
     this.keyGeneration = input.u32();
     this.keysInGeneration = input.u32();
     this.endedJobs = input.u32();
-    if (this.endedJobs > 0) this.endedIds.lost();
     this.raiseVersion(input.u32());
     checkVersion(this.versions, this.version, `checkpoint at ${appliedIndex}`);
     this.unsureUntilMs = input.f64();

@@ -13,6 +13,16 @@ export const retentionLimits = {
   agingBytesPerSecond: 16 * MIB,
   /** One log entry expires or moves the rows of one page. */
   agingPageBytes: MIB / 2,
+  /** The rows of this many id lists are read ahead of their expiry. Only a few are read at once, since the log needs the same threads. */
+  prefetchLists: 42,
+  prefetchRowsAtOnce: 64,
+
+  /** For each filter: that of finished jobs' ids, and that of idempotency keys. Keys that don't fit are looked up on disk. */
+  filterMaxBytes: 384 * MIB,
+  filterShardKeys: 16_384,
+  filterFileMinBytes: MIB / 2,
+  filterPageRows: 1_024,
+  filterStepMs: 10,
 
   keepMinMs: 1_000,
   keepMaxMs: 3_650 * 86_400_000,

@@ -26,6 +26,8 @@ export type KvRange = {
 export interface Kv {
   /** While a write is in flight, its keys may read as before or as after it. The result is the caller's own. */
   get(key: string): Uint8Array | undefined;
+  /** Reads beside the loop, as `page` does. */
+  getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]>;
   /** Reads one closed page: of before a write in flight, which then ends after it, or of after it. */
   page(range: KvRange): Promise<[string, Uint8Array][]>;
   /** `done` is called with an error if the outcome is unknown: the process must then end. The values must not change until then. */

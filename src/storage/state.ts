@@ -17,6 +17,8 @@
 
 import { release } from "../base/bytes.ts";
 import { assert } from "../base/errors.ts";
+import { inTurns } from "../base/parts.ts";
+import type { HashSum } from "../jobs/tables/hashsum.ts";
 import { limits } from "../limits.ts";
 import { encodeDelta, encodeHeader, encodePage, encodeSummary, keys } from "./state/checkpointformat.ts";
 import { ApartKv } from "./state/apartkv.ts";
@@ -33,6 +35,8 @@ import type { LogPosition } from "./log.ts";
 import type { PagedTable } from "./state/pagedtable.ts";
 import type { Found, Restored } from "./state/restore.ts";
 import type { ValueSizes } from "./state/valuefiles.ts";
+
+const FILTER_PARTS_PER_TURN = 4;
 
 /** Compressed: pages and deltas are columns of small numbers, and what compaction need not write saves its one thread. */
 const stateOptions: KvOptions = {
@@ -150,6 +154,9 @@ export class StateStore {
   async load(): Promise<void> {
     await this.found?.lay();
     this.found = undefined;
+    if (this.newest === undefined) return;
+    const checkpoint = checkpointId(this.newest.number, this.seal, this.cold.sum);
+    for (const filter of this.cold.filters) await inTurns(filter.load(checkpoint), FILTER_PARTS_PER_TURN, this.soon);
   }
 
   /** The newest durable checkpoint. */
@@ -286,6 +293,7 @@ export class StateStore {
 
   private write(frozen: Frozen, seal: number, ops: readonly KvOp[], done: (error?: Error) => void): void {
     this.inFlight = true;
+    for (const filter of this.cold.filters) filter.save(checkpointId(frozen.number, seal, this.cold.nextSum));
     this.kv.write(ops, (error) => {
       if (error !== undefined) return done(error);
       const { number, appliedIndex, appliedTerm, position, membership, marks } = frozen;
@@ -301,6 +309,11 @@ export class StateStore {
       done();
     });
   }
+}
+
+/** Binds a local file to one checkpoint and its rows. */
+function checkpointId(number: number, headerSeal: number, coldSum: HashSum): string {
+  return `${number}/${headerSeal}/${coldSum.text()}`;
 }
 
 /** What putting it together is counted as. */

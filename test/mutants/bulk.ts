@@ -38,23 +38,48 @@ export const bulk: readonly Mutant[] = [
   }),
   mutant("H2e", "a batch uses the id of a job that has run", jobsBulk, {
     file: "src/jobs/apply/applybulk.ts",
-    find: 'const jobId = found !== 0 || mayHaveEnded(state, idHash) ? bulk.jobId(i) : "";',
+    find: 'const jobId = found !== 0 || state.endedJobs > 0 ? bulk.jobId(i) : "";',
     put: 'const jobId = found !== 0 ? bulk.jobId(i) : "";',
   }),
-  mutant("H2e", "finished jobs from before a restart are overlooked", "test/cluster/endedreader.test.ts", {
-    file: "src/jobs/state.ts",
-    find: "    if (this.endedJobs > 0) this.endedIds.lost();\n",
+  mutant("H51a", "another checkpoint's filter is used", "test/storage/key-filter.test.ts", {
+    file: "src/storage/filter/key-filter.ts",
+    find: "isCurrent = frame.checkpoint === checkpoint;",
+    put: "isCurrent = true;",
+  }),
+  mutant("H51b", "a filter's damaged frame is used", "test/storage/key-filter.test.ts", {
+    file: "src/storage/filter/journal.ts",
+    find: "      if (checksum(body, FORMAT) !== sum) return;\n",
     put: "",
   }),
-  mutant("H2e", "a job that finishes while ids are loaded is overlooked", "test/jobs/endedids.test.ts", {
-    file: "src/jobs/tables/endedids.ts",
-    find: "    this.reading = this.added(this.reading, hash);\n  }\n\n  private",
-    put: "  }\n\n  private",
+  mutant("H51b", "a gap between a filter's frames is overlooked", "test/storage/key-filter.test.ts", {
+    file: "src/storage/filter/key-filter.ts",
+    find: "      if (frame.isFirst) ranges = unknown();\n",
+    put: "",
   }),
-  mutant("H2e", "an overflowing set of finished ids is treated as complete", "test/jobs/endedids.test.ts", {
-    file: "src/jobs/tables/endedids.ts",
-    find: "hashes !== undefined && hashes.size > this.max ? undefined : hashes",
-    put: "hashes !== undefined && hashes.size > this.max ? new Hashes() : hashes",
+  mutant("H51c", "a key that is stored while its range is read is overlooked", "test/storage/key-filter.test.ts", {
+    file: "src/storage/filter/key-filter.ts",
+    find: "    this.rebuild?.late.push(this.pending);\n",
+    put: "",
+  }),
+  mutant("H51c", "a key that was being written when the reading began is overlooked", "test/storage/key-filter.test.ts", {
+    file: "src/storage/filter/key-filter.ts",
+    find: "late: [this.pending]",
+    put: "late: []",
+  }),
+  mutant("H51d", "a range beyond the memory budget counts as empty", "test/storage/key-filter.test.ts", {
+    file: "src/storage/filter/ranges.ts",
+    find: "    range.shard = undefined;",
+    put: "    range.shard = Shard.sized(0);",
+  }),
+  mutant("H51e", "a row that was prefetched before a checkpoint is kept", "test/storage/coldrowreads.test.ts", {
+    file: "src/storage/state/coldrows.ts",
+    find: "    if (sum !== this.sum) return false;\n",
+    put: "",
+  }),
+  mutant("H51e", "a row that changed while it was prefetched is kept", "test/storage/coldrowreads.test.ts", {
+    file: "src/storage/state/coldrows.ts",
+    find: "value === undefined || this.changeOf(key) !== undefined",
+    put: "value === undefined",
   }),
   mutant("H2e", "the count of finished jobs doesn't drop with their rows", jobsBulk, {
     file: "src/jobs/tables/endedrows.ts",

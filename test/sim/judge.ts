@@ -44,6 +44,7 @@
 
 import { checksum } from "../../src/base/checksum.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
+import { watchFilters } from "./filters.ts";
 import { finishedHaveEnded } from "./finished.ts";
 import { grantsFollowGroups } from "./groups.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
@@ -225,6 +226,7 @@ export class Judge {
     if (!assembled) return;
     demand(node.mustBeFound === "no", "I5", `the data of ${node.id} was damaged, and it was opened all the same`);
     this.counts(assembled.replica.state, node.id);
+    watchFilters(node, assembled);
     if (this.pods && assembled.replica.state.pods.rows.size > 0) this.pods.counts.loadsWithPods++;
     if (this.steps && assembled.replica.state.steps.total.bytes > 0) this.steps.counts.loadsWithSteps++;
   }

@@ -49,12 +49,15 @@ const upkeep = { stateUpkeepMs: 700, agingPageMs: 150, historyDropMs: 2_000, bat
 const logSizes = { logSegmentBytes: 3_000, logHeldMaxBytes: 9_000 };
 /** Some files of values, of which most are small. */
 const valueSizes = { valueApartBytes: 60, valueFileBytes: 1_500, valueSalvageBytes: 300 };
+/** Several shards and files, and a memory budget that some runs exceed. */
+const filters = { filterShardKeys: 6, filterMaxBytes: 120, filterFileMinBytes: 4_000, filterStepMs: 100 };
+const sizes = { ...logSizes, ...valueSizes, ...filters };
 const scrubs = { scrubFirstStepMs: 30, scrubStepMs: 150, scrubRestMs: 3_000 };
 /** What takes hours on a real node. */
 const lookouts = { lookoutMs: 1_000, troubleMs: 5_000, workerGoneMs: 4_000 };
 /** Two starts or results in an entry are a peak, so that one-shots stay finished through faults, snapshots and changes. */
 const archiving = { archiveBusyItems: 2, archiveCalmMs: 1_500, archiveDelayMaxMs: 6_000, archiveJobs: 1 };
-const pace: Pace = { firstMarkMs: 1_500, markMs: 4_000, ...lookouts, ...scrubs, ...upkeep, ...archiving, ...logSizes, ...valueSizes };
+const pace: Pace = { firstMarkMs: 1_500, markMs: 4_000, ...lookouts, ...scrubs, ...upkeep, ...archiving, ...sizes };
 
 export type DiskWeather = {
   writeMs: number;

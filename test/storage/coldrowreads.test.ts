@@ -15,10 +15,17 @@ const bytes = (count: number, value = 0): Uint8Array => new Uint8Array(count).fi
 class CountingKv implements Kv {
   readonly rows = new Map<string, Uint8Array>();
   gets = 0;
+  readonly duringRead: (() => void)[] = [];
 
   get(key: string): Uint8Array | undefined {
     this.gets++;
     return this.rows.get(key)?.slice();
+  }
+
+  async getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+    const values = keys.map((key) => this.rows.get(key)?.slice());
+    this.duringRead.shift()?.();
+    return values;
   }
 
   page(): Promise<[string, Uint8Array][]> {
@@ -201,3 +208,21 @@ function sumOf(kv: CountingKv): string {
   for (const value of kv.rows.values()) sum.add(sealIn(value));
   return sum.text();
 }
+
+test("H51e: prefetched rows need no lookup, and one that changed during the read isn't kept", async () => {
+  for (const isCheckpointed of [false, true]) {
+    const kv = new CountingKv();
+    const cold = new ColdRows(kv);
+    for (const key of ["a", "b"]) cold.add(key, bytes(3, 1));
+    checkpoint(kv, cold);
+    kv.duringRead.push(() => {
+      cold.del("b");
+      if (isCheckpointed) checkpoint(kv, cold);
+    });
+    await cold.prefetch(["a", "b", "c"]);
+    checkpoint(kv, cold);
+    const before = kv.gets;
+    assert.deepEqual([cold.get("a"), kv.gets], [bytes(3, 1), before]);
+    assert.equal(cold.get("b"), undefined);
+  }
+});

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
 import { ColumnTable } from "../../src/jobs/tables/columns.ts";
 import { limits } from "../../src/limits.ts";
-import { compareUtf8 } from "../../src/storage/state/coldrows.ts";
+import { compareUtf8 } from "../../src/storage/key-order.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { encodeDelta, encodePage, encodeSummary, keys } from "../../src/storage/state/checkpointformat.ts";
 import { StateStore } from "../../src/storage/state.ts";

@@ -278,6 +278,12 @@ class SimKv implements Kv {
     return this.store.get(key);
   }
 
+  async getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+    while (this.store.inFlight !== undefined) await new Promise<void>((resume) => this.waiting.push(resume));
+    this.disk.settles(keys.length);
+    return keys.map((key) => this.store.get(key));
+  }
+
   async page(range: KvRange): Promise<[string, Uint8Array][]> {
     this.disk.mustLive();
     while (this.store.inFlight !== undefined) await new Promise<void>((resume) => this.waiting.push(resume));

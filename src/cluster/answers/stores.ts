@@ -23,6 +23,8 @@ type PageBounds = { readonly limit: number; readonly maxBytes?: number };
 
 export interface ColdPages {
   page(range: { gt?: string; gte?: string; lt?: string } & PageBounds): Promise<[string, Uint8Array][]>;
+  /** Makes the next lookup of these rows cheap. */
+  prefetch?(keys: readonly string[]): Promise<void>;
 }
 
 /** A page that reached neither bound has all the rows that were left. */

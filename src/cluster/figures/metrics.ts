@@ -209,7 +209,9 @@ function resources(out: Exposition, { replica }: Assembled): void {
   tell("pawl_node_reserved", "Resources reserved by the jobs running on this node.", own ?? none);
 }
 
-function stored(out: Exposition, { replica, log, history, checkpointer, scrubber, space, dropper, lag }: Assembled): void {
+function stored(out: Exposition, { replica, log, history, checkpointer, scrubber, space, dropper, lag, cold }: Assembled): void {
+  const filterBytes = cold.filters.reduce((sum, { bytes }) => sum + bytes, 0);
+  const isFiltered = cold.filters.every(({ isComplete }) => isComplete);
   const { endedJobs, jobs, segments, clockMs } = replica.state;
   const oldestMs = Math.max(0, clockMs - (segments.oldestDay ?? Number.POSITIVE_INFINITY) * DAY_MS);
   out
@@ -226,6 +228,8 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
     .gauge("pawl_bodies_missing", "Finished jobs whose bodies this node still has to fetch.", sizeOf(history.bodies.missing()))
     .gauge("pawl_erasures_pending", "Erasures that some member has yet to wipe from its disk.", replica.state.erasures.rows.size)
     .gauge("pawl_damaged_files", "Files of bodies or history found damaged since this node loaded its data.", history.bodies.damage.found)
+    .gauge("pawl_id_filter_bytes", "Memory of the filters that recognize new job ids and idempotency keys.", filterBytes)
+    .gauge("pawl_id_filter_complete", "0 while some new ids are looked up on disk, because a filter is unfinished or full.", +isFiltered)
     .gauge("pawl_scrub_rounds", "Completed passes of rereading and verifying all stored data.", scrubber.rounds)
     .gauge("pawl_disk_free_bytes", "Free space on the data directory's disk.", space.free.bytes)
     .gauge(

@@ -20,7 +20,10 @@ import { tidyStates } from "../../storage/copies/install.ts";
 import { checkState, openLog } from "../../storage/log.ts";
 import type { RaftLog } from "../../storage/log.ts";
 import type { LogSizes } from "../../storage/log/logsegments.ts";
-import { StateStore, openState } from "../../storage/state.ts";
+import { coldKeys } from "../../jobs/tables/cold.ts";
+import { KeyFilter } from "../../storage/filter/key-filter.ts";
+import type { FilterSizes } from "../../storage/filter/ranges.ts";
+import { StateStore, openState, stateName } from "../../storage/state.ts";
 import type { BatchPace } from "../../storage/state.ts";
 import type { ValueSizes } from "../../storage/state/valuefiles.ts";
 import type { StateStage } from "../../storage/copies/statestage.ts";
@@ -46,16 +49,18 @@ export type FoundStored = Omit<Stored<unknown>, "history"> & {
   load<History extends HistorySink>(openHistory: OpenHistory<History>): Promise<Stored<History>>;
 };
 
+type Sizes = LogSizes & ValueSizes & FilterSizes;
 type OpenHistory<History> = (marks: HistoryMarks) => History;
 
 /** Throws PawlError("quarantined") naming what fails its checks; so does load(). */
 export async function findStored(
-  disk: Disk, capacity: Capacity, soon: Soon, versions: Versions = ownVersions, pace: BatchPace & LogSizes & ValueSizes = limits,
+  disk: Disk, capacity: Capacity, soon: Soon, versions: Versions = ownVersions, pace: BatchPace & Sizes = limits,
 ): Promise<FoundStored> {
   const log = await openLog(disk, pace);
   const stage = await tidyStates(disk, log);
   const stateKv = await openState(disk, log.stateNumber, soon, pace);
-  const cold = new ColdRows(stateKv);
+  const filterOf = (prefix: string): KeyFilter => new KeyFilter(prefix, disk.files, `${stateName(log.stateNumber)}/filters/`, pace);
+  const cold = new ColdRows(stateKv, [coldKeys.ended(""), coldKeys.keys].map(filterOf));
   const memory = timerMemory(capacity);
   const wheel = new Wheel(memory.items, memory.dueAtMs, memory.lanes, lane.count, 0);
   const state = new State(capacity, memory, wheel, cold, versions);

@@ -36,6 +36,11 @@ export type Pace = {
   readonly valueApartBytes: number;
   readonly valueFileBytes: number;
   readonly valueSalvageBytes: number;
+  /** As in src/storage/filter/. */
+  readonly filterShardKeys: number;
+  readonly filterMaxBytes: number;
+  readonly filterFileMinBytes: number;
+  readonly filterStepMs: number;
 };
 
 export const usualPace: Pace = {
@@ -61,4 +66,8 @@ export const usualPace: Pace = {
   valueApartBytes: limits.valueApartBytes,
   valueFileBytes: limits.valueFileBytes,
   valueSalvageBytes: limits.valueSalvageBytes,
+  filterShardKeys: limits.filterShardKeys,
+  filterMaxBytes: limits.filterMaxBytes,
+  filterFileMinBytes: limits.filterFileMinBytes,
+  filterStepMs: limits.filterStepMs,
 };

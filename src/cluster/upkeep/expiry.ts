@@ -22,6 +22,7 @@ import {
   type AgingRange,
 } from "../../planner/retention.ts";
 import type { ColdPages } from "../answers/stores.ts";
+import { listedKeys } from "./expiry-prefetch.ts";
 
 type Rows = readonly (readonly [string, Uint8Array])[];
 type ExpiryParts = { readonly state: State; readonly cold: ColdPages; readonly pace: { readonly agingPageMs: number } };
@@ -65,7 +66,9 @@ export class Expiry {
     this.isReading = true;
     cold
       .page({ gt: (this.round?.after ?? this.movedAfter) || gt, lt, limit, maxBytes: limits.agingPageBytes })
-      .then((rows) => {
+      .then(async (rows) => {
+        const keys = listedKeys(rows);
+        if (keys.length > 0) await cold.prefetch?.(keys);
         this.isReading = false;
         const changed = isAging ? this.forget(rows) : this.move(rows);
         const bytes = rows.reduce((sum, [, value]) => sum + value.length, 0);

@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 
-/** Each reads a row that is most likely not in memory: about 2 ms of a turn. */
+/** About 2 ms of a turn, if the rows have left the cache again. */
 const GETS_PER_TURN = 128;
 
 /** Removes up to limits.keysPerSweepMax keys of generations that have expired, some in a turn; true when there may be more. */
@@ -17,6 +17,7 @@ export async function sweepKeys(state: State, pages: ColdPages, soon: System["so
   if (oldestKept <= 0) return false;
   const first = coldKeys.generation(0, "");
   const rows = await pages.page({ gte: first, lt: coldKeys.generation(oldestKept, ""), limit: limits.keysPerSweepMax });
+  await pages.prefetch?.(rows.flatMap(([row]) => [row, coldKeys.idempotency(row.slice(first.length))]));
   for (const [at, [row]] of rows.entries()) {
     if (at % GETS_PER_TURN === GETS_PER_TURN - 1) await new Promise<void>(soon);
     const generation = Number.parseInt(row.slice("gen/".length, "gen/".length + 8), 16);

@@ -27,6 +27,7 @@ export function applyDropHistory(state: State, beforeDay: number): void {
   if (beforeDay <= state.historyFromDay) return;
   state.historyFromDay = beforeDay;
   state.historySink.dropBefore(beforeDay);
+  state.onExpiry?.(coldKeys.idLists);
 }
 
 export function applyForget(state: State, body: ByteReader): void {
@@ -40,7 +41,7 @@ export function applyForget(state: State, body: ByteReader): void {
       expireEnded(state, jobId, decodeEnded(value, jobId));
       continue;
     }
-    if (key.startsWith(coldKeys.idLists)) expireListed(state, dayAndPlaceIn(key).place, idsIn(value));
+    if (key.startsWith(coldKeys.idLists)) expireListed(state, key, idsIn(value));
     if (key.startsWith(coldKeys.replacements) && state.cold.get(utf8Text(value)) !== undefined) state.cold.del(utf8Text(value));
     state.cold.del(key);
   }
@@ -65,7 +66,9 @@ export function removeBody(state: State, jobId: string, ended: Ended, removal: R
 }
 
 /** A row with another place belongs to a later job with that id, or was moved. It is on another list. */
-function expireListed(state: State, first: number, jobIds: readonly string[]): void {
+function expireListed(state: State, list: string, jobIds: readonly string[]): void {
+  const first = dayAndPlaceIn(list).place;
+  state.onExpiry?.(list);
   for (const [at, jobId] of jobIds.entries()) {
     const ended = storedEnded(state, jobId);
     if (ended?.place === first + at) expireEnded(state, jobId, ended);

@@ -1,6 +1,6 @@
 // Owns: the cold rows of jobs that ended: one by id, and one by status and id, for lists. What is in one is definition.ts's; when one is
 // written is for executions.ts and applychanges.ts to say.
-// (E1) Nobody looks for one whose id none of them can have (endedids.ts): of a million new jobs each would.
+// (E1) Every new job looks for one. The storage's filter keeps nearly all those lookups from the disk (H51).
 // (E2) While a job is in the table there is none under its id: what an earlier job with it left goes when the new one is made. So the end
 //      of a job looks for nothing.
 // (E3) Those that ended as nearly all do are found by id alone: a list of them is a list of all, with few left out.
@@ -25,7 +25,7 @@ export function findEnded(state: State, jobId: string): Ended | undefined {
   const idHash = hashText(jobId);
   const finished = findFinished(state, jobId, idHash);
   if (finished !== 0) return { ...factsOfFinished(state, finished), definition: encodeDefinition(definitionOf(state, finished)) };
-  return mayHaveEnded(state, idHash) ? storedEnded(state, jobId) : undefined;
+  return state.endedJobs > 0 ? storedEnded(state, jobId) : undefined;
 }
 
 /** The row of an archived job. */
@@ -88,11 +88,6 @@ export function archiveIfFinished(state: State, jobId: string): boolean {
   return job !== 0;
 }
 
-/** Whether an archived job may have this hash of its id (E1). */
-export function mayHaveEnded(state: State, idHash: number): boolean {
-  return state.endedJobs > 0 && state.endedIds.mayHave(idHash);
-}
-
 /** Whether ended jobs of this status have rows of their own by which they are listed (E3). */
 export function isListedByStatus(status: string): boolean {
   return status !== "completed";
@@ -106,7 +101,6 @@ export function addEnded(state: State, facts: EndedFacts, definition: Definition
   state.cold.add(coldKeys.ended(jobId), row);
   if (supports(state, "endedCounts")) state.endedCounts.add(decodeRow(row), 1);
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
-  state.endedIds.add(hashText(jobId));
   state.endedWatcher?.wrote(jobId);
   state.endedJobs++;
 }

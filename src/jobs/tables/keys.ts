@@ -92,7 +92,8 @@ export function rememberKey(state: State, key: KeyUse, reply: Extract<Reply, { k
   if (reply.existing !== undefined) putExisting(out, reply.existing);
   const [scope = key.scope] = scopesOf(state, key);
   state.cold.put(coldKeys.idempotency(scope), out.copy());
-  state.cold.put(coldKeys.generation(state.keyGeneration, scope), new Uint8Array(0));
+  // The key was unseen, so this generation has no row for it.
+  state.cold.add(coldKeys.generation(state.keyGeneration, scope), new Uint8Array(0));
   state.keysInGeneration++;
 }
 

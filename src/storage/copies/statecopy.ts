@@ -14,7 +14,7 @@
 import { PawlError, assert } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { checkValue } from "../state/checkpointformat.ts";
-import { compareUtf8 } from "../state/coldrows.ts";
+import { compareUtf8 } from "../key-order.ts";
 import { opBytes } from "../state/copychunk.ts";
 import { BESIDE } from "../state/installmark.ts";
 import type { Chunk, CopyEnd } from "../state/copychunk.ts";

@@ -146,6 +146,22 @@ class LevelKv implements Kv {
     }
   }
 
+  /** Uses iterators, because LevelDB counts each ordinary lookup toward compacting a file, whether or not it finds its key. */
+  getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+    const read = async (key: string): Promise<Uint8Array | undefined> => {
+      const iterator = this.level.iterator({ gte: key, lte: key, limit: 1, keys: false });
+      try {
+        const [row] = await iterator.nextv(1);
+        return row && plain(row[1]);
+      } catch (error) {
+        throw readError(this.path, error);
+      } finally {
+        await iterator.close();
+      }
+    };
+    return this.locked(() => Promise.all(keys.map(read)));
+  }
+
   page(range: KvRange): Promise<[string, Uint8Array][]> {
     return this.locked(() => this.readPage(range));
   }

@@ -46,6 +46,11 @@ export class ApartKv implements Kv {
     return row === undefined || !key.startsWith(this.prefix) ? row : this.values.read(key, row);
   }
 
+  getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+    assert(!keys.some((key) => key.startsWith(this.prefix)), "values that are kept apart are read one by one");
+    return this.kv.getMany(keys);
+  }
+
   page(range: KvRange): Promise<[string, Uint8Array][]> {
     return this.locked(() => this.readPage(range));
   }

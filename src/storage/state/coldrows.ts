@@ -20,8 +20,10 @@ import { HashSum } from "../../jobs/tables/hashsum.ts";
 import { limits } from "../../limits.ts";
 import { AddedRows } from "./addedrows.ts";
 import { DeadRanges } from "./deadranges.ts";
+import { compareUtf8 } from "../key-order.ts";
 import { quarantined, sealIn, sealed, unsealed } from "../quarantine.ts";
 import type { Kv, KvOp, KvRange } from "../disk.ts";
+import type { KeyFilter } from "../filter/key-filter.ts";
 
 export type ColdRange = Omit<KvRange, "reverse">;
 
@@ -79,7 +81,11 @@ export class ColdRows {
   /** What was removed by the checkpoints that are durable. */
   readonly dead = new DeadRanges();
 
-  constructor(kv: Kv) {
+  readonly filters: readonly KeyFilter[];
+  private prefetched: Promise<void> = Promise.resolve();
+
+  constructor(kv: Kv, filters: readonly KeyFilter[] = []) {
+    this.filters = filters;
     this.kv = kv;
   }
 
@@ -91,11 +97,54 @@ export class ColdRows {
     const recent = this.recent.get(key);
     if (recent !== undefined) return recent.row;
     if (key === this.lastMiss) return undefined;
-    const value = this.kv.get(PREFIX + key);
+    const value = this.lookUp(key);
     if (value === undefined) return void (this.lastMiss = key);
     const row = unsealed(STORE, PREFIX + key, value);
     if (often !== "once") this.recent.add(key, { row, seal: sealIn(value) });
     return row;
+  }
+
+  private lookUp(key: string): Uint8Array | undefined {
+    return this.filterOf(key)?.mayHave(key) === false ? undefined : this.kv.get(PREFIX + key);
+  }
+
+  private filterOf(key: string): KeyFilter | undefined {
+    for (const filter of this.filters) if (key.startsWith(filter.prefix)) return filter;
+    return undefined;
+  }
+
+  /** The keys that the database has, whatever has changed since. */
+  async storedKeys(range: ColdRange): Promise<string[]> {
+    const rows = await this.kv.page({ ...stored(range), limit: range.limit, maxBytes: limits.agingPageBytes });
+    for (const [key, value] of rows) unsealed(STORE, key, value);
+    return rows.map(([key]) => keyOf(key));
+  }
+
+  /** Brings these rows into the cache, as far as they fit. Unlike `get`, that neither blocks the loop nor makes LevelDB compact. */
+  prefetch(keys: readonly string[]): Promise<void> {
+    const read = async (): Promise<void> => {
+      for (let at = 0, bytes = 0; at < keys.length && bytes < limits.recentRowsMaxBytes / 4; at += limits.prefetchRowsAtOnce) {
+        const some = keys.slice(at, at + limits.prefetchRowsAtOnce);
+        // A checkpoint can spoil one attempt.
+        if (!(await this.cache(some))) await this.cache(some);
+        for (const key of some) bytes += this.recent.get(key)?.row.length ?? 0;
+      }
+    };
+    return (this.prefetched = this.prefetched.then(read, read));
+  }
+
+  /** Returns false if a checkpoint ended meanwhile, since the values may then be stale (X1). */
+  private async cache(keys: readonly string[]): Promise<boolean> {
+    const { sum } = this;
+    const lacking = keys.filter((key) => this.recent.get(key) === undefined && this.changeOf(key) === undefined);
+    const values = lacking.length === 0 ? [] : await this.kv.getMany(lacking.map((key) => PREFIX + key));
+    if (sum !== this.sum) return false;
+    for (const [at, key] of lacking.entries()) {
+      const value = values[at];
+      if (value === undefined || this.changeOf(key) !== undefined) continue;
+      this.recent.add(key, { row: unsealed(STORE, PREFIX + key, value), seal: sealIn(value) });
+    }
+    return true;
   }
 
   /** (X6) */
@@ -184,29 +233,32 @@ export class ColdRows {
   /** What the checkpoint must write, one by one; each value is sealed when it is asked for. To be read to its end, once. */
   *frozenOps(): Generator<KvOp> {
     const { added, changed } = this.frozen;
-    for (const [key, value] of added) yield this.sealedPut(PREFIX + key, value, true);
+    for (const [key, value] of added) yield this.sealedPut(key, value, true);
     for (const [key, value] of changed) {
       const storedKey = PREFIX + key;
-      const old = this.sealReplaced(key, storedKey);
+      const old = this.sealReplaced(key);
       if (old !== undefined) {
         this.replaced.set(storedKey, old);
         this.nextSum.remove(old);
+        if (value === REMOVED) this.filterOf(key)?.remove(key);
       }
-      yield value === REMOVED ? { del: storedKey } : this.sealedPut(storedKey, value, old === undefined);
+      yield value === REMOVED ? { del: storedKey } : this.sealedPut(key, value, old === undefined);
     }
   }
 
-  private sealedPut(storedKey: string, row: Uint8Array, isNew: boolean): KvOp {
+  private sealedPut(key: string, row: Uint8Array, isNew: boolean): KvOp {
+    if (isNew) this.filterOf(key)?.add(key);
+    const storedKey = PREFIX + key;
     const value = sealed(storedKey, row);
     this.nextSum.add(sealIn(value));
     return { put: storedKey, value, isNew };
   }
 
   /** Of the stored row that the frozen set replaces; undefined when there is none. */
-  private sealReplaced(key: string, storedKey: string): number | undefined {
+  private sealReplaced(key: string): number | undefined {
     const known = this.frozen.replaces.get(key);
     if (known !== undefined) return known;
-    const old = this.kv.get(storedKey);
+    const old = this.lookUp(key);
     return old && sealIn(old);
   }
 
@@ -217,6 +269,7 @@ export class ColdRows {
     this.frozen = new Changes();
     this.lastMiss = undefined;
     this.sum = this.nextSum;
+    for (const filter of this.filters) filter.written();
   }
 
   /** Stored rows with the sets laid over them, up to and including `last`. Of more than `limit` rows some behind the first ones lack. */
@@ -282,19 +335,4 @@ function sharedPrefix({ gt, gte, lt = "" }: ColdRange): string {
   let length = 0;
   while (length < lower.length && lower[length] === lt[length]) length++;
   return lower.slice(0, length);
-}
-
-/** Order of the UTF-8 bytes of two well-formed texts: that of UTF-16 units, except that surrogates come after all others. */
-export function compareUtf8(a: string, b: string): number {
-  const length = Math.min(a.length, b.length);
-  for (let i = 0; i < length; i++) {
-    const difference = rank(a.charCodeAt(i)) - rank(b.charCodeAt(i));
-    if (difference !== 0) return difference;
-  }
-  return a.length - b.length;
-}
-
-function rank(unit: number): number {
-  if (unit < 0xd800) return unit;
-  return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;
 }

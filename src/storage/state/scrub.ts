@@ -10,7 +10,7 @@ import { assert } from "../../base/errors.ts";
 import { HashSum } from "../../jobs/tables/hashsum.ts";
 import { limits } from "../../limits.ts";
 import { STORE, checkValue, decodeHeader, keys } from "./checkpointformat.ts";
-import { compareUtf8 } from "./coldrows.ts";
+import { compareUtf8 } from "../key-order.ts";
 import { BESIDE } from "./installmark.ts";
 import { quarantined, sealIn, unsealed } from "../quarantine.ts";
 import type { KvOp } from "../disk.ts";

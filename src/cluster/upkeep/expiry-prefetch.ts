@@ -1,0 +1,33 @@
+// Reads the rows of expiring jobs shortly before apply needs them, on every member. Otherwise apply would look each one up, and with random
+// ids that makes LevelDB rewrite all finished jobs over and over.
+
+import type { State } from "../../jobs/state.ts";
+import { coldKeys } from "../../jobs/tables/cold.ts";
+import { idsIn } from "../../jobs/tables/segments.ts";
+import { limits } from "../../limits.ts";
+import type { ColdPages } from "../answers/stores.ts";
+
+/** The keys of the finished jobs that the id lists among these rows name. */
+export function listedKeys(rows: readonly (readonly [string, Uint8Array])[]): string[] {
+  return rows.flatMap(([key, list]) => (key.startsWith(coldKeys.idLists) ? idsIn(list).map(coldKeys.ended) : []));
+}
+
+/** Returns a function that stops it, and resolves once nothing is being read. */
+export function prefetchExpiring(state: State, cold: ColdPages, failed: (error: unknown) => void): () => Promise<void> {
+  let lastList: string | undefined;
+  let reading = Promise.resolve();
+  const read = async (): Promise<void> => {
+    const range = { gt: lastList as string, lt: coldKeys.idList(state.historyFromDay, 0), limit: limits.prefetchLists };
+    lastList = undefined;
+    const lists = await cold.page(range);
+    await cold.prefetch?.(listedKeys(lists));
+  };
+  state.onExpiry = (list) => {
+    if (lastList === undefined) reading = reading.then(read).catch((error: unknown) => state.onExpiry && failed(error));
+    lastList = list;
+  };
+  return () => {
+    state.onExpiry = undefined;
+    return reading;
+  };
+}

@@ -1,0 +1,181 @@
+// Knows which keys of one table the state's database certainly lacks, because LevelDB answers lookups by compacting (H51).
+// - A key is added before its row is written. Its bits go only when its range is read again.
+// - Each checkpoint's changes reach the journal before the checkpoint is written.
+// - Once replaying the journal costs too much, a new file begins, and each frame also carries some whole ranges until it has them all.
+
+import { ByteWriter } from "../../base/bytes.ts";
+import { PawlError } from "../../base/errors.ts";
+import type { Parts } from "../../base/parts.ts";
+import { limits } from "../../limits.ts";
+import type { Files } from "../disk.ts";
+import { compareUtf8 } from "../key-order.ts";
+import { FilterJournal } from "./journal.ts";
+import { FilterRanges, recordChanges, recordRange, type FilterSizes, type FilterRange } from "./ranges.ts";
+import { hashKey, Shard } from "./shard.ts";
+
+/** How large a file may get, as a multiple of the filter. */
+const FILE_GROWTH_MAX = 1.5;
+const SWEEP_BYTES_PER_BYTE = 8;
+/** Above this share of the memory budget, no range gets a new shard, which would only push out another. */
+const BUDGET_SHARE_MAX = 0.9;
+const MERGE_BELOW_SHARE = 1 / 4;
+
+/** Returns the first stored keys of a range, fewer than `limit` only if they have large values or are the last. */
+export type ReadKeys = (range: { readonly gte: string; readonly lt: string; readonly limit: number }) => Promise<string[]>;
+
+/** `late` has the new keys of each checkpoint that the reading may have missed. */
+type Rebuild = { readonly from: string; cursor: string; readonly keys: string[]; readonly late: string[][] };
+
+export class KeyFilter {
+  readonly prefix: string;
+  private readonly end: string;
+  private readonly sizes: FilterSizes;
+  private readonly journal: FilterJournal;
+  private ranges: FilterRanges;
+  private checkpoint = "";
+  private readonly unsaved = new Map<FilterRange, number[]>();
+  /** The new keys of the checkpoint that is being written. */
+  private pending: string[] = [];
+  /** The first key whose range the current file lacks. */
+  private sweepFrom: string;
+  private rebuild: Rebuild | undefined;
+
+  /** `prefix` ends with a slash. Until it is loaded or built, the filter allows for every key. */
+  constructor(prefix: string, files: Files, folder: string, sizes: FilterSizes) {
+    this.prefix = prefix;
+    this.sweepFrom = this.end = `${prefix.slice(0, -1)}0`;
+    this.sizes = sizes;
+    this.journal = new FilterJournal(files, folder + prefix);
+    this.ranges = new FilterRanges(prefix, this.end, sizes);
+  }
+
+  get bytes(): number {
+    return this.ranges.bytes;
+  }
+
+  get isComplete(): boolean {
+    return this.ranges.list.every(({ shard }) => shard !== undefined);
+  }
+
+  *load(checkpoint: string): Parts {
+    const unknown = (): FilterRanges => new FilterRanges(this.prefix, this.end, this.sizes);
+    let [ranges, isCurrent, bytes] = [unknown(), false, 0];
+    for (const frame of this.journal.read(checkpoint)) {
+      if (frame.isFirst) ranges = unknown();
+      bytes += frame.records.left + limits.storageRowCostBytes;
+      ranges.replay(frame.records);
+      isCurrent = frame.checkpoint === checkpoint;
+      for (; bytes > limits.storageSliceBytes; bytes = 0) yield;
+    }
+    this.checkpoint = checkpoint;
+    if (!isCurrent) return this.journal.reset();
+    this.ranges = ranges;
+    if (this.journal.olderFiles().length > 0) this.sweepFrom = this.prefix;
+  }
+
+  mayHave(key: string): boolean {
+    return this.ranges.find(key).shard?.mayHave(hashKey(key)) ?? true;
+  }
+
+  add(key: string): void {
+    const [range, hash] = [this.ranges.find(key), hashKey(key)];
+    this.ranges.add(range, hash);
+    this.unsavedOf(range).push(hash[0], hash[1]);
+    this.pending.push(key);
+  }
+
+  remove(key: string): void {
+    const range = this.ranges.find(key);
+    if (range.shard !== undefined) range.shard.removed++;
+    this.unsavedOf(range);
+  }
+
+  /** Called when all changes of a checkpoint have been told, before it is written. */
+  save(checkpoint: string): void {
+    this.checkpoint = checkpoint;
+    this.append(this.takeChanges());
+  }
+
+  /** The checkpoint is durable. */
+  written(): void {
+    this.pending = [];
+    this.rebuild?.late.push(this.pending);
+  }
+
+  /** Reads one more page of a range that needs a new shard. Returns false if none does. */
+  async step(readKeys: ReadKeys): Promise<boolean> {
+    const from = this.rebuild?.from ?? this.ranges.list.find((range) => this.isDue(range))?.from;
+    if (from === undefined) return false;
+    const rebuild = (this.rebuild ??= { from, cursor: from, keys: [], late: [this.pending] });
+    const { filterShardKeys } = this.sizes;
+    const range = this.ranges.find(rebuild.cursor);
+    const page = await readKeys({ gte: rebuild.cursor, lt: range.to, limit: Math.min(filterShardKeys, limits.filterPageRows) });
+    const count = rebuild.keys.push(...page);
+    rebuild.cursor = page.length === 0 ? range.to : `${page.at(-1)}\0`;
+    if (page.length === 0) {
+      if (range.to === this.end || count >= filterShardKeys * MERGE_BELOW_SHARE) this.finish(rebuild, range.to);
+    } else if (count > filterShardKeys && range.shard?.isStale !== false) {
+      const next = rebuild.keys.pop() as string;
+      this.finish(rebuild, separator(rebuild.keys.at(-1) as string, next));
+    }
+    return true;
+  }
+
+  private isDue({ shard }: FilterRange): boolean {
+    return shard?.isStale ?? this.bytes < this.sizes.filterMaxBytes * BUDGET_SHARE_MAX;
+  }
+
+  private finish({ from, keys, late }: Rebuild, to: string): void {
+    for (const key of late.flat()) if (compareUtf8(key, from) >= 0 && compareUtf8(key, to) < 0) keys.push(key);
+    const range = { from, to, shard: Shard.sized(keys.length) };
+    for (const key of keys) range.shard.add(hashKey(key), 0);
+    const out = this.takeChanges();
+    this.ranges.replace(range);
+    this.rebuild = undefined;
+    recordRange(out, range);
+    this.append(out);
+  }
+
+  private unsavedOf(range: FilterRange): number[] {
+    let halves = this.unsaved.get(range);
+    if (halves === undefined) this.unsaved.set(range, (halves = []));
+    return halves;
+  }
+
+  private takeChanges(): ByteWriter {
+    const out = new ByteWriter();
+    for (const [range, halves] of this.unsaved) recordChanges(out, range, halves);
+    this.unsaved.clear();
+    return out;
+  }
+
+  private append(out: ByteWriter): void {
+    const { journal, end } = this;
+    try {
+      if (this.sweepFrom === end && journal.costBytes > this.sizes.filterFileMinBytes + FILE_GROWTH_MAX * this.bytes) {
+        journal.roll();
+        this.sweepFrom = this.prefix;
+      }
+      const isSweeping = this.sweepFrom !== end;
+      for (const maxBytes = out.length * SWEEP_BYTES_PER_BYTE; this.sweepFrom !== end && out.length <= maxBytes;) {
+        const range = this.ranges.find(this.sweepFrom);
+        recordRange(out, range);
+        this.sweepFrom = range.to;
+      }
+      journal.append(this.checkpoint, out.take());
+      if (isSweeping && this.sweepFrom === end) journal.removeOlderFiles();
+    } catch (error) {
+      // The node can do without these files. If the disk is really failing, the checkpoint will say so.
+      if (!(error instanceof PawlError)) throw error;
+      journal.reset();
+      this.sweepFrom = this.prefix;
+    }
+  }
+}
+
+/** The shortest beginning of `next` that sorts after `previous`. */
+function separator(previous: string, next: string): string {
+  let length = 1;
+  while (previous[length - 1] === next[length - 1] || !next.slice(0, length).isWellFormed()) length++;
+  return next.slice(0, length);
+}

@@ -1,0 +1,20 @@
+// Checks I96: a key filter never denies a key that the database has, whether or not anybody asks for it.
+
+import type { Assembled } from "../../src/cluster/assemble.ts";
+import { stateName } from "../../src/storage/state.ts";
+import type { SimNode } from "./node.ts";
+import { demand } from "./oracle.ts";
+
+/** Compares them with the rows now, and after each checkpoint. */
+export function watchFilters(node: SimNode, { cold, store, log }: Assembled): void {
+  const database = node.storage.store(stateName(log.stateNumber));
+  const compare = (): void => {
+    const keys = database.keys().flatMap((key) => (key.startsWith("x/") ? key.slice(2) : []));
+    for (const filter of cold.filters) {
+      const denied = keys.find((key) => key.startsWith(filter.prefix) && !filter.mayHave(key));
+      demand(denied === undefined || node.mustBeFound !== "no", "I96", `${node.id} has ${denied}, but its filter denies that`);
+    }
+  };
+  compare();
+  store.followers.add({ wrote: compare });
+}
