@@ -42,6 +42,8 @@ export const WORK = "work";
 export type ClusterOptions = {
   readonly nodes: 1 | 3;
   readonly slots?: number;
+  /** Two for each node. By default, any that are free. */
+  readonly ports?: readonly number[];
   /** The single executable, in the place of bin/pawl. */
   readonly executable?: string;
   /** Another built checkout, whose bin/pawl is run. */
@@ -92,7 +94,7 @@ export class BenchCluster {
   /** Resolves when every node is ready. */
   static async start(options: ClusterOptions): Promise<BenchCluster> {
     const folder = mkdtempSync(join(tmpdir(), "pawl-bench-"));
-    const ports = await freePorts(2 * options.nodes);
+    const ports = options.ports ?? (await freePorts(2 * options.nodes));
     const { within = [], executable, build = root } = options;
     const program = [...within, ...(executable === undefined ? [process.execPath, join(build, "bin", "pawl")] : [executable])];
     const ids = Array.from({ length: options.nodes }, (_, at) => `bench-${at + 1}`);

@@ -19,6 +19,8 @@ export type BenchOptions = {
   readonly part?: string | undefined;
   /** The folder of another built checkout to measure. */
   readonly build?: string | undefined;
+  /** A folder that keeps the data, so that another run can go on with it. */
+  readonly data?: string | undefined;
 };
 
 export type Scale = "smoke" | "full";

@@ -11,7 +11,7 @@ const names = benches.map((bench) => bench.name);
 const { values, positionals } = taskArguments({
   json: { type: "boolean" }, smoke: { type: "boolean" }, record: { type: "boolean" }, only: { type: "string", multiple: true },
   nodes: { type: "string" }, jobs: { type: "string" }, rate: { type: "string" }, minutes: { type: "string" },
-  part: { type: "string" }, build: { type: "string" },
+  part: { type: "string" }, build: { type: "string" }, data: { type: "string" },
 }, names);
 
 function numberOf(name: "jobs" | "rate" | "minutes"): number | undefined {
@@ -23,8 +23,8 @@ const only = [...positionals, ...(values.only ?? [])];
 for (const name of only) known("--only", name, names);
 if (values.nodes !== undefined) known("--nodes", values.nodes, ["1", "3"]);
 const options = { jobs: numberOf("jobs"), rate: numberOf("rate"), minutes: numberOf("minutes"), part: values.part };
-const { build } = values;
-const takeBuild = ["aged", "burst", "day", "hundred", "workers"];
+const { build, data } = values;
+const takeBuild = ["aged", "aged-growth", "burst", "day", "hundred", "workers"];
 if (build !== undefined && !takeBuild.includes(only.join())) refuse(`--build needs one of ${takeBuild.join(", ")}`);
 const scale = values.smoke ? "smoke" : "full";
 
@@ -45,7 +45,7 @@ async function measure({ name, about, nodes, run }: BenchRun): Promise<void> {
   const loadBefore = loadNow();
   const ticks = ticksNow();
   const sinceMs = performance.now();
-  const figures = await run(scale, { ...options, build, ...(nodes === undefined ? {} : { nodes }) });
+  const figures = await run(scale, { ...options, build, data, ...(nodes === undefined ? {} : { nodes }) });
   const seconds = Math.round((performance.now() - sinceMs) / 1000);
   const stolen = stolenSince(ticks);
   const taken = stolen === undefined ? "" : `; ${stolen} % steal time`;

@@ -44,7 +44,7 @@ export async function expireUnderLoad(rig: Rig, plan: Plan, day: Load, writtenPe
   return figures;
 }
 
-async function expired(rig: Rig, { settleMs }: Plan, { sample }: Load): Promise<void> {
+export async function expired(rig: Rig, { settleMs }: Pick<Plan, "settleMs">, { sample }: Load): Promise<void> {
   for (const id of sample) {
     const isGone = async (): Promise<boolean> => {
       const response = await rig.request(`/jobs/${id}`);

@@ -8,6 +8,7 @@ import { capacityErrors } from "./estimate.ts";
 import { expireIdle, expireUnderLoad } from "./expiry.ts";
 import { checkpointed, JOBS_PER_USER, runJobs, type Load } from "./jobs.ts";
 import { joinFigures } from "./join.ts";
+import { lookUpUsers } from "./reads.ts";
 import type { Plan } from "./plan.ts";
 import { PRELOAD_MS, within, type Rig, type Usage } from "./rig.ts";
 
@@ -15,8 +16,6 @@ const MIB = 2 ** 20;
 const RETENTION_DAYS = 30;
 /** The jobs between the two sizes aren't measured, so they come in bulk. */
 const FILLING_JOBS_PER_REQUEST = 250;
-/** No further user is looked up after this much processor time. */
-const LOOKUPS_CPU_MS = 5_000;
 
 /** The last tenth of the jobs is measured, because costs rise with what the node already has. */
 type Tail = { readonly load: Load; readonly usage: Usage; readonly seconds: number; readonly highestMib: number };
@@ -66,7 +65,7 @@ async function measure(rig: Rig, plan: Plan, { load, usage, seconds, highestMib 
   const writtenPerJob = usage.writtenBytes / load.count;
   const errors = capacityErrors(plan.build, { jobs, perSecond }, { diskMib, memoryMib: highestMib });
   const backupBytes = await backupWithoutBodies(rig);
-  const lookup = await lookUpUsers(rig, load);
+  const lookup = await lookUpUsers(rig, load, "jobs");
   if (plan.settleMs > 0) await rig.restart();
   const restartMs = rig.usage().cpuMs;
   const restMib = await memoryAtRest(rig, plan);
@@ -99,25 +98,6 @@ async function backupWithoutBodies(rig: Rig): Promise<number> {
   let bytes = 0;
   for await (const chunk of body) bytes += (chunk as Uint8Array).length;
   return bytes;
-}
-
-/** Returns the averages for listing all jobs of one user. */
-async function lookUpUsers(rig: Rig, { users }: Load): Promise<{ readonly requests: number; readonly cpuMs: number }> {
-  const before = rig.usage();
-  let [asked, requests] = [0, 0];
-  for (const user of users) {
-    let found = 0;
-    for (let path: string | undefined = `/jobs?label=user=${user}`; path !== undefined; requests++) {
-      const response = await rig.request(path);
-      if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
-      found += ((await response.json()) as unknown[]).length;
-      path = /<[^>]*\/api\/v1([^>]*)>/.exec(response.headers.get("link") ?? "")?.[1];
-    }
-    if (found !== JOBS_PER_USER) throw new Error(`${found} of the ${JOBS_PER_USER} jobs of the user ${user} were found`);
-    asked++;
-    if (rig.usageSince(before).cpuMs > LOOKUPS_CPU_MS) break;
-  }
-  return { requests: requests / asked, cpuMs: rig.usageSince(before).cpuMs / asked };
 }
 
 /** After a start, a node verifies its files and reads the ids of finished jobs. It is at rest once that is over. */

@@ -15,28 +15,43 @@ const BACKLOG_JOBS = 2_000;
 const PROGRESS_JOBS = 100_000;
 const SAMPLE_JOBS = 20;
 
-/** A load's `users` each have `JOBS_PER_USER` of its jobs, spread over all of it. `sample` has some ids, including the highest. */
+/** A load's `users` each have `JOBS_PER_USER` of its jobs, spread over all of it. `sample` has some ids, including the last and the highest. */
 export type Load = { readonly count: number; readonly users: readonly string[]; readonly sample: readonly string[] };
 
-/** Each job fails with the error that `errorOf` returns, if that is given. */
-type LoadOptions = { readonly errorOf?: () => string; readonly jobsPerRequest?: number };
+type LoadOptions = {
+  /** Each job fails with the error that this returns. */
+  readonly errorOf?: () => string;
+  readonly jobsPerRequest?: number;
+  readonly payloadBytes?: number;
+  /** Every other job gets an id that begins with the time, as generated ones do. */
+  readonly hasTimeIds?: boolean;
+};
 
-export async function runJobs(rig: Rig, count: number, { errorOf, jobsPerRequest = JOBS_PER_REQUEST }: LoadOptions = {}): Promise<Load> {
+function timeId(): string {
+  const digits = Date.now().toString(16).padStart(12, "0");
+  return `${digits.slice(0, 8)}-${digits.slice(8)}-7${randomUUID().slice(15)}`;
+}
+
+export async function runJobs(rig: Rig, count: number, options: LoadOptions = {}): Promise<Load> {
+  const { errorOf, jobsPerRequest = JOBS_PER_REQUEST, payloadBytes = PAYLOAD_BYTES, hasTimeIds = false } = options;
   const prefix = randomBytes(4).toString("hex");
   const users = Math.ceil(count / JOBS_PER_USER);
   const sample: string[] = [];
   let highest = "";
   let made = 0;
   const line = (): string => {
-    const id = `default:${WORK}:${randomUUID()}`;
-    if (sample.length < SAMPLE_JOBS) sample.push(id);
+    const id = hasTimeIds && made % 2 === 1 ? timeId() : `default:${WORK}:${randomUUID()}`;
+    if (sample.length < SAMPLE_JOBS || made === count - 1) sample.push(id);
     if (id > highest) highest = id;
     const labels = { user: `${prefix}-${made++ % users}` };
-    if (made % PROGRESS_JOBS === 0) say(`${made.toLocaleString("en")} of ${count.toLocaleString("en")} jobs`);
+    if (made % PROGRESS_JOBS === 0 && made < count) say(`${made.toLocaleString("en")} of ${count.toLocaleString("en")} jobs`);
     const outcome = errorOf === undefined ? { returns: made } : { fails: errorOf() };
-    const data = randomBytes(PAYLOAD_BYTES)
-      .toString("base64")
-      .slice(JSON.stringify({ ...outcome, data: "" }).length, PAYLOAD_BYTES);
+    const data =
+      payloadBytes === 0
+        ? ""
+        : randomBytes(payloadBytes)
+            .toString("base64")
+            .slice(JSON.stringify({ ...outcome, data: "" }).length, payloadBytes);
     const job = { job_id: id, job_type: WORK, keep_result: true, labels, payload: { ...outcome, data } };
     return `${JSON.stringify(errorOf === undefined ? job : { ...job, retry: { max_attempts: 1 } })}\n`;
   };

@@ -1,6 +1,6 @@
 // A real node of any build, with clocks that can skip days, and meters for what it costs: processor time, and bytes read and written.
 
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { BenchCluster, type BenchNode } from "../cluster.ts";
 import { ranOf } from "../cpu.ts";
 import { bytesIn } from "../diskbytes.ts";
+import { freePorts } from "../ports.ts";
 import { scrape } from "../scrape.ts";
 
 const DAY_SECONDS = 86_400;
@@ -32,17 +33,20 @@ export class Rig {
     this.jumps = jumps;
   }
 
-  /** Runs `use` on a new node of the built checkout `build`, and removes everything afterward. */
-  static async with<T>(build: string, use: (rig: Rig) => Promise<T>): Promise<T> {
-    const folder = mkdtempSync(join(tmpdir(), "pawl-aged-"));
-    const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  /** Runs `use` on a node of the built checkout `build`. Its data is new and removed afterward, unless it is `keptIn` a folder. */
+  static async with<T>(build: string, use: (rig: Rig) => Promise<T>, keptIn?: string): Promise<T> {
+    const folder = keptIn ?? mkdtempSync(join(tmpdir(), "pawl-aged-"));
+    const remove = (): void => (keptIn === undefined ? rmSync(folder, { recursive: true, force: true }) : undefined);
+    mkdirSync(join(folder, "data"), { recursive: true, mode: 0o700 });
     process.once("exit", remove);
     // Start at one in the morning, so that no midnight splits a day's jobs.
-    const jumps = [{ atMs: 0, aheadSeconds: DAY_SECONDS + 3_600 - (Math.floor(Date.now() / 1_000) % DAY_SECONDS) }];
-    writeFileSync(join(folder, "jumps.json"), JSON.stringify(jumps));
+    const aheadSeconds = DAY_SECONDS + 3_600 - (Math.floor(Date.now() / 1_000) % DAY_SECONDS);
+    const jumps = await remembered(folder, "jumps", async () => [{ atMs: 0, aheadSeconds }]);
+    const ports = await remembered(folder, "ports", () => freePorts(2));
+    const fills = async (dataDir: string): Promise<void> => symlinkSync(join(folder, "data"), dataDir);
     const preload = pathToFileURL(join(import.meta.dirname, "preload.mjs")).href;
     const env = { NODE_OPTIONS: `--import=${preload}`, AGED_FOLDER: folder, AGED_BUILD: build };
-    const cluster = await BenchCluster.start({ nodes: 1, build, env });
+    const cluster = await BenchCluster.start({ nodes: 1, build, env, ports, fills });
     try {
       return await use(new Rig(cluster, env, folder, jumps));
     } finally {
@@ -50,6 +54,11 @@ export class Rig {
       process.off("exit", remove);
       remove();
     }
+  }
+
+  /** Runs a stage, unless an earlier run on this data has its result. */
+  once<T>(name: string, stage: () => Promise<T>): Promise<T> {
+    return remembered(this.folder, name, stage);
   }
 
   get node(): BenchNode {
@@ -116,6 +125,12 @@ export class Rig {
     const folders = readdirSync(dataDir, { withFileTypes: true }).filter((each) => each.isDirectory() && !each.name.startsWith("log-"));
     return folders.reduce((sum, { name }) => sum + bytesIn(join(dataDir, name)), 0);
   }
+}
+
+async function remembered<T>(folder: string, name: string, make: () => Promise<T>): Promise<T> {
+  const path = join(folder, `${name}.json`);
+  if (!existsSync(path)) writeFileSync(path, JSON.stringify((await make()) ?? null));
+  return JSON.parse(readFileSync(path, "utf8")) as T;
 }
 
 /** Returns false if the condition still doesn't hold after `patienceMs`. */

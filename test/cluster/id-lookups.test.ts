@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
 import { at, spec } from "../jobs/machine.ts";
+import { writeBackFilters } from "../sim/filters.ts";
 import { Alone } from "../support/alone.ts";
 
 test("new ids and idempotency keys aren't looked up, even after a restart, and used ones are still found", async (t) => {
@@ -18,6 +19,7 @@ test("new ids and idempotency keys aren't looked up, even after a restart, and u
     return reply;
   };
   assert.equal(await submit("one", "first"), "submitted");
+  writeBackFilters(alone.node);
   await alone.restart();
   assert.ok(alone.core.cold.filters.every(({ isComplete, bytes }) => isComplete && bytes > 0));
   await alone.pass(5_000);

@@ -17,4 +17,10 @@ export function watchFilters(node: SimNode, { cold, store, log }: Assembled): vo
   };
   compare();
   store.followers.add({ wrote: compare });
+  store.followers.add({ wrote: () => (store.checkpointed?.number ?? 0) % 4 > 0 && writeBackFilters(node) });
+}
+
+/** Pawl never syncs these files, but the system does sooner or later. Otherwise hardly any simulated restart would find a filter. */
+export function writeBackFilters({ storage }: SimNode): void {
+  for (const [name, file] of storage.files) if (name.includes("/filters/")) file.synced = file.length;
 }

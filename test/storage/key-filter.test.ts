@@ -143,3 +143,16 @@ for (const order of ["random", "ascending"]) {
     assert.ok(mistakes < 30, `${mistakes} of 30,000 new keys would be looked up`);
   });
 }
+
+test("H51b: what precedes a gap in the files isn't used", async () => {
+  const sizes = { ...TINY, filterFileMinBytes: Infinity };
+  const table = new Table(sizes);
+  allAtOnce(table.write(Array.from({ length: 100 }, (_, at) => `t/${at}`)));
+  await table.build();
+  const [name, shorter] = [...table.files][0] as [string, Uint8Array];
+  allAtOnce(table.write(["t/lost"]));
+  sizes.filterFileMinBytes = 0;
+  allAtOnce(table.write([]));
+  table.files.set(name, shorter);
+  assert.deepEqual([table.files.size, table.restart().mayHave("t/lost")], [2, true]);
+});
