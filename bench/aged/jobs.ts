@@ -15,7 +15,7 @@ const BACKLOG_JOBS = 2_000;
 const PROGRESS_JOBS = 100_000;
 const SAMPLE_JOBS = 20;
 
-/** A load's `users` each have `JOBS_PER_USER` of its jobs, spread over all of it. `sample` has some ids, including the last and the highest. */
+/** A load's `users` each have `JOBS_PER_USER` of its jobs, spread over all of it. `sample` has some ids, with the last and the highest. */
 export type Load = { readonly count: number; readonly users: readonly string[]; readonly sample: readonly string[] };
 
 type LoadOptions = {

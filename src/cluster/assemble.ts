@@ -14,7 +14,8 @@ import type { ColdRows } from "../storage/state/coldrows.ts";
 import type { Disk } from "../storage/disk.ts";
 import { HistoryStore } from "../storage/history.ts";
 import type { RaftLog } from "../storage/log.ts";
-import type { StateStore } from "../storage/state.ts";
+import { ScrubNote } from "../storage/scrub-note.ts";
+import { stateName, type StateStore } from "../storage/state.ts";
 import { FileScrub } from "../storage/file-scrub.ts";
 import { LogScrub, StateScrub } from "../storage/state/scrub.ts";
 import type { State } from "../jobs/state.ts";
@@ -141,7 +142,8 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const replica: Replica = new Replica(parts, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
-  const scrubs = [new StateScrub(store), new LogScrub(log), new FileScrub(disk.files, history)];
+  const stateScrub = new StateScrub(store, new ScrubNote(disk.files, `${stateName(log.stateNumber)}/scrubbed`));
+  const scrubs = [stateScrub, new LogScrub(log), new FileScrub(disk.files, history)];
   // A node that started empty has nothing on disk that it didn't write itself, so its first round needn't hurry.
   const scrubPace = store.restored === undefined ? { ...pace, scrubFirstStepMs: pace.scrubStepMs } : pace;
   const scrubber = new Scrubber(system, scrubPace, scrubs, (error) => replica.fail(error));

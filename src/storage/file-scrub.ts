@@ -1,13 +1,12 @@
 // Rereads the files of bodies and history, so that damage is known before somebody needs them. A damaged file reports itself (damage.ts).
 // - A round can take days, so it notes where it is. The next process begins there, and comes around to the files before it.
-// - The note is only a hint, which is never synced. A crash can cut a file, so its offset counts only if the same bytes are still there.
+// - A crash can cut a file, so the note's offset counts only if the same bytes are still there.
 
-import { utf8Bytes } from "../base/bytes.ts";
 import { checksum } from "../base/checksum.ts";
-import { BugError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { FileHealth } from "./damage.ts";
 import type { Files } from "./disk.ts";
+import { ScrubNote, unlessFailing } from "./scrub-note.ts";
 
 /** A check can begin again at `offset`. */
 export type CheckedPart = { readonly offset: number; readonly length: number };
@@ -19,8 +18,6 @@ export type ScrubbedFile = {
 
 type Store = { scrubbed(): ScrubbedFile[] };
 
-const NOTE = "history/scrubbed";
-const NOTE_MAX_BYTES = 256;
 const SAMPLE_BYTES = 32;
 /** What opening a file counts as, so that a step over many small ones is short too. */
 const FILE_COST_BYTES = 4_096;
@@ -28,6 +25,7 @@ const FILE_COST_BYTES = 4_096;
 export class FileScrub {
   private readonly files: Files;
   private readonly store: Store;
+  private readonly note: ScrubNote<[name: string, offset: number, sample: number]>;
   private readonly noteBytes: number;
   private round: Generator<number, void> | undefined;
   private unnotedBytes = 0;
@@ -35,6 +33,7 @@ export class FileScrub {
   constructor(files: Files, store: Store, noteBytes: number = limits.scrubNoteBytes) {
     this.files = files;
     this.store = store;
+    this.note = new ScrubNote(files, "history/scrubbed");
     this.noteBytes = noteBytes;
   }
 
@@ -73,26 +72,15 @@ export class FileScrub {
 
   private writeNote(name: string, offset: number): void {
     this.unnotedBytes = 0;
-    this.files.truncate(NOTE, 0);
-    this.files.append(NOTE, utf8Bytes(`${name} ${offset} ${this.sampleAt(name, offset)}`));
+    this.note.write([name, offset, this.sampleAt(name, offset)]);
   }
 
   private readNote(): { readonly name: string; readonly offset: number } | undefined {
-    const [, name, offset, sample] = /^(\S+) (\d+) (\d+)$/.exec(Buffer.from(this.files.read(NOTE, 0, NOTE_MAX_BYTES)).toString()) ?? [];
-    return name === undefined ? undefined : { name, offset: this.sampleAt(name, Number(offset)) === Number(sample) ? Number(offset) : 0 };
+    const [name, offset = 0, sample] = this.note.read() ?? [];
+    return name === undefined ? undefined : { name, offset: this.sampleAt(name, offset) === sample ? offset : 0 };
   }
 
   private sampleAt(name: string, offset: number): number {
     return checksum(this.files.read(name, offset, SAMPLE_BYTES));
-  }
-}
-
-/** A hint isn't worth stopping a node for, as a full disk would. */
-function unlessFailing<T>(act: () => T): T | undefined {
-  try {
-    return act();
-  } catch (error) {
-    if (error instanceof BugError) throw error;
-    return undefined;
   }
 }

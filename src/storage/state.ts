@@ -155,13 +155,16 @@ export class StateStore {
     await this.found?.lay();
     this.found = undefined;
     if (this.newest === undefined) return;
-    const checkpoint = checkpointId(this.newest.number, this.seal, this.cold.sum);
-    for (const filter of this.cold.filters) await inTurns(filter.load(checkpoint), FILTER_PARTS_PER_TURN, this.soon);
+    for (const filter of this.cold.filters) await inTurns(filter.load(this.checkpointId), FILTER_PARTS_PER_TURN, this.soon);
   }
 
   /** The newest durable checkpoint. */
   get checkpointed(): Checkpointed | undefined {
     return this.newest;
+  }
+
+  get checkpointId(): string {
+    return checkpointId(this.newest?.number ?? 0, this.seal, this.cold.sum);
   }
 
   /** Seal of the newest durable header; 0 when there is none. */

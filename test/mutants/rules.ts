@@ -57,6 +57,7 @@ export const timelines: readonly string[] = [
   ...lettered("H48", "g"),
   ...lettered("H49", "f"),
   ...lettered("H50", "e"),
+  ...lettered("H51", "e"),
   ...lettered("H54", "c"),
 ];
 

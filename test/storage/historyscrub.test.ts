@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { emptyHistoryRow } from "../../src/jobs/history.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { FileScrub } from "../../src/storage/file-scrub.ts";
+import { ScrubNote } from "../../src/storage/scrub-note.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { Crashable } from "./bench.ts";
 
@@ -91,8 +92,7 @@ test("after a restart, a round goes on where it was and covers everything; a not
       assert.ok(isFound(0, Infinity), `byte ${at} of ${name}, in one round`);
       flip();
     }
-    files.truncate("history/scrubbed", 0);
-    files.append("history/scrubbed", Buffer.from(`${name} 7 123`));
+    new ScrubNote(files, "history/scrubbed").write([name, 7, 123]);
     assert.equal(isFound(0, Infinity), false);
   }
 });

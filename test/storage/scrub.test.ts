@@ -5,6 +5,7 @@ import { describe, test } from "node:test";
 import { openLog } from "../../src/storage/log.ts";
 import { decodeWrite, encodeWrite, writeKey } from "../../src/storage/log/logformat.ts";
 import { unsealed } from "../../src/storage/quarantine.ts";
+import { ScrubNote } from "../../src/storage/scrub-note.ts";
 import { LogScrub, StateScrub } from "../../src/storage/state/scrub.ts";
 import { entry, hard, logWrite, range, small } from "./entries.ts";
 import { Crashable, atOnce, finished, isQuarantine, levelBench, options, randomOf, simBench } from "./bench.ts";
@@ -292,4 +293,25 @@ describe("the log", () => {
       assert.throws(() => round(new LogScrub(one.log)), isQuarantine(/pawl resync/), `write ${number} is of another log`);
     }
   });
+});
+
+test("a round goes on where the last process left it, but only from the same checkpoint (B4)", async () => {
+  for (const seed of seeds(5)) {
+    const rig = await Rig.make(seed, 30);
+    const restarted = (): StateScrub => new StateScrub(rig.replica.store, new ScrubNote(rig.crashable.disk.files, "note"), 0);
+    const cold = rig.replica.store.cold;
+    for (let at = 0; at < 300; at++) cold.add(`long/${at}`, new Uint8Array(10_000));
+    rig.checkpoint();
+    let isDone = false;
+    for (let starts = 0; !isDone; starts++) {
+      assert.ok(starts < 30, `the round ends, although no process reads it all (PAWL_SEED=${seed})`);
+      const scrub = restarted();
+      for (let steps = 0; steps < 4 && !isDone; steps++) isDone = await scrub.step(200_000);
+      rig.checkpoint();
+      scrub.stop();
+      if (starts !== 1) continue;
+      cold.del("long/0");
+      rig.checkpoint();
+    }
+  }
 });

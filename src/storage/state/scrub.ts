@@ -5,7 +5,9 @@
 // (B2) Checkpoints go on meanwhile. What they write behind the reading position is read again before the end; of cold rows, which are
 //      many, what they replaced is taken out of the sum and what they wrote is read in the next round.
 // (B3) The first damage is thrown as PawlError("quarantined"). Nothing is repaired.
+// (B4) A long round notes its position and sum after each checkpoint. A process that starts from that very checkpoint goes on there.
 
+import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
 import { HashSum } from "../../jobs/tables/hashsum.ts";
 import { limits } from "../../limits.ts";
@@ -15,9 +17,13 @@ import { BESIDE } from "./installmark.ts";
 import { quarantined, sealIn, unsealed } from "../quarantine.ts";
 import type { KvOp } from "../disk.ts";
 import type { RaftLog } from "../log.ts";
+import type { ScrubNote } from "../scrub-note.ts";
 import type { Follower, StateStore } from "../state.ts";
 
 const COLD = "x/";
+const BEHIND_ALL_KEYS = "\u{10ffff}";
+
+type Note = ScrubNote<{ readonly checkpoint: string; readonly cursor: string; readonly coldSum: number[]; readonly bytes: number }>;
 
 /** What one round knows. */
 class Round {
@@ -29,6 +35,7 @@ class Round {
   /** Of the cold rows up to the reading position, as they are stored now. */
   readonly coldSum = new HashSum();
   cursor = "";
+  bytes = 0;
   private isPlain = true;
   isRead = false;
 
@@ -49,6 +56,7 @@ class Round {
   }
 
   meet(key: string, value: Uint8Array): void {
+    this.bytes += key.length + value.length;
     if (key.startsWith(BESIDE)) return void unsealed(STORE, key, value);
     checkValue(key, value);
     const seal = sealIn(value);
@@ -90,9 +98,26 @@ export class StateScrub implements Follower {
   rounds = 0;
   private readonly store: StateStore;
   private round: Round | undefined;
+  private readonly note: Note | undefined;
+  private readonly noteBytes: number;
 
-  constructor(store: StateStore) {
+  constructor(store: StateStore, note?: Note, noteBytes: number = limits.scrubNoteBytes) {
     this.store = store;
+    this.note = note;
+    this.noteBytes = noteBytes;
+    this.resume();
+  }
+
+  /** (B4) */
+  private resume(): void {
+    const noted = this.note?.read();
+    const round = noted?.checkpoint === this.store.checkpointId ? this.begin() : undefined;
+    if (noted === undefined || round === undefined) return;
+    round.readTo(noted.cursor);
+    round.bytes = noted.bytes;
+    round.coldSum.restore(new ByteReader(Uint8Array.from(noted.coldSum)));
+    // The start has just checked everything but the cold rows.
+    for (const key of round.unmet) if (round.isBehind(key)) round.unmet.delete(key);
   }
 
   /** Reads about `maxBytes` more, one call at a time. True when that was the end of a round. */
@@ -125,6 +150,11 @@ export class StateScrub implements Follower {
       if (key.startsWith(COLD)) round.wroteCold(op, this.store.cold.replaced);
       else round.wrote(op);
     }
+    if (round.bytes < this.noteBytes) return;
+    const cursor = round.isRead ? BEHIND_ALL_KEYS : round.cursor;
+    const sum = new ByteWriter();
+    round.coldSum.encode(sum);
+    this.note?.write({ checkpoint: this.store.checkpointId, cursor, coldSum: [...sum.take()], bytes: round.bytes });
   }
 
   /** Undefined while there is nothing to look at, or while it is being changed. */
@@ -153,6 +183,7 @@ export class StateScrub implements Follower {
       throw quarantined(STORE, "the cold rows differ from what the checkpoints wrote: a row is missing, extra or stale");
     }
     this.stop();
+    this.note?.clear();
     this.rounds++;
     return true;
   }
