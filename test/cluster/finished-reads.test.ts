@@ -62,6 +62,12 @@ class Play extends BodyPlay {
     return (await this.ask({ kind: "executions", filter, limit }, system)).flatMap(({ page }) => page.items);
   }
 
+  /** A leader archives a job long before its record expires. */
+  override dropPastDays(): ReturnType<BodyPlay["dropPastDays"]> {
+    this.machine.entry([{ kind: "archive", most: 100 }]);
+    return super.dropPastDays();
+  }
+
   finish(jobId: string, rest: Partial<JobSpec> = {}): void {
     this.create(jobId, this.specOf(rest));
     this.run(jobId);
