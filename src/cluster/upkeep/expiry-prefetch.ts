@@ -7,9 +7,9 @@ import { idsIn } from "../../jobs/tables/segments.ts";
 import { limits } from "../../limits.ts";
 import type { ColdPages } from "../answers/stores.ts";
 
-/** The keys of the finished jobs that the id lists among these rows name. */
+/** The keys of the id lists among these rows, and of the finished jobs that they name. */
 export function listedKeys(rows: readonly (readonly [string, Uint8Array])[]): string[] {
-  return rows.flatMap(([key, list]) => (key.startsWith(coldKeys.idLists) ? idsIn(list).map(coldKeys.ended) : []));
+  return rows.flatMap(([key, list]) => (key.startsWith(coldKeys.idLists) ? [key, ...idsIn(list).map(coldKeys.ended)] : []));
 }
 
 /** Returns a function that stops it, and resolves once nothing is being read. */
