@@ -22,6 +22,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { inject } from "postject";
+import { nativeParts } from "./native-parts.mjs";
 
 // Only Linux is supported. On macOS, the executable would need a separate segment for the embedded files, and a new signature.
 if (process.platform !== "linux") {
@@ -42,6 +43,7 @@ const stamp = `${target}.built`;
 const wanted = createHash("sha256")
   .update(readFileSync(at("dist", ".built")))
   .update(readFileSync(fileURLToPath(import.meta.url)))
+  .update(readFileSync(at("bin", "native-parts.mjs")))
   .digest("hex");
 if (existsSync(target) && existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) process.exit(0);
 mkdirSync(dirname(target), { recursive: true });
@@ -127,15 +129,12 @@ function licencesOf(inputs) {
   const packages = [...new Set([...folders, "node_modules/classic-level"])]
     .sort()
     .map((folder) => [folder.replace(/^.*node_modules\//, ""), at(folder)]);
-  const archive = `node_modules/node/node_modules/node-${process.platform}-${process.arch}`;
-  const compiledIn = Object.entries({ LevelDB: "leveldb/leveldb-1.20", Snappy: "snappy/snappy" }).map(([name, folder]) => [
-    name,
-    at("node_modules", "classic-level", "deps", folder),
-  ]);
-  const texts = [["Pawl", root], ["Node.js", at(archive)], ...compiledIn, ...packages].map(([name, folder]) => {
-    const file = existsSync(folder) && readdirSync(folder).find((each) => /^(licen[cs]e|copying)/i.test(each));
-    const { license } = file ? {} : JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-    return `${name}\n\n${file ? readFileSync(join(folder, file), "utf8") : `License: ${license}`}`;
+  const compiledIn = nativeParts().flatMap(({ name, folder }) => (folder === undefined ? [] : [[name, folder]]));
+  const texts = [["Pawl", root], ...compiledIn, ...packages].map(([name, folder]) => {
+    const textsOf = (pattern) =>
+      readdirSync(folder).flatMap((file) => (pattern.test(file) ? readFileSync(join(folder, file), "utf8") : []));
+    const [license = `License: ${JSON.parse(textsOf(/^package\.json$/)[0]).license}`] = textsOf(/^(licen[cs]e|copying)/i);
+    return [name, license, ...textsOf(/^(notice|third.party)/i)].join("\n\n");
   });
   const made = join(work, "licenses.txt");
   const dashboard = readFileSync(at("dist", "dashboard", "licenses.txt"), "utf8");

@@ -5,6 +5,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { nativeParts } from "./native-parts.mjs";
 
 const root = join(import.meta.dirname, "..");
 const at = (...parts) => join(root, ...parts);
@@ -47,11 +48,11 @@ function packChart(folder) {
   run(process.execPath, at("bin", "chart.mjs"), join(folder, `pawl-chart-${version}.tgz`));
 }
 
-/** Lists what ships: the dependencies, and those development packages that the dashboard and the executable contain. */
+/** Lists what ships: the dependencies, the development packages that the dashboard contains, and the native code. */
 function billOfMaterials() {
   // With `--omit dev`, npm would also leave out dependencies that a development package shares.
   const all = JSON.parse(run("npm", "sbom", "--sbom-format", "cyclonedx", "--sbom-type", "application"));
-  const bundled = new Set(["node", ...read("dist/dashboard/licenses.txt").split("\n")]);
+  const bundled = new Set(read("dist/dashboard/licenses.txt").split("\n"));
   const isDevelopment = ({ name }) => name === "cdx:npm:package:development";
   const components = all.components.flatMap((each) => {
     if (!each.properties.some(isDevelopment)) return each;
@@ -63,6 +64,13 @@ function billOfMaterials() {
     .map(({ ref, dependsOn }) => ({ ref, dependsOn: dependsOn.filter((each) => listed.has(each)) }));
   // npm uses the name of the clone's folder.
   const metadata = { ...all.metadata, component: { ...all.metadata.component, name: "pawl" } };
+  for (const part of nativeParts()) {
+    const purl = `pkg:generic/${part.name.toLowerCase().replace(".js", "")}@${part.version}`;
+    const owner = [metadata.component, ...components].find(({ name }) => name === part.within);
+    components.push({ "bom-ref": purl, type: "library", name: part.name, version: part.version, scope: "required", purl });
+    dependencies.find(({ ref }) => ref === owner["bom-ref"]).dependsOn.push(purl);
+    dependencies.push({ ref: purl, dependsOn: [] });
+  }
   return `${JSON.stringify({ ...all, metadata, components, dependencies }, null, 2)}\n`;
 }
 

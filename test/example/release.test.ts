@@ -87,10 +87,12 @@ async function checkNotices(release: string): Promise<void> {
   assert.equal((await run("sha256sum --check SHA256SUMS", release)).match(/: OK$/gm)?.length, Object.keys(files).length + 1);
   const { components } = JSON.parse(readFileSync(join(release, files.bill), "utf8")) as Bill;
   const names = new Set(components.map(({ name }) => name));
-  for (const name of [...Object.keys(manifest.dependencies), "node", "preact"]) assert.ok(names.has(name), `the SBOM lists ${name}`);
+  for (const name of [...Object.keys(manifest.dependencies), "Node.js", "openssl", "LevelDB", "Snappy", "preact"])
+    assert.ok(names.has(name), `the SBOM lists ${name}`);
   assert.ok(!names.has("typescript"));
   const notices = readFileSync(join(release, "LICENSES.txt"), "utf8").split("\n");
   for (const name of ["Pawl", "Node.js", "LevelDB", "fastify", "preact"]) assert.ok(notices.includes(name), `${name} has its notice`);
+  assert.ok(notices.join("\n").includes(readFileSync(join(root, "node_modules/@zxcvbn-ts/language-common/NOTICE.md"), "utf8")));
   assert.match(await run(`tar -xzOf ${files.chart} pawl/Chart.yaml`, release), new RegExp(`^version: ${version}$`, "m"));
 }
 

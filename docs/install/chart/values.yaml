@@ -6,8 +6,10 @@ members: 3
 # How long a stopping member waits for its runs, up to 3600.
 graceSeconds: 90
 
-# You can't change these two after the installation.
+# You can't change these three after the installation. To enlarge the volumes, see docs/kubernetes.md.
 clusterName: production
+# What the objects' names begin with, instead of the release's name.
+fullnameOverride: ""
 storage:
   size: 20Gi
   className: ""

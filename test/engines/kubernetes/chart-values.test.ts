@@ -127,3 +127,16 @@ test("with only the values that 0.4.0 had, as under --reuse-values, the chart re
   writeFileSync(join(copy, "values.yaml"), JSON.stringify(Object.fromEntries(released.map((key) => [key, all[key]]))));
   assert.equal(await textOf(everyKind, copy), await textOf(everyKind));
 });
+
+test("a preferred anti-affinity is added to that for zones", async (t) => {
+  if (!requires(t, helm)) return;
+  const preferredDuringSchedulingIgnoredDuringExecution = [{ weight: 1, podAffinityTerm: { topologyKey: "rack" } }];
+  const at = await objectsOf({ affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution } } });
+  assert.match(JSON.stringify(at("StatefulSet/pawl", `${POD}.affinity`)), /kubernetes.io\/zone.*"rack"/);
+});
+
+test("fullnameOverride renders what a release of that name would", async (t) => {
+  if (!requires(t, helm)) return;
+  const input = JSON.stringify({ image: "x", ...everyKind, fullnameOverride: "pawl" });
+  assert.equal(await run("helm", ["template", "shop", chart, "-n", "own", "-f", "-"], { input }), await textOf(everyKind));
+});

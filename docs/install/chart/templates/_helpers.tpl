@@ -1,15 +1,18 @@
 {{/* `helm upgrade --reuse-values` ignores values.yaml, so the templates must work without any value that an earlier chart lacked. */}}
 
+{{- define "pawl.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{- define "pawl.labels" -}}
-{{ merge (dict "app" .Release.Name) (.Values.commonLabels | default dict) | toJson }}
+{{ merge (dict "app" (include "pawl.name" .)) (.Values.commonLabels | default dict) | toJson }}
 {{- end }}
 
 {{/* Takes the root context and a suffix for the release's name. */}}
 {{- define "pawl.metadata" -}}
-{{- $release := (first .).Release -}}
 metadata:
-  namespace: {{ $release.Namespace | quote }}
-  name: {{ $release.Name }}{{ last . }}
+  namespace: {{ (first .).Release.Namespace | quote }}
+  name: {{ include "pawl.name" (first .) }}{{ last . }}
   labels: {{ include "pawl.labels" (first .) }}
 {{- end }}
 
@@ -19,7 +22,7 @@ metadata:
 
 {{/* The list doesn't depend on the number of members, so scaling restarts nothing. */}}
 {{- define "pawl.servers" -}}
-{{ range until 3 }}{{ if . }},{{ end }}https://{{ $.Release.Name }}-{{ . }}.{{ $.Release.Name }}:7500{{ end }}
+{{ range until 3 }}{{ if . }},{{ end }}https://{{ include "pawl.name" $ }}-{{ . }}.{{ include "pawl.name" $ }}:7500{{ end }}
 {{- end }}
 
 {{/* Takes a list of maps. A later map's keys replace an earlier one's, even with an empty value, which `merge` would skip. */}}
@@ -35,11 +38,11 @@ metadata:
 
 {{/*
 A pod's metadata and the start of its spec. It takes root, the suffix of its `app` label, its kind's own values, and optionally the chart's
-annotations, affinity and spread.
+annotations, preferred anti-affinity and spread.
 */}}
 {{- define "pawl.pod" -}}
 {{- $values := include "pawl.overlay" (list .root.Values .own) | fromYaml }}
-{{- $app := dict "app" (print .root.Release.Name .suffix) }}
+{{- $app := dict "app" (print (include "pawl.name" .root) .suffix) }}
 {{- $security := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- $ids := empty $values.openShift | ternary (dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532) dict -}}
 metadata:
@@ -56,7 +59,11 @@ spec:
   {{- end }}
   {{- end }}
   {{- if or .affinity .own.affinity }}
-  affinity: {{- mergeOverwrite (dict) (.affinity | default dict) (.own.affinity | default dict) | toYaml | nindent 4 }}
+  {{- $key := "preferredDuringSchedulingIgnoredDuringExecution" }}
+  {{- $preferred := list }}
+  {{- range list .affinity .own.affinity }}{{ $preferred = get ((. | default dict).podAntiAffinity | default dict) $key | default list | concat $preferred }}{{ end }}
+  {{- $joined := empty $preferred | ternary dict (dict "podAntiAffinity" (dict $key (uniq $preferred))) }}
+  affinity: {{- mergeOverwrite (deepCopy (.own.affinity | default dict)) $joined | toYaml | nindent 4 }}
   {{- end }}
   {{- with .own.topologySpreadConstraints | default .spread }}
   topologySpreadConstraints:
@@ -92,7 +99,7 @@ envFrom: {{ toJson . }}
   restartPolicy: OnFailure
   containers:
     - name: {{ .command }}
-      args: {{ concat (list "kubernetes" .command .root.Release.Name) .args | toJson }}
+      args: {{ concat (list "kubernetes" .command (include "pawl.name" .root)) .args | toJson }}
       {{- include "pawl.container" (list .root $own) | nindent 6 }}
 {{- end }}
 
@@ -144,12 +151,12 @@ volumeMounts:
 {{- end }}
 
 {{- define "pawl.secret" -}}
-{{ .Values.existingSecret | default .Release.Name }}
+{{ .Values.existingSecret | default (include "pawl.name" .) }}
 {{- end }}
 
 {{/* This and the next two take the root context, the values for one kind of pod, and a suffix for the release's name. */}}
 {{- define "pawl.accountName" -}}
-{{ ((index . 1).serviceAccount).name | default (print (first .).Release.Name (last .)) }}
+{{ ((index . 1).serviceAccount).name | default (print (include "pawl.name" (first .)) (last .)) }}
 {{- end }}
 
 {{- define "pawl.account" -}}
@@ -174,7 +181,7 @@ metadata:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 {{ include "pawl.metadata" . }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ (first .).Release.Name }}{{ last . }} }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "pawl.name" (first .) }}{{ last . }} }
 subjects:
   - { kind: ServiceAccount, name: {{ include "pawl.accountName" . }} }
 {{- end }}
@@ -194,7 +201,7 @@ subjects:
 
 {{/* Several releases can share a namespace for jobs, so the name is unique in the Kubernetes cluster. */}}
 {{- define "pawl.pool" -}}
-{{ .Release.Name }}-{{ sha256sum .Release.Namespace | trunc 8 }}
+{{ include "pawl.name" . }}-{{ sha256sum .Release.Namespace | trunc 8 }}
 {{- end }}
 
 {{- define "pawl.jobNamespaces" -}}
@@ -218,7 +225,7 @@ may be about to create it. The Role is looked up first, because whoever installs
 {{- $deleted := list }}
 {{- range $namespace := include "pawl.jobNamespaces" . | fromJsonArray }}
 {{- if not (lookup "rbac.authorization.k8s.io/v1" "Role" $namespace (print (include "pawl.pool" $) "-pod-worker")) }}
-{{- $installed := lookup "v1" "ConfigMap" $.Release.Namespace (print $.Release.Name "-pod-worker") | dig "data" "templates.json" "" }}
+{{- $installed := lookup "v1" "ConfigMap" $.Release.Namespace (print (include "pawl.name" $) "-pod-worker") | dig "data" "templates.json" "" }}
 {{- if contains (printf `"namespace":%q` $namespace) $installed }}
 {{- if lookup "v1" "Namespace" "" $namespace | dig "status" "phase" "" | ne "Active" }}{{ $deleted = append $deleted $namespace }}{{ end }}
 {{- end }}

@@ -7,9 +7,9 @@ affinity:
   podAntiAffinity:
     preferredDuringSchedulingIgnoredDuringExecution:
       - weight: 100
-        podAffinityTerm: { topologyKey: topology.kubernetes.io/zone, labelSelector: { matchLabels: { app: {{ .Release.Name }} } } }
+        podAffinityTerm: { topologyKey: topology.kubernetes.io/zone, labelSelector: { matchLabels: { app: {{ include "pawl.name" . }} } } }
 {{- end }}
-{{- $name := .Release.Name }}
+{{- $name := include "pawl.name" . }}
 {{- $kind := list . .Values "-member" }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" $name) }}
 {{- fail "the release's name must start with a letter, and have up to 40 letters, digits and hyphens" }}

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "pawl.name" . }}
 {{- $labels := include "pawl.overlay" (list .Values.commonLabels .Values.monitoring.labels) | fromYaml }}
 {{- $metadata := dict "name" $name "namespace" .Release.Namespace "labels" $labels | toJson }}
 {{- if .Values.monitoring.serviceMonitor }}

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "pawl.name" . }}
 {{- if (.Values.ingress).enabled }}
 {{- $ingress := .Values.ingress }}
 {{- $host := required "ingress.host is required" $ingress.host | quote }}

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "pawl.name" . }}
 {{- $kind := list . (.Values.setup | default dict) "-setup" }}
 {{- $args := list .Values.clusterName (include "pawl.servers" .) }}
 {{- with .Values.existingSecret }}{{ $args = append $args . }}{{ end }}

@@ -16,13 +16,13 @@ kind: Role
 {{ include "pawl.metadata" (list . "-uninstall") }}
   annotations: {{ toJson $hook }}
 rules:
-  - { apiGroups: [apps], resources: [deployments], resourceNames: [{{ .Release.Name }}-pod-worker], verbs: [get, delete] }
+  - { apiGroups: [apps], resources: [deployments], resourceNames: [{{ include "pawl.name" . }}-pod-worker], verbs: [get, delete] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 {{ include "pawl.metadata" (list . "-uninstall") }}
   annotations: {{ toJson $hook }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name }}-uninstall }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "pawl.name" . }}-uninstall }
 subjects:
   - { kind: ServiceAccount, name: {{ $account }} }
 ---

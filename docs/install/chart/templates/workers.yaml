@@ -1,5 +1,5 @@
 {{- range $suffix, $values := include "pawl.workers" . | fromYaml }}
-{{- $name := print $.Release.Name $suffix }}
+{{- $name := print (include "pawl.name" $) $suffix }}
 {{- $runsPods := eq $suffix "-pod-worker" }}
 ---
 apiVersion: apps/v1
@@ -72,7 +72,7 @@ spec:
             defaultMode: 288 # 0440
             sources:
               - secret: { name: {{ include "pawl.secret" $ }}, items: [{ key: ca.pem, path: ca.pem }] }
-              - secret: { name: {{ $.Release.Name }}-worker-token }
+              - secret: { name: {{ include "pawl.name" $ }}-worker-token }
               {{- if $runsPods }}
               - configMap: { name: {{ $name }} }
               {{- end }}
