@@ -25,7 +25,7 @@ import { Checkpointer } from "./upkeep/checkpointer.ts";
 import type { LogBounds } from "./upkeep/checkpointer.ts";
 import type { Reached } from "./members/members.ts";
 import { DiskSpace } from "./upkeep/diskspace.ts";
-import { prefetchExpiring } from "./upkeep/expiry-prefetch.ts";
+import { prefetchListed } from "./upkeep/list-prefetch.ts";
 import { buildFilters } from "./upkeep/filter-builder.ts";
 import { FirstSpaceReader } from "./answers/namespaces/legacyreader.ts";
 import { LogWriter } from "./leading/logwriter.ts";
@@ -149,7 +149,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const scrubber = new Scrubber(system, scrubPace, scrubs, (error) => replica.fail(error));
   scrubber.start();
   const stopFilters = buildFilters(system, pace, cold, (error) => replica.fail(error));
-  const stopPrefetch = prefetchExpiring(state, cold, (error) => replica.fail(error));
+  const stopPrefetch = prefetchListed(state, cold, (error) => replica.fail(error));
   const queries = new Queries(state, history, cold, system, retentionDays);
   queries.activity.start();
   const ahead = system.after(limits.forecastAheadMs, () => queries.forecasts.ahead());

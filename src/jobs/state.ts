@@ -156,8 +156,8 @@ export class State {
   endedWatcher: { wrote(jobId: string): void } | undefined = undefined;
   /** Called when a run starts or ends, or a job ends. Set only while somebody waits for a result on this node. */
   onRunChange: ((job: number) => void) | undefined = undefined;
-  /** Called when the id lists after this key are the next to expire. */
-  onExpiry: ((lastList: string) => void) | undefined = undefined;
+  /** Called when the id lists after this key will probably be gone through next. */
+  onIdList: ((lastList: string) => void) | undefined = undefined;
   /** Called after a dead letter has changed, with its earlier row. Set once somebody has asked this node for their counts. */
   onDeadLetter: ((jobId: string, before: Uint8Array | undefined) => void) | undefined = undefined;
 

@@ -22,7 +22,7 @@ import {
   type AgingRange,
 } from "../../planner/retention.ts";
 import type { ColdPages } from "../answers/stores.ts";
-import { listedKeys } from "./expiry-prefetch.ts";
+import { listedKeys } from "./list-prefetch.ts";
 
 type Rows = readonly (readonly [string, Uint8Array])[];
 type ExpiryParts = { readonly state: State; readonly cold: ColdPages; readonly pace: { readonly agingPageMs: number } };

@@ -27,7 +27,7 @@ export function applyDropHistory(state: State, beforeDay: number): void {
   if (beforeDay <= state.historyFromDay) return;
   state.historyFromDay = beforeDay;
   state.historySink.dropBefore(beforeDay);
-  state.onExpiry?.(coldKeys.idLists);
+  state.onIdList?.(coldKeys.idLists);
 }
 
 export function applyForget(state: State, body: ByteReader): void {
@@ -68,7 +68,7 @@ export function removeBody(state: State, jobId: string, ended: Ended, removal: R
 /** A row with another place belongs to a later job with that id, or was moved. It is on another list. */
 function expireListed(state: State, list: string, jobIds: readonly string[]): void {
   const first = dayAndPlaceIn(list).place;
-  state.onExpiry?.(list);
+  state.onIdList?.(list);
   for (const [at, jobId] of jobIds.entries()) {
     const ended = storedEnded(state, jobId);
     if (ended?.place === first + at) expireEnded(state, jobId, ended);

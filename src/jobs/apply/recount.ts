@@ -35,6 +35,8 @@ export function applyRecount(state: State): void {
     }
     left -= Math.max(1, jobIds.length);
   }
+  const next = segments.get(segmentOf(counts.recount.from));
+  if (next !== undefined) state.onIdList?.(coldKeys.idList(next.day, counts.recount.from - 1));
 }
 
 function begin({ endedCounts: counts, segments, clockMs }: State): void {

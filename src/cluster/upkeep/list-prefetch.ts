@@ -1,5 +1,5 @@
-// Reads the rows of expiring jobs shortly before apply needs them, on every member. Otherwise apply would look each one up, and with random
-// ids that makes LevelDB rewrite all finished jobs over and over.
+// Reads the rows of finished jobs shortly before expiry or a recount needs them, on every member. Otherwise apply would look each one up,
+// and with random ids that makes LevelDB rewrite all finished jobs over and over.
 
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
@@ -13,21 +13,21 @@ export function listedKeys(rows: readonly (readonly [string, Uint8Array])[]): st
 }
 
 /** Returns a function that stops it, and resolves once nothing is being read. */
-export function prefetchExpiring(state: State, cold: ColdPages, failed: (error: unknown) => void): () => Promise<void> {
+export function prefetchListed(state: State, cold: ColdPages, failed: (error: unknown) => void): () => Promise<void> {
   let lastList: string | undefined;
   let reading = Promise.resolve();
   const read = async (): Promise<void> => {
-    const range = { gt: lastList as string, lt: coldKeys.idList(state.historyFromDay, 0), limit: limits.prefetchLists };
+    const range = { gt: lastList as string, lt: `${coldKeys.idLists}~`, limit: limits.prefetchLists };
     lastList = undefined;
     const lists = await cold.page(range);
     await cold.prefetch?.(listedKeys(lists));
   };
-  state.onExpiry = (list) => {
-    if (lastList === undefined) reading = reading.then(read).catch((error: unknown) => state.onExpiry && failed(error));
+  state.onIdList = (list) => {
+    if (lastList === undefined) reading = reading.then(read).catch((error: unknown) => state.onIdList && failed(error));
     lastList = list;
   };
   return () => {
-    state.onExpiry = undefined;
+    state.onIdList = undefined;
     return reading;
   };
 }
