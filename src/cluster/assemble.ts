@@ -50,6 +50,7 @@ import { Rewriter } from "./upkeep/rewriter.ts";
 import type { RetentionLag } from "../jobs/space.ts";
 import { retentionLag } from "../planner/retention.ts";
 import { LogAge } from "./upkeep/log-age.ts";
+import { LogRetention } from "./upkeep/log-retention.ts";
 
 export type AssembleOptions = {
   readonly id: string;
@@ -111,16 +112,17 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const voter = new Voter({ raft, writer, transport, system, fatal: (error) => events.fatal(error) });
   events.members(raft.circle());
   const { history, close: closeStored } = await voting(options, voter, found);
+  const retention = new LogRetention({ ...logBounds, log, peers: () => raft.status().peers, freeBytes: () => space.free.bytes });
   const consensus = {
     membershipAt: (index: number) => storedMembership(raft, index),
     durableIndex: () => raft.durableIndex,
-    slowestHealthyMatch: () => raft.slowestHealthyMatch(),
+    droppableIndex: (index: number) => retention.droppableIndex(index, system.monotonicMs()),
     isAlone: () => raft.circle().ids.size === 1,
   };
   const checkpointer = new Checkpointer(state, store, history, log, logBounds, system, consensus, events, timings);
   const tables = [state.jobs.rows, state.live.rows];
   const compresses = (): boolean => supports(state, "bodyFiles");
-  const snapshots = { id, birth, raft, log, store, stage, history, tables, versions: state.versions, compresses };
+  const snapshots = { id, birth, raft, log, store, stage, history, tables, versions: state.versions, compresses, retention };
   const space = new DiskSpace({
     self: id,
     system,
@@ -136,7 +138,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };
-  const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space };
+  const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space, retention };
   const { wiper, dropper, repair, rewriter } = removersOf(options, wiped, () => replica);
   const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair };
   const replica: Replica = new Replica(parts, events);
@@ -171,7 +173,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   return { replica, queries, checkpointer, history, log, store, cold, space, health, scrubber, dropper, lag, wheel, timings, close };
 }
 
-type WipedStores = Pick<WiperParts, "state" | "history" | "log" | "kv" | "stage"> & Pick<Assembled, "checkpointer" | "space">;
+type WipedStores = Pick<WiperParts, "state" | "history" | "log" | "kv" | "stage" | "retention"> & Pick<Assembled, "checkpointer" | "space">;
 type Removers = { readonly wiper: Wiper; readonly dropper: Dropper; readonly repair: Repair; readonly rewriter: Rewriter };
 
 function removersOf(options: AssembleOptions, stored: WipedStores, replica: () => Replica): Removers {
@@ -180,6 +182,8 @@ function removersOf(options: AssembleOptions, stored: WipedStores, replica: () =
   const wiper = new Wiper({
     ...stored, rewriter, failed,
     files: options.disk.files,
+    system: options.system,
+    silentMembers: () => replica().bodies.erasing.silentMembers(),
     eraseOutput: options.eraseOutput ?? (async () => []),
     waits: (reason) => replica().bodies.erasing.waits.set(options.id, reason),
     wiped: (index) => (replica().bodies.erasing.wipedIndex = index),

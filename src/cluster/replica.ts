@@ -288,7 +288,7 @@ export class Replica {
     else this.proposeAndForward(nowMs);
     this.drain(nowMs);
     for (const message of this.riding.due(nowMs)) this.toLeader(message, false);
-    this.parts.checkpointer.maybe(nowMs, this.snapshots.sender.endIndex);
+    this.parts.checkpointer.maybe(nowMs);
     this.timer.set(this.nextWakeMs(), nowMs);
   }
 

@@ -104,6 +104,10 @@ function flagsOf({ isOnHold, lastEnding, outline, removal, lastRun }: EndedFacts
   return own | HAS_OUTLINE | results | (outline.detailsOf === 0 ? 0 : HAS_DETAILS);
 }
 
+export function mayHoldDefinition(row: Uint8Array): boolean {
+  return row[0] !== PLACED_FORMAT || ((row[1] as number) & HAS_OUTLINE) === 0;
+}
+
 /** `definition` is empty if the row has an outline. */
 export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definition: Uint8Array } {
   const input = new ByteReader(value, 1);

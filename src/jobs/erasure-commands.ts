@@ -63,6 +63,7 @@ export type ErasureView = {
   /** One for each job. */
   readonly namespaces: readonly string[];
   readonly askedIn?: readonly string[] | undefined;
+  readonly isUrgent?: boolean;
   readonly isWiping: boolean;
   /** The members that haven't confirmed it. */
   readonly waitingFor: readonly string[];

@@ -4,6 +4,13 @@ export const erasureLimits = {
   /** A wipe rewrites much, so it waits this long for more erasures. That leaves half of the promised day for the work. */
   gatherMs: 12 * 3_600_000,
   promisedMs: 24 * 3_600_000,
+  /** The log waits for a member that is away until an erasure is this old, and then this much longer for those that are catching up. */
+  logWaitMs: 20 * 3_600_000,
+  logGraceMs: 15_000,
+  /** Compacting around a smaller range of rows would cost more than compacting it too. */
+  sparedMinBytes: 8 * 2 ** 20,
+  /** With more erased jobs, a wipe reads the rows of all finished jobs in order. */
+  searchedIdsMax: 10_000,
   /** Jobs and runs that are erased but not yet wiped. Apply reads this. From half of it on, a wipe no longer waits. */
   pendingMax: 500_000,
   /** One log entry erases at most this many runs, and one request looks at this many jobs. */

@@ -15,6 +15,11 @@ export const spaceLimits = {
   replacedBytes: 32 * MIB,
   /** Each body that stays splits a range. A drop with more ranges takes several log entries. */
   rangesPerEntry: 8_000,
+  /** A log keeps only its tail once the disk is this close to its reserve. That is more than is written between two checkpoints. */
+  logMarginBytes: 128 * MIB,
+  /** A member that joins gets this many times the log of a slow one, until it hasn't gained for this long. */
+  logForJoinerTimes: 16,
+  joinerPatienceMs: 600_000,
   /** Expiry runs once a day, so it is often a day or two behind. */
   usualLagDays: 2,
 } as const;

@@ -286,12 +286,6 @@ export class Raft {
     return false;
   }
 
-  /** Up to where every peer that was heard lately and can be streamed to holds the log; Infinity without such a peer. */
-  slowestHealthyMatch(): number {
-    const healthy = this.status().peers.filter(({ recentActive, state }) => recentActive && (state === "probe" || state === "replicate"));
-    return Math.min(...healthy.map(({ match }) => match));
-  }
-
   /**
    * Hands the leadership to `to`: takes no proposals, brings `to` up to date and tells it to campaign. Gives up after an election timeout.
    */

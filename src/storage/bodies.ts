@@ -5,7 +5,7 @@
 // - A pin keeps the files of dropped segments readable, for a backup of a state that still names them.
 
 import { PawlError } from "../base/errors.ts";
-import type { Parts, Rewrite } from "../base/parts.ts";
+import { allAtOnce, type Parts, type Rewrite } from "../base/parts.ts";
 import { difference, intersection, rangeAt, sizeOf, union, type Range, type Ranges } from "../base/ranges.ts";
 import { indexEntry, segmentOf, type Body, type BodyReader, type BodySink } from "../jobs/bodies.ts";
 import { rangeOf, type Segments } from "../jobs/tables/segments.ts";
@@ -205,7 +205,12 @@ export class BodyStore implements BodySink, BodyReader {
 
   /** Takes the frames of a backup, while there is no state to compare them with. */
   lay(bytes: Uint8Array): void {
-    for (const frame of framesIn(bytes, invalidBatch)) this.fileOf(segmentOf(frame.head.from)).write(frame.bytes, frame.head, false);
+    for (const frame of framesIn(bytes, invalidBatch)) {
+      const file = this.fileOf(segmentOf(frame.head.from));
+      file.write(frame.bytes, frame.head, false);
+      // Otherwise the first lookup after a restore would build every file's index in memory.
+      if (sizeOf(file.held) === limits.segmentJobsMax) allAtOnce(file.seal());
+    }
   }
 
   private setHoles(segment: number, holes: Ranges): void {

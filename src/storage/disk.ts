@@ -6,6 +6,7 @@
 // (D3) `done` is never called before the call that was given it has returned.
 
 import type { FreeSpace } from "../base/freespace.ts";
+import type { Table } from "./disk/tables.ts";
 
 export type KvOp =
   /** `isNew`: whoever writes it knows that the key has no value yet. */
@@ -21,6 +22,8 @@ export type KvRange = {
   readonly maxBytes?: number | undefined;
   readonly reverse?: boolean | undefined;
 };
+
+export type KvTables = { readonly folder: string; readonly tables: readonly Table[] };
 
 /** A sorted store of text keys (ordered by their UTF-8 bytes) and byte values. */
 export interface Kv {
@@ -46,6 +49,8 @@ export interface Kv {
    * function tells whether those files are gone.
    */
   purgeValues?(): () => boolean;
+  /** The files in which old versions of rows can be, if the disk keeps any. */
+  tables?(): KvTables;
   close(): Promise<void>;
 }
 

@@ -89,22 +89,6 @@ test("a node that is alone keeps nothing of its log behind a checkpoint for othe
   assert.ok(log.bytes < 2 * payloadBytes, `${log.bytes} bytes`);
 });
 
-test("the log after a snapshot stays while its receiver checks it (M3)", async () => {
-  const alone = await Alone.leading();
-  const { log, replica } = alone.core;
-  const endIndex = replica.raft.status().applied;
-  const isKept = async (value: number | undefined): Promise<boolean> => {
-    Object.defineProperty(replica.snapshots.sender, "endIndex", { configurable: true, value });
-    for (const name of ["a", "b", "c"]) {
-      const created = spec(at(WALL_START_MS + 86_400_000));
-      replica.submit({ kind: "create", jobId: `${name}-${value}`, spec: created }, undefined, 100, () => undefined);
-      await alone.pass(2 * limits.checkpointMaxMs);
-    }
-    return log.term(endIndex) !== undefined;
-  };
-  assert.deepEqual([await isKept(endIndex), await isKept(undefined)], [true, false]);
-});
-
 test("a disk that refuses at once what a checkpoint writes ends the node, and nobody waits for ever (M2)", async () => {
   const alone = await Alone.leading();
   const { checkpointer, history, replica } = alone.core;

@@ -30,6 +30,8 @@ class Pair {
   linked = true;
   verified = Promise.resolve();
   frames = 0;
+  /** When the log was last kept for the receiver. */
+  keptAtMs = 0;
   private waiting: { to: "a" | "b"; frame: SnapshotFrame }[] = [];
   readonly sender: SnapshotSender;
   receiver = this.received();
@@ -37,7 +39,8 @@ class Pair {
   constructor(seed: number) {
     this.random = generator(seed);
     this.sender = new SnapshotSender("a.1", {
-      send: (_to, frame) => this.post("b", frame),
+      send: (to, frame) => to === "b" && this.post("b", frame),
+      checks: (_peer, _index, nowMs) => (this.keptAtMs = nowMs),
       begin: () => this.source(),
       failed: (peer, reason) => void this.failures.push(`${peer}: ${reason}`),
       wake: () => undefined,
@@ -132,34 +135,30 @@ test("53 chunks arrive once and in order over a link that loses, repeats and bre
     assert.equal(pair.made.length, CHUNKS, "each chunk is made once");
     assert.deepEqual(pair.failures, []);
     pair.sender.caughtUp("b");
-    assert.equal(pair.sender.progress, undefined);
+    assert.equal(pair.sender.nextWakeMs(), Infinity);
   }
 });
 
-test("a receiver that takes minutes to check a copy is waited for, and so is the log that it needs next", async () => {
+test("a receiver that takes minutes to check a copy is waited for, but counts as gaining only until it is overdue", async () => {
   const pair = new Pair(1);
   const check = Promise.withResolvers<void>();
   const checkMs = 3 * limits.snapshotSilenceMaxMs;
   pair.verified = check.promise;
   pair.sender.need("b");
   await pair.pass(checkMs);
-  assert.deepEqual([pair.failures, pair.sender.endIndex], [[], end.index]);
+  assert.deepEqual([pair.failures, Math.floor(pair.keptAtMs / limits.snapshotSilenceMaxMs)], [[], 1]);
   assert.ok(pair.frames <= 2 * (CHUNKS + 1 + checkMs / limits.snapshotResendMs), `${pair.frames} frames`);
   check.resolve();
   await pair.pass(200);
   pair.sender.caughtUp("b");
-  assert.deepEqual([pair.installed, pair.sender.endIndex], [[end], undefined]);
+  assert.deepEqual(pair.installed, [end]);
 });
 
-test("a receiver whose check hangs gives way to a member that waits", async () => {
+test("H53c: a receiver that hangs holds up no other", async () => {
   const pair = new Pair(1);
-  pair.verified = new Promise(() => undefined);
-  for (const peer of ["b", "c"]) pair.sender.need(peer);
-  await pair.pass(limits.snapshotSilenceMaxMs);
-  assert.equal(pair.sender.progress?.peer, "b");
-  await pair.pass(limits.snapshotSilenceMaxMs / 2);
-  assert.deepEqual(pair.failures, ["b: its check of the snapshot is overdue, and another member is waiting"]);
-  assert.equal(pair.sender.progress?.peer, "c");
+  for (const peer of ["c", "b"]) pair.sender.need(peer);
+  await pair.pass(4_000);
+  assert.deepEqual([pair.installed, pair.failures], [[end], []]);
 });
 
 test("54 who has lost what it had gets another copy from its beginning", async () => {
@@ -177,14 +176,12 @@ test("54 who has lost what it had gets another copy from its beginning", async (
   assert.equal(pair.installed.length, 1);
 });
 
-test("52 a receiver that is silent is given up, and the next one that waits is served", async () => {
+test("52 a receiver that is silent is given up", async () => {
   const pair = new Pair(1);
   pair.linked = false;
   pair.sender.need("b");
-  pair.sender.need("c");
   await pair.pass(limits.snapshotSilenceMaxMs + 1_000);
   assert.deepEqual(pair.failures, ["b: it didn't answer in time"]);
-  assert.equal(pair.sender.progress?.peer, "c");
 });
 
 test("50, 57 a copy that leads no further than the log is not taken up, nor one without this node", async () => {
@@ -207,37 +204,18 @@ test("words that are none are refused", () => {
   }
 });
 
-test("who leaves the cluster gets no snapshot any more, and keeps nobody waiting", () => {
+test("who leaves the cluster gets no snapshot any more", () => {
   const offered: string[] = [];
   const sender = new SnapshotSender("a.1", {
     send: (to) => offered.push(to) > 0,
-    begin: () => ({ next: () => Promise.resolve(undefined), close: () => undefined }),
+    begin: () => ({ next: () => Promise.resolve(undefined), close: () => undefined, endIndex: () => undefined }),
+    checks: () => undefined,
     failed: () => assert.fail("a peer that is none is not told of"),
     wake: () => undefined,
   });
   for (const peer of ["b", "c", "d"]) sender.need(peer);
   sender.tick(1, 1000);
-  assert.deepEqual(offered, ["b"]);
   sender.members(new Set(["a", "d"]));
-  sender.tick(1, 1001);
-  assert.deepEqual(offered, ["b", "d"]);
-  assert.equal(sender.progress?.peer, "d");
-});
-
-test("a member that is down doesn't keep one that is up from its snapshot, which a majority may depend on", () => {
-  const failed: string[] = [];
-  const sender = new SnapshotSender("a.1", {
-    send: () => true,
-    begin: () => ({ next: async () => undefined, close: () => undefined }),
-    failed: (peer) => void failed.push(peer),
-    wake: () => undefined,
-  });
-  const servedAt = (nowMs: number, ...up: string[]): string | undefined => {
-    sender.tick(1, nowMs, (peer) => up.includes(peer));
-    return sender.progress?.peer;
-  };
-  for (const peer of ["b", "c", "d"]) sender.need(peer);
-  const lateMs = limits.memberSilentMs + 1;
-  assert.deepEqual([servedAt(0, "b"), servedAt(lateMs - 1, "d"), servedAt(lateMs, "b", "d"), servedAt(lateMs)], ["b", "b", "b", "b"]);
-  assert.deepEqual([servedAt(lateMs, "d"), failed], ["d", ["b"]]);
+  sender.tick(1, 1000 + limits.snapshotResendMs);
+  assert.deepEqual(offered, ["b", "c", "d", "d"]);
 });

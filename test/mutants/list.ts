@@ -47,6 +47,7 @@ import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
 import { bodies } from "./bodies.ts";
 import { damage } from "./damage.ts";
+import { joining } from "./joining.ts";
 import { removal } from "./removal.ts";
 import { erasure } from "./erasure.ts";
 import { backups } from "./backups.ts";
@@ -108,6 +109,7 @@ export const mutants: readonly Mutant[] = [
   ...damage,
   ...erasure,
   ...removal,
+  ...joining,
   ...actions,
   ...keptCounts,
   ...space,

@@ -59,6 +59,7 @@ export const timelines: readonly string[] = [
   ...lettered("H50", "e"),
   ...lettered("H51", "e"),
   ...lettered("H54", "c"),
+  ...lettered("H53", "f"),
 ];
 
 /** Why there is nothing to put back. */

@@ -134,11 +134,12 @@ test("the door tells of each membership once, and for a checkpoint the one in fo
   assert.deepEqual(nobody.membership.voters, []);
 });
 
-test("the slowest healthy match is that of the members that are heard and streamed to", () => {
+test("a leader reports which members it hears, and how far they are", () => {
   const made = new SimCluster({ voters: [["1", "2", "3"]], learners: ["4"] }, 3);
   for (const id of ["1", "2", "3", "4"]) made.start(id);
   const leader = made.node("1");
-  assert.equal(leader.core.slowestHealthyMatch(), Number.POSITIVE_INFINITY);
+  const slowest = (): number => Math.min(...leader.core.status().peers.flatMap((peer) => (peer.recentActive ? peer.match : [])));
+  assert.equal(slowest(), Number.POSITIVE_INFINITY);
   made.advance(leader, leader.core.nextDeadlineMs());
   made.settle();
   const propose = (): void => {
@@ -147,13 +148,13 @@ test("the slowest healthy match is that of the members that are heard and stream
   };
   propose();
   made.run(200);
-  assert.equal(leader.core.slowestHealthyMatch(), 2);
+  assert.equal(slowest(), 2);
   made.cut.add("4>1");
   propose();
   made.run(300);
-  assert.equal(leader.core.slowestHealthyMatch(), 2);
+  assert.equal(slowest(), 2);
   made.run(1000);
-  assert.equal(leader.core.slowestHealthyMatch(), 3);
+  assert.equal(slowest(), 3);
   assert.deepEqual(leader.core.status().peers.map(({ id, learner, recentActive }) => [id, learner, recentActive]), [
     ["2", false, true],
     ["3", false, true],

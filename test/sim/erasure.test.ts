@@ -5,10 +5,11 @@ import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
 import type { Answer } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
+import { erasureLimits } from "../../src/limits/erasure.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
 import { erasureHolds, placesOf } from "./erasure.ts";
-import { ROOM_MIN, type SimNode } from "./node.ts";
+import { logBounds, ROOM_MIN, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
 const SECRET = "ada-lovelace";
@@ -25,7 +26,7 @@ async function answer(
 }
 
 /** Returns the index of the erasure. */
-async function eraseOne(simulation: Simulation, away: SimNode): Promise<number> {
+async function eraseOne(simulation: Simulation, away: SimNode, isUrgent = true): Promise<number> {
   const { world, nodes } = simulation;
   const leader = simulation.leader() as SimNode;
   // The simulation's own callers may have filled the table.
@@ -39,10 +40,10 @@ async function eraseOne(simulation: Simulation, away: SimNode): Promise<number> 
     assert.ok(world.nowMs < 120_000, "the body reaches every member's files");
     await simulation.until(world.nowMs + 1_000);
   }
-  simulation.crash(away, 15_000);
+  simulation.crash(away, isUrgent ? 15_000 : DAY_MS);
   const planned = await answer(simulation, { kind: "erasure_plans", jobIds: ["once-2"] });
   assert.ok(planned.kind === "erasure_plans");
-  assert.equal(await simulation.askedAt(leader, 300, { kind: "erase", jobs: planned.plans[0]?.jobs ?? [], isUrgent: true }), "changed");
+  assert.equal(await simulation.askedAt(leader, 300, { kind: "erase", jobs: planned.plans[0]?.jobs ?? [], isUrgent }), "changed");
   return [...simulation.judge.reference.state.erasures.rows.keys()][0] as number;
 }
 
@@ -95,3 +96,28 @@ test("H49e: health says what a wipe waits for, and warns after a day; half the r
   full.fill(0.6 * limits.diskReserveBytes);
   assert.deepEqual([await said(15_000), judge.reference.state.erasures.size, placesOf(SECRET, full)], ["", 0, []]);
 });
+
+for (const end of ["it has caught up", "the day is nearly over", "somebody hurries the wipe"] as const) {
+  test(`H53f: the log waits for a member that is away until ${end}`, async (t) => {
+    t.mock.property(logBounds, "keepBytes", 2 ** 30);
+    t.mock.property(erasureLimits as { logAgeMs: number }, "logAgeMs", Infinity);
+    const simulation = new Simulation({ seed: 53, nodes: 3, faults: [] });
+    const { nodes, world } = simulation;
+    Object.assign(simulation.face, { failRate: 0, slowRate: 0 });
+    await simulation.begin();
+    await simulation.until(4_000);
+    const away = nodes.find((node) => node !== simulation.leader()) as SimNode;
+    const left = async (): Promise<string[]> => {
+      await simulation.until(world.nowMs + 12_000);
+      return [...new Set(nodes.flatMap((node) => (node.up ? placesOf(SECRET, node) : [])).map((name) => name.slice(0, 3)))];
+    };
+    const index = await eraseOne(simulation, away, false);
+    for (const node of nodes) node.setWall(erasureLimits.gatherMs, 0);
+    assert.deepEqual(await left(), ["log"]);
+    if (end === "it has caught up") simulation.restart(away);
+    else if (end === "the day is nearly over") for (const node of nodes) node.setWall(erasureLimits.logWaitMs, 0);
+    else await simulation.askedAt(simulation.leader() as SimNode, 300, { kind: "erase", jobs: [], isUrgent: true });
+    assert.deepEqual([await left(), away.assembled?.log.stateNumber ?? 1], [[], 1]);
+    erasureHolds(SECRET, index, nodes);
+  });
+}

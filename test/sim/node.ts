@@ -42,7 +42,7 @@ export const SLOTS = 2;
 export const OFFER = { cpuMilli: 1_000, memoryMib: 1_000 } as const;
 export const RETENTION_DAYS = 2;
 /** So little that who is away for some seconds needs a snapshot. */
-const logBounds = { keepBytes: 8_000, maxBytes: 24_000 } as const;
+export const logBounds = { keepBytes: 8_000, maxBytes: 24_000 };
 /** Every row of a checkpoint takes a turn. */
 const upkeep = { stateUpkeepMs: 700, agingPageMs: 150, historyDropMs: 2_000, batchSliceBytes: 1, batchTurnsMax: Number.POSITIVE_INFINITY };
 /** Some segments of the log within its bounds. */

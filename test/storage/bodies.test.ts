@@ -9,6 +9,8 @@ import { firstPlaceOf, MemoryBodies, segmentOf, type Body } from "../../src/jobs
 import { rangeOf, Segments } from "../../src/jobs/tables/segments.ts";
 import { BodyStore } from "../../src/storage/bodies.ts";
 import { FileScrub } from "../../src/storage/file-scrub.ts";
+import { limits } from "../../src/limits.ts";
+import { encodeFrame } from "../../src/storage/bodies/bodyframe.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory, type BodyMark, type HistoryMarks } from "../../src/storage/history/historymarks.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
@@ -206,4 +208,14 @@ test("H8: any flipped bit of a file is found by the scrub, a short file at the s
   assert.throws(() => node.store.fill(bytes.subarray(0, -1)), { code: "invalid" });
   node.disk.files.truncate("bodies/0000000001.0", file.length - 1);
   assert.deepEqual(new BodyStore(node.disk.files, node.marks).damagedSegments(), [1]);
+});
+
+test("a restore writes the index of each full segment", (t) => {
+  t.mock.property(limits as { segmentJobsMax: number }, "segmentJobsMax", 2);
+  const { store } = new Node();
+  for (const place of [firstPlaceOf(1), firstPlaceOf(1) + 1, firstPlaceOf(2)]) store.lay(encodeFrame(place, [bodyOf(1)]));
+  assert.deepEqual(
+    store.marks().map(({ indexAt }) => indexAt > 0),
+    [true, false],
+  );
 });

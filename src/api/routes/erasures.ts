@@ -94,7 +94,8 @@ async function hurry(backend: Backend, { caller, origin }: Request, { canWipeAlo
   const pending = visibleTo(caller, (await read(backend, "itself", { kind: "erasures" })).answer.erasures);
   const newest = pending.findLast(({ jobs }) => jobs > 0);
   const change = { kind: "erase", jobs: [], isUrgent: true } as const;
-  if (newest?.isWiping === false) await backend.change(change, origin);
+  if (newest !== undefined && (!newest.isWiping || (canWipeAlone === true && pending.at(-1)?.isUrgent !== true)))
+    await backend.change(change, origin);
   if (newest !== undefined) return { erasure_id: newest.index };
   if (canWipeAlone !== true) return {};
   const wipe = pending.at(-1) ?? (await backend.change({ ...change, wipesAlone: true, askedIn: allowed && [...allowed] }, origin));

@@ -68,15 +68,21 @@ export class Erasing {
     });
   }
 
+  async silentMembers(): Promise<string[]> {
+    const answers = await this.poll();
+    return membersOf(this.parts).filter((id) => !answers.has(id));
+  }
+
   async view(): Promise<ErasureView[]> {
     const { erasures } = this.parts.state;
     const answers = erasures.wipeIndex === 0 ? undefined : await this.poll();
-    return [...erasures.rows.values()].map(({ index, atMs, jobIds, namespaces = [], askedIn, wipeIndex }) => ({
+    return [...erasures.rows.values()].map(({ index, atMs, jobIds, namespaces = [], askedIn, wipeIndex, isUrgent }) => ({
       index,
       atMs,
       jobs: jobIds.length,
       namespaces,
       ...(askedIn && { askedIn }),
+      isUrgent,
       isWiping: wipeIndex !== 0,
       waitingFor: membersOf(this.parts).filter((id) => wipeIndex === 0 || (answers?.get(id) ?? 0) < wipeIndex),
     }));
@@ -137,8 +143,7 @@ export class Erasing {
   private dueSearch(): Search | undefined {
     const { state, system } = this.parts;
     const waiting = [...state.erasures.rows.values()].filter(({ wipeIndex }) => wipeIndex === 0);
-    const isCrowded = state.erasures.size >= erasureLimits.pendingMax / 2;
-    const isDue = waiting.some(({ isUrgent, atMs }) => isUrgent || isCrowded || Math.abs(system.wallMs() - atMs) >= erasureLimits.gatherMs);
+    const isDue = waiting.some((each) => state.erasures.isDue(each, system.wallMs(), erasureLimits.gatherMs));
     return isDue ? { upTo: state.appliedIndex, prefixes: [...sharedRows], after: "", found: 0 } : undefined;
   }
 

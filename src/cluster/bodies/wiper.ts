@@ -4,6 +4,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Parts, Rewrite } from "../../base/parts.ts";
+import { supports } from "../../base/state-versions.ts";
 import { formatBytes } from "../../base/values.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
@@ -15,8 +16,11 @@ import type { Files, Kv } from "../../storage/disk.ts";
 import type { HistoryStore } from "../../storage/history.ts";
 import type { RaftLog } from "../../storage/log.ts";
 import { stateName } from "../../storage/state.ts";
+import { purgeState } from "../../storage/purge.ts";
+import type { System } from "../../system.ts";
 import type { OutputErasure, OutputLeft } from "../../worker/types.ts";
 import type { Checkpointer } from "../upkeep/checkpointer.ts";
+import type { LogRetention } from "../upkeep/log-retention.ts";
 import type { Rewriter } from "../upkeep/rewriter.ts";
 import { wipeOutput } from "./output-wipe.ts";
 
@@ -29,6 +33,9 @@ export type WiperParts = {
   readonly files: Pick<Files, "list" | "size">;
   readonly checkpointer: Pick<Checkpointer, "index">;
   readonly rewriter: Rewriter;
+  readonly retention: LogRetention;
+  readonly system: Pick<System, "wallMs" | "monotonicMs">;
+  silentMembers(): Promise<string[]>;
   readonly eraseOutput: (erasure: OutputErasure) => Promise<OutputLeft>;
   /** Says what holds the wipe up, in words that follow the member's name. */
   waits(reason: string | undefined): void;
@@ -60,14 +67,48 @@ export class Wiper {
     await this.wipeHistory(erasures);
     await this.wipeOutput(erasures);
     while (checkpointer.index < upTo) await this.rewriter.checkpoint();
-    await this.wipeState();
-    log.roll();
-    while (log.isRolling) await this.rewriter.checkpoint(erasureLimits.waitMs);
+    const segment = log.segmentSpan.newest;
+    // A wipe without jobs is asked for only to clear what `keep` and expiry have left.
+    await this.wipeState(erasures.some(({ jobIds }) => jobIds.length === 0) ? "all" : erasures.flatMap(({ jobIds }) => jobIds));
+    await this.waitForMembers(segment);
+    if (log.segmentSpan.oldest <= segment) await this.rollLog();
     await log.idle();
     // The log has moved on since, so a snapshot that was partly received before won't be continued.
     while (staged !== undefined && stage.copy === staged) await stage.discard().catch((error: unknown) => this.unlessBusy(error));
     this.wipedIndex = upTo;
     this.parts.wiped(upTo);
+  }
+
+  private get unwiped(): Erasure[] {
+    return [...this.parts.state.erasures.rows.values()].filter(({ wipeIndex }) => wipeIndex === 0 || wipeIndex > this.wipedIndex);
+  }
+
+  /**
+   * Spares them a snapshot (H53), unless the log moves past `segment` by itself. Followers wait too, since they may come to lead. Before
+   * state version 6, `--now` couldn't end the wait.
+   */
+  private async waitForMembers(segment: number): Promise<void> {
+    const { state, log, retention, system } = this.parts;
+    const isDue = (each: Erasure): boolean => state.erasures.isDue(each, system.wallMs(), erasureLimits.logWaitMs);
+    while (supports(state, "oneRemoval") && log.segmentSpan.oldest <= segment && !this.unwiped.some(isDue)) {
+      const silent = await this.rewriter.stoppable<string[]>((resolve) => void this.parts.silentMembers().then(resolve));
+      const awaited = new Set([...silent, ...retention.behind(system.monotonicMs())]);
+      if (awaited.size === 0) break;
+      this.parts.waits(`keeps its log for ${[...awaited].join(" and ")}`);
+      await this.rewriter.pause(erasureLimits.pollMs);
+    }
+    this.parts.waits(undefined);
+  }
+
+  private async rollLog(): Promise<void> {
+    const { log, retention, system } = this.parts;
+    const graceEndMs = system.monotonicMs() + erasureLimits.logGraceMs;
+    log.roll();
+    while (log.isRolling) {
+      retention.isOverruled = system.monotonicMs() >= graceEndMs;
+      await this.rewriter.checkpoint(erasureLimits.waitMs);
+    }
+    retention.isOverruled = false;
   }
 
   private async wipeBodies(erasures: readonly Erasure[]): Promise<void> {
@@ -113,7 +154,7 @@ export class Wiper {
    * LevelDB keeps old values until it merges their file with one from a higher level. A table that was written straight to the lowest level
    * has none above it, so a checkpoint comes between the two steps. The last one deletes the files that a reader kept alive.
    */
-  private async wipeState(): Promise<void> {
+  private async wipeState(jobIds: readonly string[] | "all"): Promise<void> {
     const { kv, files, log } = this.parts;
     const names = ["/", "/values/"].flatMap((folder) => files.list(stateName(log.stateNumber) + folder));
     const stateBytes = names.reduce((sum, name) => sum + files.size(name), 0);
@@ -122,7 +163,7 @@ export class Wiper {
     while (isPurged?.() === false) await this.rewriter.checkpoint();
     await kv.writeOut();
     await this.rewriter.checkpoint();
-    await kv.reclaim("!", "\u{10ffff}", Number.POSITIVE_INFINITY);
+    await purgeState({ kv, jobIds, pause: () => this.rewriter.pause(erasureLimits.sliceMs) });
     await this.rewriter.checkpoint();
     await kv.writeOut();
   }

@@ -26,7 +26,7 @@ import type { SnapshotFrame } from "./snapshotframes.ts";
 import { SnapshotReceiver } from "./snapshotreceiver.ts";
 import type { CopySink, SnapshotEnd } from "./snapshotreceiver.ts";
 import { SnapshotSender } from "./snapshotsender.ts";
-import type { CopySource } from "./snapshotsender.ts";
+import type { CopySource, SenderIo } from "./snapshotsender.ts";
 
 export type SnapshotParts = {
   readonly id: string;
@@ -38,6 +38,7 @@ export type SnapshotParts = {
   readonly history: HistoryStore;
   readonly tables: readonly PagedTable[];
   readonly versions: Versions;
+  readonly retention: Pick<SenderIo, "checks">;
   /** Whether every member can read compressed chunks. */
   compresses?(): boolean;
 };
@@ -66,6 +67,7 @@ export class Snapshots {
         io.note(`stopped sending a snapshot to ${peer}: ${reason}`);
         parts.raft.snapshotFailed(peer);
       },
+      checks: (peer, index, nowMs) => parts.retention.checks(peer, index, nowMs),
       wake: io.wake,
     });
     this.receiver = new SnapshotReceiver({
@@ -135,7 +137,7 @@ export class Snapshots {
     const { role, term, peers } = this.parts.raft.status();
     if (role !== "leader") return this.sender.stop();
     for (const peer of peers) if (peer.state !== "snapshot") this.sender.caughtUp(peer.id);
-    this.sender.tick(term, nowMs, (id) => peers.some((peer) => peer.id === id && peer.recentActive));
+    this.sender.tick(term, nowMs);
   }
 
   stop(): void {

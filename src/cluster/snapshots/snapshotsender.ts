@@ -1,10 +1,9 @@
 // Owns: snapshots on their way out: which follower is served, which chunk is on its way, and when a copy is given up. Making the copy is
 // src/storage/copies/statecopy.ts; that a follower needs one, and that it has caught up again, is the consensus core's to say.
-// (X1) One copy at a time, one chunk on its way: a copy takes what the disk and the link can spare, and no more memory than a chunk.
+// (X1) Each receiver has a copy with one chunk on its way: it takes what the disk and the link can spare, and no more memory than a chunk.
 // (X2) A chunk is sent again until the receiver wants the next one; it is made once. Who wants an earlier one, and says so again (a
 //      word may be late), has lost what it had, and gets a new copy.
-// (X3) A receiver that is silent for too long is given up; the core asks again when it is heard. One that is down gives way to one
-//      that is up much sooner: the majority may depend on that one.
+// (X3) A receiver that is silent for too long is given up; the core asks again when it is heard. None waits for another (H53).
 
 import { messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -25,6 +24,8 @@ export type SenderIo = {
   begin(copy: string): CopySource;
   /** The peer got none: it may need another one. */
   failed(peer: string, reason: string): void;
+  /** The peer will need the log after this index. Called in every turn until its check of the copy is overdue. */
+  checks(peer: string, index: number, nowMs: number): void;
   wake(): void;
 };
 
@@ -58,8 +59,8 @@ function isCheckOverdue({ begunAtMs, storedAtMs }: Sending, nowMs: number): bool
 export class SnapshotSender {
   private readonly io: SenderIo;
   private readonly prefix: string;
-  private waiting: string[] = [];
-  private sending: Sending | undefined;
+  private readonly waiting = new Set<string>();
+  private readonly sendings = new Map<string, Sending>();
   private copies = 0;
 
   /** `prefix` is this node's and this life's own, so that names of copies never come again. */
@@ -68,32 +69,23 @@ export class SnapshotSender {
     this.io = io;
   }
 
-  /** Who is being served, and how many chunks were laid down there. */
-  get progress(): { readonly peer: string; readonly chunks: number } | undefined {
-    return this.sending && { peer: this.sending.peer, chunks: Math.max(0, this.sending.number) };
-  }
-
-  /** The receiver will need the log after this index, once it has checked its copy. */
-  get endIndex(): number | undefined {
-    return this.sending?.source.endIndex();
-  }
-
   /** The peer needs a snapshot. */
   need(peer: string): void {
-    if (!this.waiting.includes(peer) && this.sending?.peer !== peer) this.waiting.push(peer);
+    if (!this.sendings.has(peer)) this.waiting.add(peer);
   }
 
   /** Sends what is due in this term, or gives up on who is silent. */
-  tick(term: number, nowMs: number, isUp: (peer: string) => boolean = () => true): void {
-    const { sending: before } = this;
-    const isDown = before !== undefined && nowMs - before.heardAtMs > limits.memberSilentMs && !isUp(before.peer);
-    if (isDown && this.waiting.some(isUp)) this.end(before, "it doesn't answer, and another member is waiting");
-    else if (before?.complete === true && isCheckOverdue(before, nowMs) && this.waiting.some(isUp)) {
-      this.end(before, "its check of the snapshot is overdue, and another member is waiting");
+  tick(term: number, nowMs: number): void {
+    for (const peer of this.waiting) {
+      this.waiting.delete(peer);
+      this.sendings.set(peer, this.begin(peer, nowMs));
     }
-    this.sending ??= this.begin(nowMs, isUp);
-    const { sending } = this;
-    if (sending === undefined) return;
+    for (const sending of this.sendings.values()) this.serve(sending, term, nowMs);
+  }
+
+  private serve(sending: Sending, term: number, nowMs: number): void {
+    const endIndex = sending.source.endIndex();
+    if (endIndex !== undefined && !isCheckOverdue(sending, nowMs)) this.io.checks(sending.peer, endIndex, nowMs);
     if (nowMs - sending.heardAtMs > limits.snapshotSilenceMaxMs) return this.end(sending, "it didn't answer in time");
     if (sending.making || nowMs - sending.sentAtMs < limits.snapshotResendMs) return;
     sending.sentAtMs = nowMs;
@@ -101,9 +93,7 @@ export class SnapshotSender {
     this.io.send(peer, chunk === undefined ? { kind: "offer", term, copy } : { kind: "chunk", term, copy, number, bytes: chunk });
   }
 
-  private begin(nowMs: number, isUp: (peer: string) => boolean): Sending | undefined {
-    const [peer] = this.waiting.splice(Math.max(0, this.waiting.findIndex(isUp)), 1);
-    if (peer === undefined) return undefined;
+  private begin(peer: string, nowMs: number): Sending {
     const copy = `${this.prefix}.${++this.copies}`;
     const source = this.io.begin(copy);
     const times = { begunAtMs: nowMs, storedAtMs: nowMs, heardAtMs: nowMs, sentAtMs: Number.NEGATIVE_INFINITY };
@@ -111,8 +101,8 @@ export class SnapshotSender {
   }
 
   receive(from: string, frame: Extract<SnapshotFrame, { kind: "want" | "decline" }>, nowMs: number): void {
-    const { sending } = this;
-    if (sending === undefined || sending.peer !== from || sending.copy !== frame.copy) return;
+    const sending = this.sendings.get(from);
+    if (sending === undefined || sending.copy !== frame.copy) return;
     sending.heardAtMs = nowMs;
     if (frame.kind === "decline") return this.end(sending, frame.reason);
     if (frame.next < sending.number) {
@@ -132,7 +122,7 @@ export class SnapshotSender {
     sending.storedAtMs = sending.heardAtMs;
     sending.source.next().then(
       (chunk) => {
-        if (this.sending !== sending) return;
+        if (this.sendings.get(sending.peer) !== sending) return;
         sending.making = false;
         sending.number++;
         sending.chunk = chunk;
@@ -142,7 +132,7 @@ export class SnapshotSender {
         this.io.wake();
       },
       (error: unknown) => {
-        if (this.sending === sending) this.end(sending, messageOf(error));
+        if (this.sendings.get(sending.peer) === sending) this.end(sending, messageOf(error));
         this.io.wake();
       },
     );
@@ -150,19 +140,19 @@ export class SnapshotSender {
 
   /** What was refused by the link may be sent now. */
   room(): void {
-    if (this.sending && !this.sending.making) this.sending.sentAtMs = Number.NEGATIVE_INFINITY;
+    for (const sending of this.sendings.values()) if (!sending.making) sending.sentAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** The peer follows the log again. */
   caughtUp(peer: string): void {
-    this.waiting = this.waiting.filter((each) => each !== peer);
-    if (this.sending?.peer === peer) this.drop(this.sending);
+    const sending = this.sendings.get(peer);
+    this.waiting.delete(peer);
+    if (sending) this.drop(sending);
   }
 
-  /** Who is a member no more needs none, and would only keep the others waiting until it is found silent. */
+  /** Who is a member no more needs none. */
   members(ids: ReadonlySet<string>): void {
-    this.waiting = this.waiting.filter((each) => ids.has(each));
-    if (this.sending && !ids.has(this.sending.peer)) this.drop(this.sending);
+    for (const peer of [...this.waiting, ...this.sendings.keys()]) if (!ids.has(peer)) this.caughtUp(peer);
   }
 
   private end(sending: Sending, reason: string): void {
@@ -172,18 +162,20 @@ export class SnapshotSender {
 
   private drop(sending: Sending): void {
     if (!sending.complete) sending.source.close();
-    this.sending = undefined;
+    this.sendings.delete(sending.peer);
   }
 
   /** This node leads no more. */
   stop(): void {
-    this.waiting = [];
-    if (this.sending) this.drop(this.sending);
+    for (const peer of this.waiting) this.caughtUp(peer);
+    for (const sending of this.sendings.values()) this.drop(sending);
   }
 
   nextWakeMs(): number {
-    if (this.waiting.length > 0 && !this.sending) return 0;
-    if (this.sending === undefined || this.sending.making) return Number.POSITIVE_INFINITY;
-    return Math.min(this.sending.heardAtMs + limits.snapshotSilenceMaxMs, this.sending.sentAtMs + limits.snapshotResendMs);
+    let atMs = this.waiting.size > 0 ? 0 : Number.POSITIVE_INFINITY;
+    for (const { making, heardAtMs, sentAtMs } of this.sendings.values()) {
+      if (!making) atMs = Math.min(atMs, heardAtMs + limits.snapshotSilenceMaxMs, sentAtMs + limits.snapshotResendMs);
+    }
+    return atMs;
   }
 }

@@ -3,8 +3,7 @@
 // (M1) A checkpoint is taken at an applied entry that this node's own log holds durably (H8d): until then it waits. An entry may be applied
 //      as soon as others hold it, while the own log still has one of an earlier leader in its place.
 // (M2) A failed write ends the node: what is on disk is then unknown.
-// (M3) The log keeps a tail for who is away for a moment, if there is anybody else; a leader's also what the slowest follower lacks that it
-//      hears, up to a bound: beyond it that one gets a snapshot. The same goes for a follower that is checking a snapshot.
+// (M3) The log keeps a tail for who is away for a moment, if there is anybody else; a leader's also what log-retention.ts says.
 // (M4) A checkpoint that does not return is said, and in the end ends the node: meanwhile what changes is kept in memory beside it, and
 //      the log cannot be dropped. As in logwriter.ts the wait counts only while the loop runs.
 // (M5) Replicas do not take theirs together: what one is due after, times and amounts, is drawn anew for each. All have the same changes,
@@ -23,7 +22,7 @@ import type { StateStore } from "../../storage/state.ts";
 import type { System } from "../../system.ts";
 import type { Timings } from "../figures/timings.ts";
 
-/** How much of the log is kept behind a checkpoint: a tail always, more only for a slow follower, and never more than this. */
+/** How much of the log is kept behind a checkpoint: a tail always, and up to `maxBytes` for a slow follower. */
 export type LogBounds = { readonly keepBytes: number; readonly maxBytes: number };
 
 /** What is asked of the consensus core. */
@@ -32,8 +31,8 @@ type Consensus = {
   membershipAt(index: number): StoredMembership;
   /** Up to here the log that the core knows is on this node's disk, and no other one in its place. */
   durableIndex(): number;
-  /** Infinity unless this node leads. */
-  slowestHealthyMatch(): number;
+  /** How far the other members let the log be dropped behind a checkpoint. */
+  droppableIndex(index: number): number;
   /** This node is the only member. */
   isAlone(): boolean;
 };
@@ -67,7 +66,6 @@ export class Checkpointer {
   private saidSlow = false;
   /** The next one is wanted now, even if nothing has changed. */
   private isHurried = false;
-  private snapshotIndex = Number.POSITIVE_INFINITY;
   private broken: PawlError | undefined;
   private waiting: (() => void)[] = [];
 
@@ -123,9 +121,8 @@ export class Checkpointer {
     return () => this.stats.checkpoints >= wanted;
   }
 
-  /** Begins a checkpoint when enough has changed or enough time has passed. A snapshot that was sent ends at `snapshotIndex` (M3). */
-  maybe(nowMs: number, snapshotIndex = Number.POSITIVE_INFINITY): void {
-    this.snapshotIndex = snapshotIndex;
+  /** Begins a checkpoint when enough has changed or enough time has passed. */
+  maybe(nowMs: number): void {
     if (this.busy) return this.watch(nowMs);
     if (this.isCurrent) return;
     if (nowMs < this.dueAtMs && this.changedBytes() < this.share * limits.checkpointMaxBytes) return;
@@ -210,7 +207,7 @@ export class Checkpointer {
   /** (M3) */
   private compact(index: number, witnessedWrite: number): void {
     const { log } = this;
-    const wanted = log.bytes > this.bounds.maxBytes ? index : Math.min(index, this.snapshotIndex, this.consensus.slowestHealthyMatch());
+    const wanted = this.consensus.droppableIndex(index);
     log.compact(wanted, witnessedWrite, this.consensus.isAlone() || log.isRolling ? 0 : this.bounds.keepBytes);
   }
 

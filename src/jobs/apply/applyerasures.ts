@@ -52,7 +52,7 @@ export function applyErase(state: State, body: ByteReader, index: number): Reply
   const { erasures } = state;
   const done: Reply = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
   if (jobs.length === 0 && wipesAlone !== true) {
-    if (isUrgent) erasures.hurry();
+    if (isUrgent) erasures.hurry(supports(state, "oneRemoval"));
     return done;
   }
   const changed = jobs.find((job) => !isAsPlanned(state, job));

@@ -1,6 +1,7 @@
 // Erasures that some member may not have wiped yet (H35). Each is a cold row that is held in memory, where reads find out what to hide.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { erasureLimits } from "../../limits/erasure.ts";
 import type { News } from "../about.ts";
 import type { HistoryRow } from "../history.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
@@ -57,10 +58,15 @@ export class Erasures {
     this.cold.put(coldKeys.erasure(erasure.index), utf8Bytes(JSON.stringify(erasure)));
   }
 
-  /** Ends the gathering. A wipe takes all erasures up to the one that is due, so only the newest needs the mark. */
-  hurry(): void {
+  /** Whether its wipe may wait no longer. */
+  isDue({ isUrgent, atMs }: Erasure, nowMs: number, waitMs: number): boolean {
+    return isUrgent || this.size >= erasureLimits.pendingMax / 2 || Math.abs(nowMs - atMs) >= waitMs;
+  }
+
+  /** Ends the waiting. A wipe takes all erasures up to the one that is due, so only the newest needs the mark. */
+  hurry(evenIfWiping: boolean): void {
     const newest = [...this.rows.values()].at(-1);
-    if (newest?.wipeIndex === 0) this.put({ ...newest, isUrgent: true });
+    if (newest !== undefined && (evenIfWiping || newest.wipeIndex === 0)) this.put({ ...newest, isUrgent: true });
   }
 
   restore(value: Uint8Array): void {

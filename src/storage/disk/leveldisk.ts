@@ -27,9 +27,10 @@ import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { DirectorySync } from "./directorysync.ts";
 import { PosixFiles } from "./posixfiles.ts";
+import { tablesIn } from "./tables.ts";
 import { WriteAheadIndex } from "./writeahead.ts";
 import type { Put, WriteAheadReader } from "./writeahead.ts";
-import type { Disk, Files, Kv, KvOp, KvOptions, KvRange, Soon } from "../disk.ts";
+import type { Disk, Files, Kv, KvOp, KvOptions, KvRange, KvTables, Soon } from "../disk.ts";
 
 /** Ends the name of a folder whose database was removed. */
 const REMOVED = ".removed";
@@ -204,6 +205,10 @@ class LevelKv implements Kv {
     const { retired } = this;
     this.retired = undefined;
     await retired?.close();
+  }
+
+  tables(): KvTables {
+    return { folder: this.path, tables: tablesIn(this.level.getProperty("leveldb.sstables")) };
   }
 
   /** (L7) */

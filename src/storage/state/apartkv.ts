@@ -9,7 +9,7 @@
 import { assert } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { BEHIND_OWN, OWN, ValueFiles, placeIn } from "./valuefiles.ts";
-import type { Disk, Kv, KvOp, KvOptions, KvRange, Soon } from "../disk.ts";
+import type { Disk, Kv, KvOp, KvOptions, KvRange, KvTables, Soon } from "../disk.ts";
 import type { Place, ValueSizes } from "./valuefiles.ts";
 
 /** More files than a node has room for on its disk. */
@@ -155,6 +155,10 @@ export class ApartKv implements Kv {
   purgeValues(): () => boolean {
     this.isPurgeDue = true;
     return () => !this.isPurgeDue && !this.values.hasCondemned;
+  }
+
+  tables(): KvTables {
+    return this.kv.tables?.() ?? { folder: "", tables: [] };
   }
 
   reclaim(from: string, to: string, bytes: number): Promise<void> {
