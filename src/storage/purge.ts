@@ -12,7 +12,7 @@ export type Purge = {
   /** The jobs whose rows are searched. "all" also finds what `keep` and expiry have left. */
   readonly jobIds: readonly string[] | "all";
   /** Called between steps. It rejects to stop the work. */
-  pause(): Promise<void>;
+  pause(isLong?: boolean): Promise<void>;
 };
 
 const under = (prefix: string): KeySpan => ({ from: `x/${prefix}`, to: `x/${prefix}\u007f` });
@@ -49,13 +49,16 @@ async function purgeAll(purge: Purge): Promise<void> {
   }
 }
 
-/** LevelDB moves rows between files meanwhile, so this looks again after each try. What can't be read is compacted. */
+/**
+ * LevelDB moves rows between files meanwhile, so this looks again after each try. What can't be read is compacted a few times. While an
+ * old version is seen, the wipe stays pending.
+ */
 async function purgeSpan({ kv, pause }: Purge, span: KeySpan): Promise<void> {
-  for (let tries = 0; tries < erasureLimits.triesMax; tries++) {
-    await pause();
+  for (let tries = 0; ; tries++) {
+    await pause(tries > erasureLimits.triesMax);
     const { folder = "", tables = [] } = kv.tables?.() ?? {};
     const found = await findOldVersions(folder, tables, span, mayHoldDefinition).catch(() => span);
-    if (found === undefined) return;
+    if (found === undefined || (found === span && tries >= erasureLimits.triesMax)) return;
     if (found !== span || tries > 0) await kv.reclaim(found.from, found.to, Number.POSITIVE_INFINITY);
   }
 }

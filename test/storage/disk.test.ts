@@ -178,3 +178,32 @@ describe("simdisk alone", () => {
     assert.deepEqual(await kv.page({ limit: 9 }), [["k0", Uint8Array.of(0)], ["k2", Uint8Array.of(2)], ["last", Uint8Array.of(2)]]);
   });
 });
+
+test("leveldisk: a table that can't be read fails a page, instead of leaving rows out or showing older ones (L11)", () =>
+  inFolder(async (path) => {
+    const disk = new LevelDisk(path, atOnce);
+    let kv = await disk.open("state", options);
+    for (const keys of [["a", "c", "d", "e", "f"], ["a", "b"]]) {
+      await write(kv, keys.map((key) => put(key, keys.length)));
+      await kv.close();
+      kv = await disk.open("state", options);
+    }
+    await kv.close();
+    const newest = join(path, "state", readdirSync(join(path, "state")).filter((name) => name.endsWith(".ldb")).sort().at(-1) as string);
+    writeFileSync(newest, new Uint8Array(statSync(newest).size));
+    kv = await disk.open("state", options);
+    for (const range of [{ limit: 2 }, { limit: 9, maxBytes: 1 }, { limit: 9, maxBytes: 1, lt: "e", reverse: true }]) {
+      await assert.rejects(kv.page(range), /is damaged/, JSON.stringify(range));
+    }
+    await assert.rejects(kv.getMany(["a"]), /is damaged/);
+    await disk.close();
+  }));
+
+test("leveldisk: files can be synced after a database with unsynced files was removed", () =>
+  inFolder(async (path) => {
+    const disk = new LevelDisk(path, atOnce);
+    for (const name of ["state/filters/0", "other"]) disk.files.append(name, Uint8Array.of(1));
+    await disk.remove("state");
+    assert.equal(await new Promise((done) => disk.files.sync(["other"], done)), undefined);
+    await disk.close();
+  }));

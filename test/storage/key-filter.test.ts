@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PawlError } from "../../src/base/errors.ts";
 import { allAtOnce } from "../../src/base/parts.ts";
 import { limits } from "../../src/limits.ts";
 import type { Files } from "../../src/storage/disk.ts";
@@ -19,7 +18,7 @@ class Table {
   keys: string[] = [];
   files = new Map<string, Uint8Array>();
   checkpoint = 0;
-  isDiskFull = false;
+  isDiskFailing = false;
   filter: KeyFilter;
   private readonly sizes: FilterSizes;
   private numbers = 0;
@@ -33,10 +32,13 @@ class Table {
     const content = (name: string): Uint8Array => this.files.get(name) ?? new Uint8Array(0);
     const files: Partial<Files> = {
       append: (name, data) => {
-        this.files.set(name, new Uint8Array(Buffer.concat([content(name), this.isDiskFull ? data.subarray(0, 9) : data])));
-        if (this.isDiskFull) throw new PawlError("io", "the disk is full");
+        this.files.set(name, new Uint8Array(Buffer.concat([content(name), this.isDiskFailing ? data.subarray(0, 9) : data])));
+        if (this.isDiskFailing) throw new Error("EIO");
       },
-      read: (name, offset, length) => content(name).slice(offset, offset + length),
+      read: (name, offset, length) => {
+        if (this.isDiskFailing) throw new Error("EIO");
+        return content(name).slice(offset, offset + length);
+      },
       size: (name) => content(name).length,
       truncate: (name, length) => void this.files.set(name, content(name).slice(0, length)),
       list: () => [...this.files.keys()].toSorted(),
@@ -98,7 +100,7 @@ async function play(seed: number): Promise<void> {
     for (let left = below(5); left > 0; left--) if (writing.next().done) writing = begin();
   };
   for (let turn = 0; turn < 400; turn++) {
-    table.isDiskFull = below(200) === 0;
+    table.isDiskFailing = below(100) === 0;
     write();
     for (let left = below(4); left > 0; left--) await table.step(below(3) === 0 ? write : undefined);
     if (below(20) === 0) earlier = { ...table, files: new Map(table.files) };

@@ -163,7 +163,7 @@ export class Wiper {
     while (isPurged?.() === false) await this.rewriter.checkpoint();
     await kv.writeOut();
     await this.rewriter.checkpoint();
-    await purgeState({ kv, jobIds, pause: () => this.rewriter.pause(erasureLimits.sliceMs) });
+    await purgeState({ kv, jobIds, pause: (isLong) => this.rewriter.pause(isLong ? erasureLimits.waitMs : erasureLimits.sliceMs) });
     await this.rewriter.checkpoint();
     await kv.writeOut();
   }

@@ -12,10 +12,11 @@
 //      what is left and say nothing.
 // (L6) LevelDB has no call to write out what is in memory. It does so before any compaction, be there anything to compact or not.
 // (L7) LevelDB merges files of its own accord beside reads and writes; so it does when it is asked to.
-// (L8) An iterator keeps what it read last, closed or not, until V8 collects it, of which a thread that rests does little: so a large page
-//      is followed by the read of one row.
+// (L8) An iterator keeps what it read last, closed or not, until V8 collects it, of which a thread that rests does little: so a page
+//      is followed by an empty read.
 // (L9) A chained batch also keeps its copy of the values until V8 collects it, so a single value is written without one.
 // (L10) A retired database is closed and read from its write-ahead file (writeahead.ts). Anything but `get` opens it again.
+// (L11) An iterator skips what it can't read, and classic-level reports that only at its end. So every iterator is brought to its end.
 
 import { ClassicLevel } from "classic-level";
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
@@ -39,8 +40,8 @@ const BEHIND_ALL_KEYS = "\u{10ffff}";
 
 /** An iterator has room for so many rows, whatever it finds. */
 const ROWS_AT_ONCE = 256;
-/** So much is worth another call (L8). */
-const WORTH_BYTES = 16_384;
+/** Only the addon, which reads 32 bits, sees a limit with this added. JavaScript would stop before the addon reaches the end (L11). */
+const ADDON_ONLY = 2 ** 32;
 
 type Level = ClassicLevel<string, Uint8Array>;
 
@@ -150,9 +151,10 @@ class LevelKv implements Kv {
   /** Uses iterators, because LevelDB counts each ordinary lookup toward compacting a file, whether or not it finds its key. */
   getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
     const read = async (key: string): Promise<Uint8Array | undefined> => {
-      const iterator = this.level.iterator({ gte: key, lte: key, limit: 1, keys: false });
+      const iterator = this.level.iterator({ gte: key, lte: key, keys: false, highWaterMarkBytes: 2 ** 30 });
       try {
-        const [row] = await iterator.nextv(1);
+        // (L11)
+        const [row] = await iterator.nextv(2);
         return row && plain(row[1]);
       } catch (error) {
         throw readError(this.path, error);
@@ -246,20 +248,21 @@ class LevelKv implements Kv {
     const { gt, gte, lt, limit, reverse, maxBytes = Number.POSITIVE_INFINITY } = range;
     const bounds = { ...(gt !== undefined && { gt }), ...(gte !== undefined && { gte }), ...(lt !== undefined && { lt }) };
     const highWaterMarkBytes = Math.min(limits.storageSliceBytes, maxBytes);
-    const iterator = this.level.iterator({ ...bounds, limit: limit + 1, reverse: reverse ?? false, highWaterMarkBytes });
+    const iterator = this.level.iterator({ ...bounds, limit: ADDON_ONLY + limit, reverse: reverse ?? false, highWaterMarkBytes });
     try {
       const rows: [string, Uint8Array][] = [];
       let bytes = 0;
       while (rows.length < limit && bytes < maxBytes) {
         const part = await iterator.nextv(Math.min(ROWS_AT_ONCE, limit - rows.length));
-        if (part.length === 0) break;
+        if (part.length === 0) return rows;
         for (const [key, value] of part) {
           rows.push([key, plain(value)]);
           bytes += key.length + value.length;
         }
       }
-      // (L8)
-      if (bytes > WORTH_BYTES) await iterator.nextv(1);
+      // (L8, L11)
+      if (rows.length < limit) iterator.seek(reverse === true ? "\0" : BEHIND_ALL_KEYS);
+      await iterator.nextv(1);
       return rows;
     } catch (error) {
       throw readError(this.path, error);

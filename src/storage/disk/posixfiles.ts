@@ -74,6 +74,7 @@ export class PosixFiles implements Files {
       file.busy--;
     }
     for (const [directory, change] of directories) {
+      if (!this.changed.has(directory)) continue;
       const fd = openSync(directory, "r");
       await syncAll(fd).finally(() => closeSync(fd));
       // Until then it is not done for others that sync meanwhile either.
@@ -149,6 +150,7 @@ export class PosixFiles implements Files {
 
   /** The files of this folder are gone, or have another name from now on. */
   forget(folder: string): void {
+    for (const directory of this.changed.keys()) if (`${directory}/`.startsWith(join(this.root, folder))) this.changed.delete(directory);
     for (const [name, file] of this.open) {
       if (!name.startsWith(folder)) continue;
       assert(file.busy === 0, "a folder is not removed while one of its files is in use");

@@ -4,7 +4,7 @@
 // - Once replaying the journal costs too much, a new file begins, and each frame also carries some whole ranges until it has them all.
 
 import { ByteWriter } from "../../base/bytes.ts";
-import { PawlError } from "../../base/errors.ts";
+import { BugError } from "../../base/errors.ts";
 import type { Parts } from "../../base/parts.ts";
 import { limits } from "../../limits.ts";
 import type { Files } from "../disk.ts";
@@ -57,7 +57,18 @@ export class KeyFilter {
     return this.ranges.list.every(({ shard }) => shard !== undefined);
   }
 
+  /** Files that can't be read count as missing. */
   *load(checkpoint: string): Parts {
+    this.checkpoint = checkpoint;
+    try {
+      yield* this.replay(checkpoint);
+    } catch (error) {
+      if (error instanceof BugError) throw error;
+      this.journal.reset();
+    }
+  }
+
+  private *replay(checkpoint: string): Parts {
     const unknown = (): FilterRanges => new FilterRanges(this.prefix, this.end, this.sizes);
     let [ranges, isCurrent, bytes] = [unknown(), false, 0];
     for (const frame of this.journal.read(checkpoint)) {
@@ -67,7 +78,6 @@ export class KeyFilter {
       isCurrent = frame.checkpoint === checkpoint;
       for (; bytes > limits.storageSliceBytes; bytes = 0) yield;
     }
-    this.checkpoint = checkpoint;
     if (!isCurrent) return this.journal.reset();
     this.ranges = ranges;
     if (this.journal.olderFiles().length > 0) this.sweepFrom = this.prefix;
@@ -166,7 +176,7 @@ export class KeyFilter {
       if (isSweeping && this.sweepFrom === end) journal.removeOlderFiles();
     } catch (error) {
       // The node can do without these files. If the disk is really failing, the checkpoint will say so.
-      if (!(error instanceof PawlError)) throw error;
+      if (error instanceof BugError) throw error;
       journal.reset();
       this.sweepFrom = this.prefix;
     }
