@@ -123,6 +123,8 @@ export const introducedIn = {
   markPages: 6,
   /** `keep` and expiry reach blocks and the details of runs, labels leave traces, and a wipe needs no erased job. */
   oneRemoval: 6,
+  /** Definitions and the values of runs leave the state for the files once no job needs them. */
+  filing: 6,
   /** A replaced run leaves its job's dead letter alone even if the next run is already queued. */
   queuedSuccessors: 6,
   /** The redrive of an extra run is an extra run too. */

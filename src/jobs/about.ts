@@ -42,6 +42,8 @@ export type About = {
   readonly hadResult?: boolean;
   /** The job that finished with this result, for when no record says so (lost-runs.ts). Since state version 6. */
   readonly lastOf?: string;
+  /** Where its values are, once they have left the state (H52). Without `jobId`, the place is its job's body, and goes with that. */
+  readonly filed?: readonly [place: number, hasResult: 0 | 1, jobId?: string];
 };
 
 /** A live execution's saved progress. `text` is any JSON value, and `token` is the fencing token of the attempt that saved it. */
@@ -116,6 +118,20 @@ export function decodeAbout(value: Uint8Array): About {
 }
 
 /** Takes out what came from the job or its handler. Returns undefined if there is nothing to take. */
-export function withoutValues({ result, inputs, timeline, failedStep, unread, ...rest }: About): About | undefined {
-  return (result ?? inputs ?? timeline ?? failedStep ?? unread) === undefined ? undefined : rest;
+export function withoutValues({ result, inputs, timeline, failedStep, unread, filed, ...rest }: About): About | undefined {
+  return (result ?? inputs ?? timeline ?? failedStep ?? unread ?? filed) === undefined ? undefined : rest;
+}
+
+export function valuesOf({ result, inputs, timeline, failedStep, unread }: About): Partial<About> {
+  const own = { ...(result !== undefined && { result }), ...(inputs && { inputs }) };
+  return { ...own, ...(timeline && { timeline }), ...(failedStep && { failedStep }), ...(unread && { unread }) };
+}
+
+export function hasResult({ result, filed }: About): boolean {
+  return result !== undefined || filed?.[1] === 1;
+}
+
+/** The place that holds this run's values and nothing else, if there is one. */
+export function ownPlaces(about: About | undefined): number[] {
+  return about?.filed?.[2] === undefined ? [] : [about.filed[0]];
 }

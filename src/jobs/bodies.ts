@@ -50,6 +50,13 @@ export function indexEntry(jobId: string, terms: readonly number[]): Body {
   return { jobId, terms, definition: NO_BYTES, details: NO_BYTES };
 }
 
+const OPENING_BRACE = 0x7b;
+
+/** Whether it has a job's definition or a run's values (H52). A run's are JSON, while a trace has only digests. */
+export function hasData({ definition, details }: Body): boolean {
+  return definition.length > 0 || details[0] === OPENING_BRACE;
+}
+
 /** Terms are stored in files, so their hashes can never change. Two terms with one hash cost a look at a job, never a wrong answer. */
 export function termOf(field: "namespace" | "type" | "queue" | "owner" | "label" | "trace", value: string): number {
   return hashText(`${field} ${value}`);

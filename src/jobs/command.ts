@@ -85,6 +85,7 @@ export const commandKind = {
   endWipe: 138,
   dropLeftovers: 180,
   trace: 181,
+  file: 185,
 } as const;
 
 export type * from "./commandtypes.ts";

@@ -28,8 +28,8 @@ const atOnce = { keep: "removed", expiry: "removed", erasure: "removed" } as con
 const withWipe = { ...atOnce, erasure: "wiped" } as const;
 
 export const dataPlaces: readonly DataPlace[] = [
-  { name: "Bodies", holds: "payload, labels, last result", files: "bodies/", ...withWipe },
-  { name: "Job rows", holds: "the payload of a dead letter, a dependent or a schedule", rows: ["ended/", "dead/", "carried/"], ...atOnce },
+  { name: "Bodies", holds: "payload, labels, results, inputs, timelines", files: "bodies/", ...withWipe },
+  { name: "Job rows", holds: "payloads that aren't in bodies", rows: ["ended/", "dead/", "carried/"], ...atOnce },
   { name: "Steps and signals", holds: "those of a dead letter", rows: ["steps/", "mail/", "family/"], ...atOnce },
   {
     name: "Batches",
@@ -40,7 +40,7 @@ export const dataPlaces: readonly DataPlace[] = [
   },
   {
     name: "Run details",
-    holds: "other results, inputs, timelines",
+    holds: "results, inputs and timelines that aren't in bodies",
     rows: [coldKeys.abouts],
     searchedFor: ["expiry", "erasure"],
     ...atOnce,

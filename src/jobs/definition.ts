@@ -4,9 +4,10 @@
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { endings } from "./history.ts";
 import type { JobSpec, SpecSettings } from "../definition/spec.ts";
-import { settingsFrom, specFrom } from "../definition/stored.ts";
+import { settingsFrom, specBytes, specFrom, specText } from "../definition/stored.ts";
 import { decodePlaced, encodePlaced, outlineSpec, PLACED_FORMAT } from "./endedrow.ts";
 import type { EndedFacts, Outline } from "./endedrow.ts";
+import { digest } from "../base/checksum.ts";
 
 export type Definition = {
   /** Log index of the create: the job's identity when its id or number is used again. */
@@ -60,6 +61,18 @@ export function settingsOf(definition: Definition): SpecSettings {
   return settingsFrom(definition.specJson);
 }
 
+/** What a `set` compares. */
+export function comparable(specJson: Uint8Array): string {
+  return specText({ ...specFrom(specJson), paused: false, traceparent: undefined });
+}
+
+const DIGEST_CHARS = 16;
+
+/** Stands in for that text once the definition has left the state. */
+export function specDigest(jobId: string, specJson: Uint8Array): string {
+  return digest(`${jobId} ${comparable(specJson)}`).slice(0, DIGEST_CHARS);
+}
+
 /** A job that left the table. If it has an `outline`, `definition` is made from that; readers get the whole one from views/bodies.ts. */
 export type Ended = EndedFacts & { readonly definition: Uint8Array };
 
@@ -103,7 +116,8 @@ export function decodeEnded(value: Uint8Array, jobId: string): Ended {
 function standIn(outline: Outline, jobId: string): Definition {
   const { uid, createdAtMs, resultsAfter } = outline;
   const past = resultsAfter === undefined ? undefined : JSON.stringify({ sinceMs: createdAtMs, turns: [] });
-  return { uid, createdAtMs, jobId, specJson: outlineSpec(outline), past, resultsAfter };
+  const [oneOff, schedule] = [outlineSpec(outline), outline.other?.schedule];
+  return { uid, createdAtMs, jobId, specJson: schedule ? specBytes({ ...specFrom(oneOff), schedule }) : oneOff, past, resultsAfter };
 }
 
 /** As decodeEnded(), but cheaper: a row with an outline gets no definition. */

@@ -49,6 +49,8 @@ export type Outline = {
   readonly detailsOf: number;
   /** The one label that outlasts the body, so that a group stays recognizable (H44). Since state version 6. */
   readonly listHash: string | undefined;
+  /** Of a job that isn't one-off. `digest` tells whether a `set` would change it. Since state version 6. */
+  readonly other?: { readonly schedule: SpecSettings["schedule"]; readonly digest?: string | undefined } | undefined;
 };
 
 export const PLACED_FORMAT = 3;
@@ -64,7 +66,8 @@ const REMOVAL_SHIFT = 6;
 const HAS_KEEP = 128;
 const KEEPS_ID = 64;
 const HAS_LIST_HASH = 32;
-const STATUS_MASK = 31;
+const HAS_OTHER = 16;
+const STATUS_MASK = 15;
 const removals = [undefined, "expired", "erased", "lost"] as const;
 
 const scratch = new ByteWriter(4_096);
@@ -75,7 +78,8 @@ export function encodePlaced(facts: EndedFacts, definition: Uint8Array): Uint8Ar
   const out = scratch;
   out.u8(PLACED_FORMAT);
   out.u8(flagsOf(facts));
-  const marks = (facts.keepsId === true ? KEEPS_ID : 0) | (outline?.listHash === undefined ? 0 : HAS_LIST_HASH);
+  const marks =
+    (facts.keepsId === true ? KEEPS_ID : 0) | (outline?.listHash === undefined ? 0 : HAS_LIST_HASH) | (outline?.other ? HAS_OTHER : 0);
   out.u8((endings as readonly string[]).indexOf(facts.status) | (keptUntilMs === undefined ? 0 : HAS_KEEP) | marks);
   if (keptUntilMs !== undefined) out.f64(keptUntilMs);
   if (lastEnding !== undefined) out.u8(lastEnding);
@@ -85,6 +89,7 @@ export function encodePlaced(facts: EndedFacts, definition: Uint8Array): Uint8Ar
   if (outline === undefined) out.raw(definition);
   else {
     if (outline.listHash !== undefined) out.string(outline.listHash);
+    if (outline.other !== undefined) out.string(JSON.stringify(outline.other));
     writeNumber(out, outline.uid, 0);
     writeNumber(out, outline.atMs, facts.lastScheduledAtMs);
     writeNumber(out, outline.createdAtMs, outline.atMs);
@@ -104,8 +109,9 @@ function flagsOf({ isOnHold, lastEnding, outline, removal, lastRun }: EndedFacts
   return own | HAS_OUTLINE | results | (outline.detailsOf === 0 ? 0 : HAS_DETAILS);
 }
 
+/** A digest of it counts too. */
 export function mayHoldDefinition(row: Uint8Array): boolean {
-  return row[0] !== PLACED_FORMAT || ((row[1] as number) & HAS_OUTLINE) === 0;
+  return row[0] !== PLACED_FORMAT || ((row[1] as number) & HAS_OUTLINE) === 0 || ((row[2] as number) & HAS_OTHER) !== 0;
 }
 
 /** `definition` is empty if the row has an outline. */
@@ -119,6 +125,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
   const [revision, place, ordinal, endedAtMs] = [readNumber(input, 0), readNumber(input, 0), readNumber(input, 0), readNumber(input, 0)];
   const lastScheduledAtMs = readNumber(input, endedAtMs);
   const listHash = (code & HAS_LIST_HASH) === 0 ? undefined : input.string();
+  const other = (code & HAS_OTHER) === 0 ? undefined : (JSON.parse(input.string()) as Outline["other"]);
   const outline = (flags & HAS_OUTLINE) === 0 ? undefined : readOutline(input, flags, lastScheduledAtMs, place, ordinal, listHash);
   const [isOnHold, removal] = [(flags & ON_HOLD) !== 0, removals[flags >> REMOVAL_SHIFT]];
   const lastRun = outline === undefined && (flags & HAS_DETAILS) !== 0 ? readNumber(input, ordinal) : undefined;
@@ -133,7 +140,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
     isOnHold,
     keepsId: (code & KEEPS_ID) !== 0,
     place,
-    outline,
+    outline: outline && other ? { ...outline, other } : outline,
     keptUntilMs,
     lastRun,
     removal,

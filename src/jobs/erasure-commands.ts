@@ -81,7 +81,41 @@ export type Erase = {
 };
 
 /** A row of tables/leftovers.ts, the runs that lose their values, and the record to go on with. Without `sequences`, the runs wait. */
-export type LeftoversPlan = { readonly key: string; readonly sequences?: readonly number[]; readonly next?: number };
+export type LeftoversPlan = {
+  readonly key: string;
+  readonly sequences?: readonly number[];
+  readonly next?: number;
+  /** A lost record hides the runs before these. */
+  readonly hasGap?: true;
+};
+
+export type FilingProgress = {
+  /** The leader has passed the runs up to this one. */
+  readonly sequence: number;
+  /** The last run from before state version 6. */
+  readonly oldSequence: number;
+  /** The key from which to look through the finished jobs of that time, or "" once that is done. */
+  readonly oldAfter: string;
+  /** How often a `keep` has met a gap in its job's history, and how many of those times the leader has dealt with. */
+  readonly gaps: number;
+  readonly crossedGaps: number;
+};
+
+export type PastRun = { readonly sequence: number; readonly jobId: string; readonly ordinal: number };
+
+/** One step of moving data into the files (H52). */
+export type FilingPlan = {
+  /** Jobs that join the list of tables/unfiled.ts, and those that leave it, each with its newest record. */
+  readonly listed?: readonly string[];
+  readonly jobs?: readonly (readonly [jobId: string, ordinal: number])[];
+  /** Runs that no dependent needs, those that nobody can read, and those to look at again. */
+  readonly runs?: readonly PastRun[];
+  readonly lost?: readonly number[];
+  readonly waiting?: readonly number[];
+  /** The row that listed these runs. */
+  readonly done?: string;
+  readonly progress?: Partial<FilingProgress>;
+};
 
 /** Traces for the timed places before `next`. Each has the place that its job had then. */
 export type TracePlan = { readonly from: number; readonly next: number; readonly traces: readonly (Trace & { readonly place: number })[] };
@@ -95,6 +129,7 @@ export type ErasureCommand =
   | ({ readonly kind: "erase" } & Erase & Keyed)
   | ({ readonly kind: "scrubRows" } & ScrubPlan)
   | { readonly kind: "dropLeftovers"; readonly plan: readonly LeftoversPlan[] }
+  | { readonly kind: "file"; readonly plan: FilingPlan }
   | { readonly kind: "trace"; readonly plan: TracePlan }
   /** Tells the members to wipe the erasures up to this entry. With 0 it only moves their logs on, which a wipe needs. */
   | { readonly kind: "beginWipe"; readonly upTo: number }
@@ -108,6 +143,7 @@ const kinds: ReadonlySet<string> = new Set<ErasureCommand["kind"]>([
   "endWipe",
   "dropLeftovers",
   "trace",
+  "file",
 ]);
 
 export function isOfErasures(command: { readonly kind: string }): command is ErasureCommand {

@@ -5,7 +5,7 @@
 import { rangeAt, union, type Ranges } from "../base/ranges.ts";
 import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
-import { decodeAbout, encodeAbout, withoutValues } from "./about.ts";
+import { decodeAbout, encodeAbout, ownPlaces, withoutValues, type About } from "./about.ts";
 import { branchOf } from "./lineage.ts";
 import type { State } from "./state.ts";
 import { coldKeys } from "./tables/cold.ts";
@@ -42,32 +42,55 @@ export function possiblyLostRun(state: State, key: string, value: Uint8Array): n
   if ((branchOf(state) === 0 && lastGivenUpSequence(state) === 0) || !key.startsWith(coldKeys.abouts)) return undefined;
   if (key > coldKeys.about(Number(state.settings.get(settingNames.lostRuns) || state.lastSequence))) return undefined;
   const sequence = Number.parseInt(key.slice(coldKeys.abouts.length), 16);
-  return state.live.find(sequence) === 0 && withoutDetails(value) !== undefined && !isLastResult(state, sequence, value)
+  const about = decodeAbout(value);
+  return state.live.find(sequence) === 0 && withoutDetails(state, about) !== undefined && !isLastResult(state, sequence, about)
     ? sequence
     : undefined;
 }
 
-function isLastResult(state: State, sequence: number, value: Uint8Array): boolean {
-  const { lastOf } = decodeAbout(value);
+export function isLastResult(state: State, sequence: number, about: About): boolean {
+  const lastOf = about.lastOf ?? about.filed?.[2];
   const ended = lastOf === undefined ? undefined : storedEnded(state, lastOf);
   return ended !== undefined && ended.removal !== "erased" && (ended.outline?.detailsOf ?? ended.lastRun) === sequence;
 }
 
 /** Of a run that the history doesn't find: whether its record may have been lost, rather than expired. */
 export function mayHaveLostRecord(state: State, sequence: number): boolean {
-  const lastLost = Number(state.settings.get(settingNames.lostRuns) || (branchOf(state) === 0 ? 0 : state.lastSequence));
-  return sequence <= lastLost || (state.historySink.holes?.all.length ?? 0) > 0;
+  return sequence <= lastLostSequence(state) || (state.historySink.holes?.all.length ?? 0) > 0;
 }
 
-export function scrubLostRun({ cold }: State, sequence: number): void {
-  const stored = cold.get(coldKeys.about(sequence));
-  const scrubbed = stored && withoutDetails(stored);
-  if (scrubbed !== undefined) cold.put(coldKeys.about(sequence), scrubbed);
+/** The last run whose record may have been lost, or 0. */
+export function lastLostSequence(state: State): number {
+  if ((state.historySink.holes?.all.length ?? 0) > 0) return state.lastSequence;
+  return Number(state.settings.get(settingNames.lostRuns) || (branchOf(state) === 0 ? 0 : state.lastSequence));
 }
 
-/** Keeps what a redrive needs. Returns undefined if there is nothing to take. */
-function withoutDetails(value: Uint8Array): Uint8Array | undefined {
-  const { aside, ...about } = decodeAbout(value);
-  const rest = withoutValues(about) ?? (aside && about);
-  return rest && encodeAbout(rest);
+/** Of a record that the history doesn't return: whether its job may have earlier runs that haven't expired. */
+export function mayHideRuns(state: State, ordinal: number): boolean {
+  return isLostRecord(state, ordinal) || branchOf(state) !== 0;
+}
+
+/** The values that are in files join the next wipe, or are dropped if none is left to begin. */
+export function scrubLostRuns(state: State, sequences: readonly number[]): void {
+  const { cold, erasures, segments } = state;
+  const places: number[] = [];
+  for (const sequence of sequences) {
+    const stored = cold.get(coldKeys.about(sequence));
+    const about = stored && decodeAbout(stored);
+    const scrubbed = about && withoutDetails(state, about);
+    if (scrubbed === undefined) continue;
+    cold.put(coldKeys.about(sequence), encodeAbout(scrubbed));
+    if (scrubbed.filed === undefined) places.push(...ownPlaces(about));
+  }
+  if (places.length === 0) return;
+  const next = [...erasures.rows.values()].find(({ wipeIndex }) => wipeIndex === 0);
+  const ranges = places.map((from) => ({ from, to: from + 1 }));
+  if (next === undefined) segments.dropEarly(union(ranges, []));
+  else erasures.put({ ...next, bodies: [...next.bodies, ...places.map((place) => [place, []] as const)] });
+}
+
+/** Keeps what a redrive needs, and filed values of other jobs. Returns undefined if there is nothing to take. */
+function withoutDetails({ erasures }: State, { aside, ...about }: About): About | undefined {
+  const isSpared = about.filed !== undefined && !erasures.hasJob(about.filed[2] ?? "");
+  return (isSpared ? undefined : withoutValues(about)) ?? (aside && about);
 }

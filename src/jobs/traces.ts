@@ -6,7 +6,7 @@ import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { digest } from "../base/checksum.ts";
 import { supports } from "../base/state-versions.ts";
 import type { SpecSettings } from "../definition/spec.ts";
-import { indexEntry, rowTerms, termOf, type Body } from "./bodies.ts";
+import { hasData, indexEntry, rowTerms, termOf, type Body } from "./bodies.ts";
 import { decodeDefinition, settingsOf } from "./definition.ts";
 
 type Cluster = { readonly idSpace: string; readonly version: number };
@@ -44,7 +44,8 @@ export function tracedEntry(cluster: Cluster, jobId: string, spec: SpecSettings,
 
 /** An index entry stays as it is, because it may be a trace already. */
 export function leftOfDropped(cluster: Cluster, body: Body): Body {
-  return body.definition.length === 0 ? body : tracedEntry(cluster, body.jobId, settingsOf(decodeDefinition(body.definition)));
+  if (body.definition.length === 0) return hasData(body) ? indexEntry(body.jobId, []) : body;
+  return tracedEntry(cluster, body.jobId, settingsOf(decodeDefinition(body.definition)));
 }
 
 export function digestsIn({ definition, details }: Body): string[] {

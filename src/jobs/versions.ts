@@ -61,7 +61,7 @@ export const ownVersions: Versions = {
     .set(commandKind.dropLeftovers, introducedIn.oneRemoval).set(commandKind.trace, introducedIn.oneRemoval)
     .set(commandKind.beginWipe, introducedIn.erasures).set(commandKind.endWipe, introducedIn.erasures)
     .set(commandKind.carryBody, introducedIn.bodyFiles).set(commandKind.giveUpBodies, introducedIn.bodyFiles)
-    .set(commandKind.giveUpHistory, introducedIn.lostHistory)
+    .set(commandKind.giveUpHistory, introducedIn.lostHistory).set(commandKind.file, introducedIn.filing)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
     .set(planType.paused, introducedIn.lifeCycleRules).set(planType.skip, introducedIn.lifeCycleRules),

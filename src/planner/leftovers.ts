@@ -3,19 +3,20 @@
 import { decodeAbout, withoutValues } from "../jobs/about.ts";
 import { mayRun, mustWait, untracedOf } from "../jobs/apply/applyleftovers.ts";
 import { rowTerms, traitTerms } from "../jobs/bodies.ts";
-import { decodeDefinition, settingsOf, specOf } from "../jobs/definition.ts";
+import { decodeDefinition, settingsOf } from "../jobs/definition.ts";
 import type { LeftoversPlan, TracePlan } from "../jobs/erasure-commands.ts";
-import { itemsOf } from "../jobs/families/relatives.ts";
+import { mayHideRuns } from "../jobs/lost-runs.ts";
 import { endings } from "../jobs/history.ts";
 import type { State } from "../jobs/state.ts";
 import { coldKeys } from "../jobs/tables/cold.ts";
-import { findEnded, storedEnded } from "../jobs/tables/endedrows.ts";
+import { storedEnded } from "../jobs/tables/endedrows.ts";
 import { decodeLeftovers, type RunLeftovers } from "../jobs/tables/leftovers.ts";
 import { rangeOf } from "../jobs/tables/segments.ts";
 import { traceOf } from "../jobs/traces.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
 import { unlessMissing } from "../jobs/views/bodies.ts";
 import { limits } from "../limits.ts";
+import { awaitsSummarizing } from "./needs.ts";
 
 /** How many more rows and records one turn may read. */
 type Budget = { left: number };
@@ -25,7 +26,7 @@ export function planLeftovers(state: State, recordOf: RecordOf, rows: readonly [
   const budget: Budget = { left: limits.forgetKeysMax };
   const needs = new Map<string, boolean>();
   const isNeeded = (jobId: string): boolean => {
-    if (!needs.has(jobId)) needs.set(jobId, mayRun(state, jobId) || awaitsSummarizing(state, jobId));
+    if (!needs.has(jobId)) needs.set(jobId, mayRun(state, jobId) || atOnce(awaitsSummarizing(state, jobId)));
     return needs.get(jobId) === true;
   };
   const plans: LeftoversPlan[] = [];
@@ -43,26 +44,20 @@ export function planLeftovers(state: State, recordOf: RecordOf, rows: readonly [
 const BLOCK_COST = 8;
 const READERS_PER_TURN = 250;
 
-/** Whether a finished summary has an item that can be redriven, or was redriven since. Running it again then needs the other results. */
-function awaitsSummarizing(state: State, jobId: string): boolean {
-  const summary = findEnded(state, jobId);
-  if (summary === undefined || summary.removal !== undefined || summary.status === "cancelled") return false;
-  return (itemsOf(specOf(decodeDefinition(summary.definition))) ?? []).some((item) => {
-    const ended = findEnded(state, item.jobId);
-    return (ended?.ordinal ?? 0) > summary.ordinal || (ended?.status !== "completed" && mayRun(state, item.jobId));
-  });
+function atOnce<T>(steps: Generator<undefined, T>): T {
+  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
 }
 
-function runsOf({ cold }: State, recordOf: RecordOf, leftovers: RunLeftovers, budget: Budget): Omit<LeftoversPlan, "key"> {
+function runsOf(state: State, recordOf: RecordOf, leftovers: RunLeftovers, budget: Budget): Omit<LeftoversPlan, "key"> {
   const hasValues = (sequence: number): boolean => {
-    const stored = cold.get(coldKeys.about(sequence), "once");
+    const stored = state.cold.get(coldKeys.about(sequence), "once");
     return stored !== undefined && withoutValues(decodeAbout(stored)) !== undefined;
   };
   const sequences = leftovers.sequence ? [leftovers.sequence] : [];
   for (let next = leftovers.ordinal; next !== 0;) {
     if (budget.left-- <= 0) return { sequences, next };
     const record = recordOf(next);
-    if (record === undefined) break;
+    if (record === undefined) return { sequences, ...(mayHideRuns(state, next) && { hasGap: true }) };
     const isTaken = record.sequence !== leftovers.sequence && hasValues(record.sequence);
     // The failures that led to this stay may have had no `keep` of their own, and they gave nobody a result.
     if (next <= (leftovers.after ?? 0) && (!isTaken || endings[record.ending] === "completed")) break;

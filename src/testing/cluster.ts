@@ -47,6 +47,7 @@ const pace = {
   firstMarkMs: SELDOM_MS,
   markMs: SELDOM_MS,
   agingPageMs: SELDOM_MS,
+  filingMs: SELDOM_MS,
   historyDropMs: SELDOM_MS,
   lookoutMs: 60_000,
 };

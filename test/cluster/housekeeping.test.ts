@@ -40,6 +40,7 @@ class Leading {
       state: Object.assign(state, { versions: { ...ownVersions, max: 3 }, clusterId: "c" }),
       raft: { membership: () => ({ index: 0, membership: { voters: [["a", "b"]], learners: ["c"], places: new Map() } }) },
       history: {
+        find: () => undefined,
         get oldestDay() {
           return bench.oldestDay;
         },

@@ -5,6 +5,7 @@ import { storedRevisions } from "../../src/api/revisions/history.ts";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { executionId } from "../../src/base/token.ts";
 import { Expiry } from "../../src/cluster/upkeep/expiry.ts";
+import { Filing } from "../../src/cluster/upkeep/filing.ts";
 import { KeepExpiry } from "../../src/cluster/upkeep/keep-expiry.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom } from "../../src/definition/stored.ts";
@@ -18,7 +19,8 @@ import { at, Machine, SECOND, smallCapacity, spec } from "./machine.ts";
 export class BodyPlay {
   machine = new Machine({ ...smallCapacity, segmentJobs: 8 });
 
-  constructor(version = 5) {
+  constructor(version = 5, machine?: Machine) {
+    this.machine = machine ?? this.machine;
     this.machine.entry([{ kind: "raiseVersion", to: version }]);
     this.machine.state.idSpace = "abcd1234";
     this.machine.up("n");
@@ -84,6 +86,22 @@ export class BodyPlay {
     const keeps = new KeepExpiry({ state: machine.state, cold: coldOf(machine), history: historyOf(machine) }, io);
     for (let turn = 0; turn < 4; turn++) {
       keeps.tick(turn * SECOND, () => machine.clockMs);
+      await new Promise(setImmediate);
+    }
+  }
+
+  /** Lets time pass, and a new leader play one round of filing. `meanwhile` runs before each of its entries. */
+  async file(spanMs = 0, meanwhile?: () => void): Promise<void> {
+    const { machine } = this;
+    machine.clockMs += spanMs;
+    const propose = (command: Command): void => {
+      meanwhile?.();
+      machine.entry([command]);
+    };
+    const parts = { state: machine.state, cold: coldOf(machine), history: historyOf(machine), pace: { agingPageMs: 1, filingMs: 0 } };
+    const filing = new Filing(parts, { propose, failed: assert.ifError }, 0);
+    for (let nowMs = 0; nowMs === 0 || filing.nextWakeMs !== Number.POSITIVE_INFINITY; nowMs++) {
+      filing.tick(nowMs, () => machine.clockMs);
       await new Promise(setImmediate);
     }
   }

@@ -9,7 +9,7 @@ import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import type { DropPlan } from "../../src/jobs/space.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import { retentionLag } from "../../src/planner/retention.ts";
-import { coldOf, queriesOf } from "../cluster/answering.ts";
+import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
 
 function finish(play: BodyPlay, jobId: string, outcome: "completed" | "failed" = "completed"): number {
@@ -21,7 +21,7 @@ async function drop(play: BodyPlay, daysAgo = 0, meanwhile?: () => void): Promis
   const { machine } = play;
   const throughDay = Math.floor(machine.clockMs / DAY_MS) - daysAgo;
   const sources = { state: machine.state, cold: coldOf(machine), bodies: { bytesOf: () => 0 }, read: queriesOf(machine).slices.begin() };
-  const plan = await planDrop(sources, throughDay);
+  const plan = await planDrop({ ...sources, history: historyOf(machine) }, throughDay);
   meanwhile?.();
   machine.one({ kind: "freeSpace", key: undefined, freeing: { what: "bodies", throughDay, ranges: plan.ranges } });
   play.restart();
@@ -99,6 +99,57 @@ test("H49d: an erasure finds a dropped job by its label before the file is rewri
   const play = new BodyPlay(6);
   for (const jobId of ["ada", "grace"]) finish(play, jobId);
   await drop(play);
+  const scope = { label: "user=ada", erasedIds: [], tracesFrom: 0, isThorough: true, isDryRun: false };
+  const answer = await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope });
+  assert.deepEqual(answer.kind === "erasure_plans" && answer.plans.map(({ jobId }) => jobId), ["ada"]);
+});
+
+test("H49a: a group keeps its results between an item's redrive and the next summary", async () => {
+  const play = new BodyPlay(6);
+  const [good, bad] = ["default:noop:a:0", "default:noop:a:1"];
+  finish(play, good);
+  finish(play, bad, "failed");
+  const upstreams = [good, bad].map((jobId) => ({ jobId, on: "completion" as const }));
+  play.create("summary", play.specOf({ schedule: { kind: "after", upstreams }, labels: { "pawl-group": "hash" } }));
+  play.run("summary");
+  play.machine.one({ kind: "redrive", key: undefined, jobId: bad, sequence: 0 });
+  play.machine.start(play.machine.only(bad), 1);
+  play.machine.result(play.machine.only(bad), "completed", 0, "1");
+  await play.file();
+  await drop(play);
+  assert.deepEqual(await shown(play, good, bad), [good, bad]);
+  play.machine.one({ kind: "summarize", key: undefined, ref: play.machine.ref("summary"), jobId: "summary" });
+  play.run("summary");
+  await drop(play);
+  assert.deepEqual(await shown(play, good, bad), ["expired", "expired"]);
+});
+
+test("a drop doesn't count bodies that are lost", async () => {
+  const play = new BodyPlay(6);
+  finish(play, "lost");
+  play.machine.one({ kind: "giveUpBodies", key: undefined, ranges: play.machine.state.segments.named() });
+  finish(play, "whole");
+  assert.equal((await drop(play)).jobs, 1);
+});
+
+test("H49a, H49d: a drop takes what was filed, unless a job has come to need it, and a label still finds it", async () => {
+  const play = new BodyPlay(5);
+  const after = (jobId: string): unknown =>
+    play.create(`after-${jobId}`, play.specOf({ schedule: { kind: "after", upstreams: [{ jobId, on: "success" }] } }));
+  const result = JSON.stringify("x".repeat(100));
+  finish(play, "first");
+  after("first");
+  const sequence = play.run("after-first", "completed", result);
+  finish(play, "ada", "failed");
+  play.cancel("ada");
+  play.machine.entry([{ kind: "raiseVersion", to: 6 }]);
+  await play.file();
+  after("after-first");
+  await drop(play);
+  assert.deepEqual([(await play.execution(sequence))?.result, await shown(play, "ada")], [result, ["expired"]]);
+  play.run("after-after-first");
+  await drop(play);
+  assert.match((await play.execution(sequence))?.resultOmitted ?? "", /to free disk space/);
   const scope = { label: "user=ada", erasedIds: [], tracesFrom: 0, isThorough: true, isDryRun: false };
   const answer = await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope });
   assert.deepEqual(answer.kind === "erasure_plans" && answer.plans.map(({ jobId }) => jobId), ["ada"]);

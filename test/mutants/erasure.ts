@@ -44,7 +44,7 @@ export const erasure: readonly Mutant[] = [
   }),
   mutant("H35h", "a result from before a restore outlives its erasure", stateTest, {
     file: "src/jobs/apply/applyerasures.ts",
-    find: "  for (const sequence of lostRuns) scrubLostRun(state, sequence);\n",
+    find: "  scrubLostRuns(state, lostRuns);\n",
     put: "",
   }),
   mutant("H35h", "an erasure takes the details of a run that ended after the restore", stateTest, {

@@ -1,8 +1,9 @@
-// Mutants for the removal that `keep`, expiry and erasure share (H50).
+// Mutants for the removal that `keep`, expiry and erasure share (H50), and for filing (H52).
 
 import { mutant, type Mutant } from "./mutant.ts";
 
 const stateTest = "test/jobs/removal.test.ts";
+const filing = "test/jobs/filing.test.ts";
 const library = "test/library/erasure.test.ts";
 
 export const removal: readonly Mutant[] = [
@@ -33,7 +34,7 @@ export const removal: readonly Mutant[] = [
   }),
   mutant("H50b", "a second summary lacks the other items' results", stateTest, {
     file: "src/planner/leftovers.ts",
-    find: " || awaitsSummarizing(state, jobId)",
+    find: " || atOnce(awaitsSummarizing(state, jobId))",
     put: "",
   }),
   mutant("H50c", "a quiet log is never rolled", "test/cluster/log-age.test.ts", {
@@ -65,5 +66,50 @@ export const removal: readonly Mutant[] = [
     file: "src/api/routes/erasures.ts",
     find: "if (body.dry_run === true)",
     put: "if (false)",
+  }),
+  mutant("H52a", "a dependent's upstream result leaves the state", filing, {
+    file: "src/cluster/upkeep/filing-round.ts",
+    find: " || ordinals.has(run.ordinal)",
+    put: "",
+  }),
+  mutant("H52a", "a group that will summarize again loses its results", filing, {
+    file: "src/cluster/upkeep/filing-round.ts",
+    find: "upstreams.has(run.jobId) && ended?.ordinal === run.ordinal",
+    put: "false",
+  }),
+  mutant("H52a", "a dead letter's definition leaves the state", filing, {
+    file: "src/jobs/apply/applyfiling.ts",
+    find: "hasAged(state, ended) || mayRun(state, jobId)",
+    put: "hasAged(state, ended)",
+  }),
+  mutant("H52b", "an identical set of a filed dependent is refused", filing, {
+    file: "src/jobs/apply/applyfiling.ts",
+    find: "schedule: spec.schedule, digest",
+    put: "schedule: spec.schedule",
+  }),
+  mutant("H52c", "an erasure leaves filed results", filing, {
+    file: "src/jobs/apply/applyerasures.ts",
+    find: "return ownPlaces(about);",
+    put: "return [];",
+  }),
+  mutant("H52c", "a later keep leaves filed results", filing, {
+    file: "src/jobs/apply/applyleftovers.ts",
+    find: "segments.dropEarly(union(ranges, []));",
+    put: "",
+  }),
+  mutant("H52c", "keep stops at a gap in the history", filing, {
+    file: "src/jobs/apply/applyleftovers.ts",
+    find: "if (hasGap)",
+    put: "if (false)",
+  }),
+  mutant("H52d", "a run that was live is never filed", filing, {
+    file: "src/cluster/upkeep/filing-round.ts",
+    find: "sequences.add(sorted[at] as number);",
+    put: ";",
+  }),
+  mutant("H52d", "jobs from before the upgrade are never filed", filing, {
+    file: "src/jobs/apply/apply.ts",
+    find: "noteUnfiled(state);",
+    put: ";",
   }),
 ];

@@ -58,6 +58,7 @@ export const timelines: readonly string[] = [
   ...lettered("H49", "f"),
   ...lettered("H50", "e"),
   ...lettered("H51", "e"),
+  ...lettered("H52", "d"),
   ...lettered("H54", "c"),
   ...lettered("H53", "f"),
 ];

@@ -9,12 +9,12 @@ const combined = "test/sim/past.test.ts";
 export const space: readonly Mutant[] = [
   mutant("H49a", "a drop takes a waiting job's upstream result", stateTest, {
     file: "src/cluster/bodies/drop-plan.ts",
-    find: "if (ended?.outline?.detailsOf) places.push(ended.outline.body, ended.place ?? 0);",
-    put: "",
+    find: "places.push(ended.outline.body, ended.place ?? 0);",
+    put: ";",
   }),
   mutant("H49a", "a drop takes what a dead letter needs", stateTest, {
-    file: "src/cluster/bodies/drop-plan.ts",
-    find: "if (ended !== undefined) note(decodeDefinition(ended.definition));",
+    file: "src/planner/needs.ts",
+    find: " || note(needs, decodeDefinition(ended.definition))",
     put: "",
   }),
   mutant("H49b", "a restart forgets a drop", combined, {

@@ -70,13 +70,19 @@ export class ChainJudge {
       job.inputs.length === 0
         ? { from: sequence, to: sequence }
         : redriveOf !== undefined
-          ? this.spans.get(redriveOf)
+          ? this.redrivenSpan(redriveOf)
           : after.length === 0
             ? manualSpan(job)
             : this.caused(job, after);
     const [is, should] = [span, expected].map((each) => `${each?.from}-${each?.to}`);
     demand(is === should, "I17", `run ${sequence} of ${job.id} is for ${is}, and should be for ${should}`);
     this.spans.set(sequence, span);
+  }
+
+  /** A dead letter can outlast the history, which takes its run's round with it. */
+  private redrivenSpan(sequence: number): DueSpan | undefined {
+    const hasExpired = this.state.historyFromDay > 0 && extrasOf(this.state, sequence) === undefined;
+    return hasExpired ? { from: 0, to: 0 } : this.spans.get(sequence);
   }
 
   private caused(job: Job, after: readonly (readonly [number, number])[]): DueSpan {

@@ -19,7 +19,9 @@ export type StartSeen = {
 /** Says how far an attempt has got; calls back when that is saved. */
 export type Save = (sequence: number, saved: SavedHere, done: () => void) => void;
 
-export type FaceWeather = { failRate: number; slowRate: number; slowMs: number; hangMs: number; givesAllBack?: boolean };
+export type FaceWeather = {
+  failRate: number; slowRate: number; slowMs: number; hangMs: number; givesAllBack?: boolean; resultOf?: (sequence: number) => string;
+};
 
 /** One in so many attempts is given back, as if its target were away: by the token, so that it draws no number. */
 const GIVEN_BACK_OF = 17;
@@ -98,7 +100,8 @@ export class SimFace {
         if (attempt.done) return;
         attempt.done = true;
         const outcome = durationMs > timeoutMs ? resultOutcome.timeout : failed ? resultOutcome.failed : resultOutcome.completed;
-        const [told, text] = judged(token, outcome, failed ? "it failed" : "");
+        const result = outcome === resultOutcome.completed ? (weather.resultOf?.(sequence) ?? "") : "";
+        const [told, text] = judged(token, outcome, failed ? "it failed" : result);
         this.result(sequence, token, told, startAtMs, text);
       },
       this.process,

@@ -57,7 +57,7 @@ const scrubs = { scrubFirstStepMs: 30, scrubStepMs: 150, scrubRestMs: 3_000 };
 const lookouts = { lookoutMs: 1_000, troubleMs: 5_000, workerGoneMs: 4_000 };
 /** Two starts or results in an entry are a peak, so that one-shots stay finished through faults, snapshots and changes. */
 const archiving = { archiveBusyItems: 2, archiveCalmMs: 1_500, archiveDelayMaxMs: 6_000, archiveJobs: 1 };
-const pace: Pace = { firstMarkMs: 1_500, markMs: 4_000, ...lookouts, ...scrubs, ...upkeep, ...archiving, ...sizes };
+const pace = { firstMarkMs: 1_500, markMs: 4_000, ...lookouts, ...scrubs, ...upkeep, ...archiving, ...sizes };
 
 export type DiskWeather = {
   writeMs: number;
@@ -115,6 +115,8 @@ export class SimNode {
   /** Operations of the disk before the power goes in the next life. */
   fuseAtStart = Number.POSITIVE_INFINITY;
   retentionDays = RETENTION_DAYS;
+  /** The rest between two rounds of filing, from the next start on. */
+  filingMs: number = Number.POSITIVE_INFINITY;
   /** From the next start on. */
   jobRoom: number;
   /** What its build understands, from the next start on. */
@@ -282,7 +284,7 @@ export class SimNode {
         replaced: () => void this.replace(process, system, disk),
       },
       logBounds,
-      pace,
+      pace: { ...pace, filingMs: this.filingMs } satisfies Pace,
       retentionDays: this.retentionDays,
       versions: this.versions,
       votes: (voter, found) => this.votes(process, voter, found),

@@ -12,7 +12,7 @@ const OUTAGES = ["power cut", "crash at an operation", "crash in a snapshot"];
 // oxfmt-ignore
 const CASES = [
   "erase", "free_space", "joined", "lost its disk", "installed snapshot", "disk nearly full", "power cut of all",
-  "power gone at an operation",
+  "power gone at an operation", "a filed result was read",
   "a flipped bit in the bodies", "a cut file in the bodies", "a deleted file in the history",
 ];
 
@@ -30,6 +30,7 @@ test("H49: through damage, full disks, power cuts and joins, removed data stays 
     for (let days = world.pick([0, 1, 3]); days > 0; days--) world.at(world.between(5_000, STORM_MS), () => world.skip(DAY_MS));
     const played = simulation.run().then(() => past.finished());
     await played.catch((error: Error) => assert.fail(`seed ${seed}: ${error.stack}`));
+    counts.set("a filed result was read", past.filedReads);
     for (const [what, times] of seen) seen.set(what, times + (counts.get(what) ?? 0));
   }
   t.diagnostic([...seen].map(([what, times]) => `${what}: ${times}`).join(", "));

@@ -1,11 +1,19 @@
-// Finishes, erases and drops jobs while files are damaged, a disk is replaced and a member joins (H35, H48, H49).
+// Finishes, erases and drops jobs while files are damaged, a disk is replaced and a member joins (H35, H48, H49, H52).
 // I90  A member reads a job's own payload, or refuses, unless the job was erased, dropped or has expired.
 // I91  Once a member has confirmed a wipe, the erased text is never on its disk again. Once the erasure has ended, it is on no member's.
 // I92  After the faults, every erasure ends, and no file keeps a dropped body. All else equals the reference (ending.ts).
+// I98  A member reads a filed result as its job returned it, or refuses, unless it was erased, dropped or has expired.
+// I99  A dead letter's definition is in the state, and each filed result has a row that leads to it, so that it can be removed.
 
 import { PawlError } from "../../src/base/errors.ts";
 import { orElse } from "../../src/base/values.ts";
 import { spaceView } from "../../src/cluster/bodies/drop-plan.ts";
+import { rangeAt } from "../../src/base/ranges.ts";
+import { decodeAbout, ownPlaces } from "../../src/jobs/about.ts";
+import { hasData, segmentOf, type MemoryBodies } from "../../src/jobs/bodies.ts";
+import { coldKeys, lastNumberIn } from "../../src/jobs/tables/cold.ts";
+import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
+import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { specOf } from "../../src/jobs/definition.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { Change } from "../../src/jobs/views.ts";
@@ -20,8 +28,10 @@ import { demand } from "./oracle.ts";
 import type { Simulation } from "./run.ts";
 
 const payloadOf = (jobId: string): string => `<data of ${jobId}>`;
+const resultOf = (jobId: string): string => JSON.stringify(payloadOf(jobId).padEnd(80));
 
 export class Past {
+  filedReads = 0;
   private readonly simulation: Simulation;
   /** Its files are spared, so that a copy of everything is left. */
   private readonly keeper: SimNode;
@@ -33,6 +43,13 @@ export class Past {
     const { world, nodes, stormMs } = simulation;
     this.simulation = simulation;
     this.keeper = world.pick(nodes);
+    for (const node of nodes) node.filingMs = 1_500;
+    simulation.face.resultOf = (sequence) => {
+      const { state } = simulation.judge.reference;
+      const slot = state.live.find(sequence);
+      const jobId = slot === 0 ? "" : definitionOf(state, state.live.job[slot] as number).jobId;
+      return jobId.startsWith("past-") ? resultOf(jobId) : "";
+    };
     this.every(250, () => this.enqueue());
     this.every(3_000, () => this.submit(world.pick(nodes), { kind: "grow", jobs: ROOM_MIN }));
     this.every(world.pick([1_000, 4_000]), () => this.ask((node) => this.erasure(node)));
@@ -64,8 +81,12 @@ export class Past {
     const jobId = `past-${this.jobIds.length}`;
     this.jobIds.push(jobId);
     const keep = world.chance(0.2) ? { keep: { completedMs: 8_000, failedMs: 8_000 } } : {};
-    const once = spec(at(Math.floor(world.wallMs)), { hasPayload: true }, { payload: payloadOf(jobId), labels: { user: jobId }, ...keep });
-    this.submit(world.pick(nodes), { kind: "create", jobId, spec: once });
+    const upstreams = [{ jobId: this.jobIds.at(-2) ?? "", on: "completion" } as const];
+    const kind = world.pick(["one-off", "one-off", "dependent", "summary"]);
+    const schedule = kind === "one-off" ? at(Math.floor(world.wallMs) + world.pick([0, 500])) : ({ kind: "after", upstreams } as const);
+    const labels = { user: jobId, ...(kind === "summary" && { "pawl-group": "hash" }) };
+    const own = spec(schedule, { hasPayload: true }, { payload: payloadOf(jobId), labels, keepsResult: !("keep" in keep), ...keep });
+    this.submit(world.pick(nodes), { kind: "create", jobId, spec: own });
   }
 
   /** A member may refuse to plan, or die meanwhile. */
@@ -162,6 +183,7 @@ export class Past {
       const isRight = read.removal === undefined ? specOf(read).payload === payloadOf(jobId) : removalOf(state, newest) !== undefined;
       demand(isRight, "I90", `${node.id} reads ${jobId} as ${read.removal ?? "another job"}`);
     }
+    this.checkFiled(node, new Set(jobIds));
     const isWiped = (index: number): boolean => {
       const erasure = state.erasures.rows.get(index);
       return erasure === undefined || (erasure.wipeIndex !== 0 && erasure.wipeIndex <= replica.bodies.erasing.wipedIndex);
@@ -169,6 +191,30 @@ export class Past {
     const wiped = new Set([...this.erased].flatMap(([jobId, index]) => (isWiped(index) ? jobId : [])));
     for (const [jobId, name] of wiped.size === 0 ? [] : payloadsOn(node))
       demand(!wiped.has(jobId), "I91", `${node.id} has the erased ${jobId} in ${name}`);
+  }
+
+  private checkFiled({ id, assembled }: SimNode, jobIds: ReadonlySet<string>): void {
+    const { state, rows } = this.simulation.judge.reference;
+    const named = new Set<number>();
+    for (const key of rows.under(coldKeys.abouts)) {
+      const about = decodeAbout(rows.get(key) as Uint8Array);
+      const [sequence, jobId = ""] = [lastNumberIn(key), about.filed?.[2]];
+      for (const place of ownPlaces(about)) named.add(place);
+      const own = assembled?.replica.state;
+      if (own === undefined || !jobIds.has(jobId) || findEnded(own, jobId) === undefined) continue;
+      const read = unlessMissing(() => extrasOf(own, sequence)?.result);
+      const isRemoved = read === undefined && extrasOf(state, sequence)?.removal !== undefined;
+      demand(read === "missing" || read === resultOf(jobId) || isRemoved, "I98", `${id} reads the result of ${jobId} as ${read}`);
+      if (read === resultOf(jobId)) this.filedReads++;
+    }
+    for (const [place, body] of (state.bodies as MemoryBodies).bodies) {
+      const { day = 0, dropped, isExtra } = state.segments.get(segmentOf(place)) ?? {};
+      const isKept = isExtra && day >= state.historyFromDay && !rangeAt(dropped?.ranges ?? [], place) && !state.erasures.hasPlace(place);
+      if (isKept && hasData(body) && body.definition.length === 0)
+        demand(named.has(place), "I99", `no row leads to a run of ${body.jobId}`);
+    }
+    for (const key of rows.under(coldKeys.deadLetters))
+      demand(findEnded(state, key.slice(coldKeys.deadLetters.length))?.outline === undefined, "I99", `${key} has lost its definition`);
   }
 
   finished(): void {
@@ -205,7 +251,7 @@ function definitionsIn(file: Buffer): Uint8Array[] {
   const definitions: Uint8Array[] = [];
   for (let from = file.indexOf("PWB1"); from >= 0; from = file.indexOf("PWB1", from + 1)) {
     const bodies = orElse(() => new PackedFrame(file.subarray(from), (what) => new PawlError("invalid", what)).bodies, []);
-    definitions.push(...bodies.map(({ definition }) => definition));
+    definitions.push(...bodies.flatMap(({ definition, details }) => [definition, details]));
   }
   return definitions;
 }

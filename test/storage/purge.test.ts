@@ -21,7 +21,7 @@ const whole = (text: string): Buffer => Buffer.concat([Buffer.of(PLACED_FORMAT, 
 /** It is large, so that few rows fill many files, and half of it can be compressed. */
 function outline(job: number): Buffer {
   const noise = createHash("shake128", { outputLength: 1_000 }).update(String(job)).digest();
-  return Buffer.concat([Buffer.of(PLACED_FORMAT, 4), noise, Buffer.alloc(500, "abc")]);
+  return Buffer.concat([Buffer.of(PLACED_FORMAT, 4, 0), noise, Buffer.alloc(500, "abc")]);
 }
 
 test("H53d, H53e: a wipe compacts finished jobs only where a definition was replaced", async (t) => {

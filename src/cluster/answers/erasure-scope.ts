@@ -173,7 +173,7 @@ function confirmed(state: State, place: number, label: string, scope: ErasureSco
   const [{ jobId }, digests] = [entry, digestsIn(leftOfDropped(state, entry))];
   const job = lookUp(state, jobId);
   if (job === undefined || job.ended?.removal === "erased" || scope.namespaces?.includes(job.spec.namespace) === false) return [];
-  if (job.ended?.place === place) {
+  if (job.ended?.place === place || job.ended?.outline?.body === place) {
     const isMissed = removalOf(state, job.ended) !== undefined && fitsOutline(job, scope);
     return isMissed && digests.includes(traceDigest(state, jobId, label)) ? [{ jobId, place }] : [];
   }

@@ -3,7 +3,7 @@
 
 import type { Rewrite } from "../../base/parts.ts";
 import { rangeAt, sizeOf, type Ranges } from "../../base/ranges.ts";
-import type { Body } from "../../jobs/bodies.ts";
+import { hasData, type Body } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
 import type { Dropped, Segment } from "../../jobs/tables/segments.ts";
 import { leftOfDropped } from "../../jobs/traces.ts";
@@ -69,7 +69,7 @@ export class Dropper {
     const { state, bodies } = this.parts;
     let hasStripped = false;
     const changed = (body: Body, place: number): Body => {
-      if (body.definition.length === 0 || rangeAt(dropped.ranges, place) === undefined) return body;
+      if (!hasData(body) || rangeAt(dropped.ranges, place) === undefined) return body;
       hasStripped = true;
       return leftOfDropped(state, body);
     };

@@ -214,6 +214,7 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
   const isFiltered = cold.filters.every(({ isComplete }) => isComplete);
   const { endedJobs, jobs, segments, clockMs } = replica.state;
   const oldestMs = Math.max(0, clockMs - (segments.oldestDay ?? Number.POSITIVE_INFINITY) * DAY_MS);
+  const { removals } = replica.state;
   out
     .gauge("pawl_log_bytes", "Approximate size of the log on disk.", log.bytes)
     .gauge("pawl_checkpoint_index", "Applied index of the latest checkpoint.", checkpointer.index)
@@ -226,6 +227,9 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
     .gauge("pawl_bodies_dropping_bytes", "Size of the files that `pawl cluster free-space` has yet to shrink.", dropper.pendingBytes)
     .gauge("pawl_bodies_bytes", "Size of the files with the payloads and results of finished jobs.", history.bodies.bytes)
     .gauge("pawl_bodies_missing", "Finished jobs whose bodies this node still has to fetch.", sizeOf(history.bodies.missing()))
+    .counter("pawl_bodies_filed_total", "Definitions and runs that this process moved from the database to files.", removals.filed)
+    .counter("pawl_keep_removed_runs_total", "Runs whose values this process removed, past keep or without a record.", removals.runs)
+    .counter("pawl_keep_postponed_total", "Times that this process left results past their keep, as a job needed them.", removals.postponed)
     .gauge("pawl_erasures_pending", "Erasures that some member has yet to wipe from its disk.", replica.state.erasures.rows.size)
     .gauge("pawl_damaged_files", "Files of bodies or history found damaged since this node loaded its data.", history.bodies.damage.found)
     .gauge("pawl_id_filter_bytes", "Memory of the filters that recognize new job ids and idempotency keys.", filterBytes)

@@ -194,6 +194,7 @@ export class Leadership {
     if (this.founding !== undefined && !this.found(this.founding, nowMs)) return;
     this.housekeeping.tick(nowMs);
     this.housekeeping.keeps.tick(nowMs, () => this.clock.read().nowMs);
+    this.housekeeping.filing.tick(nowMs, () => this.clock.read().nowMs);
     this.lookout.tick(nowMs);
     this.redue();
     this.tell();
@@ -282,7 +283,7 @@ export class Leadership {
   nextEntryMs(waiting: boolean): number {
     const isWaiting = waiting || this.operations.isReady || this.archiving.isReady(this.system.monotonicMs());
     const upkeepMs = Math.min(this.operations.nextWakeMs(this.system.monotonicMs()), this.housekeeping.expiry.nextWakeMs);
-    return Math.min(this.entryWaitsMs(isWaiting), upkeepMs);
+    return Math.min(this.entryWaitsMs(isWaiting), upkeepMs, this.housekeeping.filing.nextWakeMs);
   }
 
   private entryWaitsMs(isWaiting: boolean): number {

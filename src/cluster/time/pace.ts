@@ -2,6 +2,7 @@
 // one is faster, so that what takes hours is seen in seconds, and takes more turns for its few rows than a real one for millions.
 
 import { limits } from "../../limits.ts";
+import { filingLimits } from "../../limits/filing.ts";
 
 export type Pace = {
   /** From the beginning of a leadership to its first mark, and from mark to mark. */
@@ -14,6 +15,8 @@ export type Pace = {
   /** How often a leader looks at retention and versions, and reads a page of rows that may be too old. */
   readonly stateUpkeepMs: number;
   readonly agingPageMs: number;
+  /** From one round of src/cluster/upkeep/filing.ts to the next. */
+  readonly filingMs: number;
   /** As in src/cluster/leading/alertmonitor.ts. */
   readonly lookoutMs: number;
   readonly troubleMs: number;
@@ -51,6 +54,7 @@ export const usualPace: Pace = {
   scrubRestMs: limits.scrubRestMs,
   stateUpkeepMs: limits.stateUpkeepMs,
   agingPageMs: limits.agingPageMs,
+  filingMs: filingLimits.restMs,
   lookoutMs: limits.lookoutMs,
   troubleMs: limits.troubleMs,
   workerGoneMs: limits.workerListedMs,

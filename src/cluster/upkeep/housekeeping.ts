@@ -17,15 +17,17 @@ import type { Pace } from "../time/pace.ts";
 import type { ColdPages, HistoryReader } from "../answers/stores.ts";
 import { Expiry } from "./expiry.ts";
 import { KeepExpiry } from "./keep-expiry.ts";
+import { Filing } from "./filing.ts";
 
 export type HousekeepingParts = {
   readonly self: string;
   readonly pace: Pace;
   readonly state: State;
   readonly raft: Pick<Raft, "membership">;
-  readonly history: Pick<HistoryReader, "record"> & { readonly oldestDay: number | undefined };
+  readonly history: Pick<HistoryReader, "record" | "find"> & { readonly oldestDay: number | undefined };
   readonly cold: ColdPages;
   readonly retentionDays: number;
+  readonly isShortOfSpace?: () => boolean;
   /** What a member says of itself; undefined while it is not linked. */
   capabilitiesOf(id: string): Capabilities | undefined;
   /** Returns undefined while facts are missing. */
@@ -48,6 +50,7 @@ export class Housekeeping {
   private upkeepDueMs: number;
   readonly expiry: Expiry;
   readonly keeps: KeepExpiry;
+  readonly filing: Filing;
 
   constructor(parts: HousekeepingParts, io: HousekeepingIo, nowMs: number) {
     const { pace } = parts;
@@ -57,6 +60,7 @@ export class Housekeeping {
     this.upkeepDueMs = nowMs;
     this.expiry = new Expiry(parts, io, nowMs);
     this.keeps = new KeepExpiry(parts, io);
+    this.filing = new Filing(parts, io, nowMs);
   }
 
   /** Called in every turn of a leader. */

@@ -57,6 +57,8 @@ import { applyTend } from "../families/descendants.ts";
 import { applySignal } from "./signals.ts";
 import { applyAnyCancel } from "./final-cancel.ts";
 import { applyDropLeftovers, applyTrace, noteUntraced } from "./applyleftovers.ts";
+import { applyFile } from "./applyfiling.ts";
+import { noteUnfiled } from "../tables/unfiled.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -168,6 +170,7 @@ function applyUpkeep(state: State, index: number, kind: number, body: ByteReader
   if (kind === commandKind.endWipe) return applyEndWipe(state, body);
   if (kind === commandKind.dropLeftovers) return applyDropLeftovers(state, body);
   if (kind === commandKind.trace) return applyTrace(state, body);
+  if (kind === commandKind.file) return applyFile(state, body);
   if (kind === commandKind.archive) return archiveFinished(state, body.u32());
   if (kind === commandKind.forgetKeys) return applyForgetKeys(state, body);
   if (kind === commandKind.unshare) return applyUnshare(state, body);
@@ -190,6 +193,7 @@ function applyRaiseVersion(state: State, to: number): void {
     for (const row of state.nodes.rows) storeGoneWorker(state, row);
   }
   if (!supports(from, "oneRemoval") && supports(to, "oneRemoval")) noteUntraced(state);
+  if (!supports(from, "filing") && supports(to, "filing")) noteUnfiled(state);
   if (from < 3 && to >= 3) recoverMessages(state);
   if (from === 4 && supports(to, "sharedKeysSince")) state.settings.put(settingNames.sharedKeysSince, String(state.clockMs));
   if (!supports(from, "lifeCycleRules") && supports(to, "lifeCycleRules")) cancelDeletedRetries(state);

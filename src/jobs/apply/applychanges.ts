@@ -61,6 +61,7 @@ import { noRunRoom } from "../run-room.ts";
 import { expectHook } from "../families/hooks.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { isGroupItem } from "../families/relatives.ts";
+import { listJob } from "../tables/unfiled.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -111,6 +112,7 @@ export function cancelEnded(state: State, jobId: string, index: number, cancelRu
   if (!ended || (ended.status === "cancelled" && ended.keepsId !== true)) return refused("not_found", "no such job");
   changeEnded(state, jobId, ended, { ...ended, status: "cancelled", keepsId: false });
   dropDeadLetter(state, jobId);
+  if (ended.place !== undefined && ended.outline === undefined) listJob(state, jobId);
   const isParent = state.version > 3 && !jobId.includes("@") && settingsOf(decodeDefinition(ended.definition)).class.everyNode === true;
   if (isParent) copier.dropFinished(state, jobId, cancelRunning);
   return { kind: "done", status: "cancelled", jobId, sequence: undefined, index };

@@ -3,11 +3,11 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
-import { decodeAbout, encodeAbout, type About } from "../about.ts";
+import { decodeAbout, encodeAbout, ownPlaces, type About } from "../about.ts";
 import { rowTerms } from "../bodies.ts";
 import { decodeDefinition, settingsOf, specOf, type Ended } from "../definition.ts";
 import type { Erase, ErasedJob, ScrubPlan } from "../erasure-commands.ts";
-import { scrubLostRun } from "../lost-runs.ts";
+import { scrubLostRuns } from "../lost-runs.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -92,20 +92,26 @@ function eraseRows(state: State, { jobId, runs, earlier }: ErasedJob): Erasure["
   if (stored.place === undefined) moveEnded(state, jobId, stored, true);
   const ended = storedEnded(state, jobId) as Ended;
   removeBody(state, jobId, ended, "erased");
-  for (const [ordinal, sequence] of runs) eraseDetails(state, sequence === 0 ? coldKeys.aboutRecord(ordinal) : coldKeys.about(sequence));
+  const filed = runs.flatMap(([ordinal, sequence]) =>
+    eraseDetails(state, sequence === 0 ? coldKeys.aboutRecord(ordinal) : coldKeys.about(sequence)),
+  );
   // After a restore, no record leads to the last run, whose result a dependent could still read.
   const lastRun = ended.outline?.detailsOf ?? ended.lastRun;
-  if (lastRun && supports(state, "oneRemoval")) eraseDetails(state, coldKeys.about(lastRun));
+  if (lastRun && supports(state, "oneRemoval")) filed.push(...eraseDetails(state, coldKeys.about(lastRun)));
   const place = ended.outline?.body ?? (ended.place as number);
   const terms = rowTerms(specOf(decodeDefinition(ended.definition)));
   const trace = place !== ended.place && supports(state, "oneRemoval") ? [[ended.place as number, terms] as const] : [];
-  return [[place, place === ended.place ? terms : []], ...trace, ...earlier.map((body) => [body, []] as const)];
+  return [[place, place === ended.place ? terms : []], ...trace, ...[...earlier, ...filed].map((body) => [body, []] as const)];
 }
 
-/** What links a run to others stays. Each run gets a row, so that it still says "erased" once its job has been set again. */
-function eraseDetails({ cold, clockMs }: State, key: string): void {
+/**
+ * What links a run to others stays. Each run gets a row, so that it still says "erased" once its job has been set again. Returns the
+ * places that are left to wipe.
+ */
+function eraseDetails({ cold, clockMs }: State, key: string): number[] {
   const stored = cold.get(key);
-  const { atMs = clockMs, redriveOf, after, spans, calledBy, aside } = stored === undefined ? {} : decodeAbout(stored);
+  const about = stored && decodeAbout(stored);
+  const { atMs = clockMs, redriveOf, after, spans, calledBy, aside } = about ?? {};
   const links = {
     ...(redriveOf !== undefined && { redriveOf }),
     ...(after && { after }),
@@ -113,6 +119,7 @@ function eraseDetails({ cold, clockMs }: State, key: string): void {
     ...(calledBy && { calledBy }),
   };
   cold.put(key, encodeAbout({ atMs, ...links, ...(aside && { aside: { ...aside, reason: "" } }), isErased: true }));
+  return ownPlaces(about);
 }
 
 /** Only these events can still be copied to a new row, which the leader's search might pass by. */
@@ -147,7 +154,7 @@ function scrubRow(state: State, key: string): void {
 export function applyScrubRows(state: State, body: ByteReader): void {
   const { keys, lostRuns } = JSON.parse(body.string()) as ScrubPlan;
   for (const key of keys) scrubRow(state, key);
-  for (const sequence of lostRuns) scrubLostRun(state, sequence);
+  scrubLostRuns(state, lostRuns);
 }
 
 export function applyBeginWipe({ erasures }: State, body: ByteReader, index: number): void {

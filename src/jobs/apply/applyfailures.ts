@@ -31,6 +31,7 @@ import { noteHook } from "../families/hooks.ts";
 import { adoptChild } from "../families/children.ts";
 import { salvageMailbox } from "./mail.ts";
 import { redriveWarning, setAsideWarning } from "../families/redrives.ts";
+import { listJob } from "../tables/unfiled.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
@@ -154,6 +155,7 @@ export function putAside(state: State, jobId: string, sequence: number, { by, re
   // Dependent jobs no longer need to wait for a redrive.
   if (job !== 0 && state.jobs.has(job, jobFlags.held)) tellFollowers(state, job, noEnd);
   else if (job !== 0) leaveIfDone(state, job);
+  else listJob(state, jobId);
   return { kind: "done", status: "put_aside", jobId, sequence: undefined, index, ...(warning && { warning }) };
 }
 

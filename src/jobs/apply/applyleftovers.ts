@@ -3,9 +3,8 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
-import { erasureLimits } from "../../limits/erasure.ts";
-import { limits } from "../../limits.ts";
-import { decodeAbout, encodeAbout, withoutValues } from "../about.ts";
+import { union } from "../../base/ranges.ts";
+import { decodeAbout, encodeAbout, hasResult, ownPlaces, withoutValues } from "../about.ts";
 import { firstPlaceOf, segmentOf } from "../bodies.ts";
 import { decodeDefinition, type Definition, type Ended } from "../definition.ts";
 import type { LeftoversPlan, TracePlan } from "../erasure-commands.ts";
@@ -29,6 +28,7 @@ import {
 } from "../tables/leftovers.ts";
 import { settingNames } from "../tables/settings.ts";
 import { entryOf } from "../traces.ts";
+import { filingProgress, listWaitingRuns, noteFiling, recheckTime } from "../tables/unfiled.ts";
 
 /** Called when a job has left the table, unless it left with its only run, which `place` has dealt with. */
 export function listLeftovers(state: State, job: number, { jobId, uid }: Definition, { after, readers }: Stay = {}): void {
@@ -67,7 +67,7 @@ export function mayRun(state: State, jobId: string): boolean {
 /** `isNeeded` is asked about each dependent. */
 export function mustWait(state: State, leftovers: RunLeftovers, nowMs: number, isNeeded: (jobId: string) => boolean): boolean {
   const { jobId, uid, readers = [] } = leftovers;
-  if (readers === "many" || readers.some(isNeeded)) return true;
+  if (readers !== "many" && readers.some(isNeeded)) return true;
   if (uid === undefined) return false;
   const job = findJob(state, jobId);
   if (job !== 0) return definitionOf(state, job).uid === uid;
@@ -75,7 +75,7 @@ export function mustWait(state: State, leftovers: RunLeftovers, nowMs: number, i
   return ended !== undefined && decodeDefinition(ended.definition).uid === uid && isKept(state, ended, nowMs);
 }
 
-function isKept(state: State, ended: Ended, nowMs: number): boolean {
+export function isKept(state: State, ended: Ended, nowMs: number): boolean {
   const isGone = ended.removal !== undefined || (ended.outline && state.segments.get(segmentOf(ended.outline.body)) === undefined);
   return isGone !== true && (keepEndOf(state, ended) ?? Number.POSITIVE_INFINITY) > nowMs;
 }
@@ -83,7 +83,7 @@ function isKept(state: State, ended: Ended, nowMs: number): boolean {
 export function applyDropLeftovers(state: State, body: ByteReader): void {
   const { cold, clockMs } = state;
   const dueBefore = coldKeys.leftover(Math.floor(clockMs) + 1, "");
-  for (const { key, sequences, next = 0 } of JSON.parse(body.string()) as LeftoversPlan[]) {
+  for (const { key, sequences, next = 0, hasGap } of JSON.parse(body.string()) as LeftoversPlan[]) {
     const stored = key < dueBefore ? cold.get(key) : undefined;
     if (stored === undefined) continue;
     const leftovers = decodeLeftovers(stored);
@@ -91,7 +91,9 @@ export function applyDropLeftovers(state: State, body: ByteReader): void {
     if ("block" in leftovers) scrubBlock(state, coldKeys.definitionBlock(leftovers.block));
     else if (sequences === undefined || mustWait(state, leftovers, clockMs, (jobId) => mayRun(state, jobId))) postpone(state, leftovers);
     else {
-      for (const sequence of sequences) dropValues(state, sequence);
+      if (leftovers.readers === "many") listWaitingRuns(state, { atMs: clockMs, sequences });
+      else dropValues(state, sequences);
+      if (hasGap) noteFiling(state, { gaps: filingProgress(state).gaps + 1 });
       // The rest goes to the back of the line, so that a long history holds up no other job.
       if (next !== 0) listRuns(state, Math.floor(clockMs), { ...leftovers, ordinal: next });
     }
@@ -99,16 +101,24 @@ export function applyDropLeftovers(state: State, body: ByteReader): void {
 }
 
 function postpone(state: State, leftovers: RunLeftovers): void {
-  const { recheckMinMs, recheckMaxMs } = erasureLimits;
-  const waitMs = Math.min(recheckMaxMs, Math.max(recheckMinMs, (state.clockMs - leftovers.atMs) / limits.keepSteps));
-  listRuns(state, Math.ceil(state.clockMs + waitMs), leftovers);
+  listRuns(state, recheckTime(state, leftovers.atMs), leftovers);
+  state.removals.postponed++;
 }
 
-function dropValues({ cold }: State, sequence: number): void {
-  const stored = cold.get(coldKeys.about(sequence));
-  const about = stored && decodeAbout(stored);
-  const rest = about && withoutValues(about);
-  if (rest !== undefined) cold.put(coldKeys.about(sequence), encodeAbout({ ...rest, hadResult: about?.result !== undefined }));
+/** Values that were filed before their job had a `keep` leave the files as dropped bodies do (H49). */
+export function dropValues({ cold, segments, removals, clockMs }: State, sequences: readonly number[]): void {
+  const places: number[] = [];
+  for (const sequence of sequences) {
+    const stored = cold.get(coldKeys.about(sequence));
+    const about = stored && decodeAbout(stored);
+    const rest = about && withoutValues(about);
+    if (about === undefined || rest === undefined) continue;
+    cold.put(coldKeys.about(sequence), encodeAbout({ ...rest, hadResult: hasResult(about) }));
+    places.push(...ownPlaces(about).filter((place) => (segments.get(segmentOf(place))?.untilMs ?? Infinity) > clockMs));
+    removals.runs++;
+  }
+  const ranges = places.map((from) => ({ from, to: from + 1 }));
+  segments.dropEarly(union(ranges, []));
 }
 
 /** The places of timed segments whose jobs finished before state version 6, and have no traces yet. */

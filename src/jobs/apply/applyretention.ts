@@ -61,7 +61,8 @@ export function removeBody(state: State, jobId: string, ended: Ended, removal: R
   dropKeep(state, jobId, ended);
   dropDeadLetter(state, jobId);
   const definition = encodeDefinition(withoutBody(decodeDefinition(ended.definition), state.version));
-  changeEnded(state, jobId, ended, { ...ended, definition, keptUntilMs: undefined, removal });
+  const outline = ended.outline?.other ? { ...ended.outline, other: { schedule: ended.outline.other.schedule } } : ended.outline;
+  changeEnded(state, jobId, ended, { ...ended, definition, outline, keptUntilMs: undefined, removal });
   if (state.cold.get(coldKeys.carried(jobId)) !== undefined) state.cold.del(coldKeys.carried(jobId));
 }
 

@@ -5,11 +5,11 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { dropsOldRuns } from "../../definition/misfire.ts";
-import { payloadJsonIn, settingsFrom, specBytes, specFrom, specText, splitText } from "../../definition/stored.ts";
+import { payloadJsonIn, settingsFrom, specBytes, splitText } from "../../definition/stored.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import { isTimed, type SpecSettings } from "../../definition/spec.ts";
 import type { Bulk, CreateMode } from "../bulk.ts";
-import { decodeDefinition, settingsOf, type Definition, type Ended } from "../definition.ts";
+import { comparable, decodeDefinition, specDigest, settingsOf, type Definition, type Ended } from "../definition.ts";
 import { branchOf } from "../lineage.ts";
 import { withoutChanges } from "../past.ts";
 import { refused, refusedField, refusedJob, stale, type ExistingJob, type RefusedJob, type Reply } from "../reply.ts";
@@ -202,9 +202,9 @@ function outcomeWithoutChange(state: State, { job, ended, definition, spec, last
   if (manager !== undefined && splitScheduleSet(manager) === undefined) {
     return refused("exists", `job ${jobId} is managed by \`pawl apply\` as ${manager}; change it in its file`);
   }
-  const comparable = (each: Uint8Array): string => specText({ ...specFrom(each), paused: false, traceparent: undefined });
+  const digest = ended?.outline?.other?.digest;
   const mayBeUnchanged = wanted.schedule.kind !== "at" && (manager === undefined || supports(state, "scheduleRollbacks"));
-  if (mayBeUnchanged && comparable(definition.specJson) === comparable(wantedJson)) {
+  if (mayBeUnchanged && (digest ? digest === specDigest(jobId, wantedJson) : comparable(definition.specJson) === comparable(wantedJson))) {
     return { status: "unchanged", afterMs: lastAtMs, ordinal: ended?.ordinal ?? state.jobs.history(job) };
   }
   if (manager !== undefined) return refused("exists", `job ${jobId} is managed by \`${managerText(manager)}\`; change it in that list`);

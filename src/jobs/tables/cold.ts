@@ -35,6 +35,11 @@ export function dueTimeIn(leftoversKey: string): number {
   return Number.parseInt(leftoversKey.slice(coldKeys.leftovers.length), 16);
 }
 
+/** The run of an "about" row, or the record of a "left" row. */
+export function lastNumberIn(key: string): number {
+  return Number.parseInt(key.slice(key.lastIndexOf("/") + 1), 16);
+}
+
 export const coldKeys = {
   definition: (job: number, revision: number): string => `def/${hex(job, 8)}/${hex(revision, 8)}`,
   definitionBlocks: "together/",
@@ -61,6 +66,11 @@ export const coldKeys = {
   leftovers: "leftovers/",
   leftover: (dueAtMs: number, name: string): string => `leftovers/${hex(dueAtMs, 12)}/${name}`,
   stay: (job: number): string => `stay/${hex(job, 8)}`,
+  /** What may yet leave the state for the files (unfiled.ts). */
+  unfiledJobs: "unfiled/job/",
+  unfiledJob: (jobId: string): string => `unfiled/job/${jobId}`,
+  unfiledRuns: "unfiled/run/",
+  unfiledRun: (dueAtMs: number, name: string): string => `unfiled/run/${hex(dueAtMs, 12)}/${name}`,
   erasures: "erasure/",
   erasure: (index: number): string => `erasure/${hex(index, 12)}`,
   /** A job's previous revision, once the segment that had it has expired. */

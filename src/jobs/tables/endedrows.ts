@@ -18,6 +18,7 @@ import { dropKeep, place, rememberEarlier } from "./placing.ts";
 import type { Leaving } from "./placing.ts";
 import { supports } from "../../base/state-versions.ts";
 import { ENDING_MASK, jobFlags } from "./jobtable.ts";
+import { unlistJob } from "./unfiled.ts";
 
 const NOTHING = new Uint8Array(0);
 
@@ -156,6 +157,7 @@ export function removeEnded(state: State, jobId: string, ended: Ended, isBack = 
   if (supports(state, "endedCounts")) state.endedCounts.add(ended, -1);
   if (ended.place === undefined) countPlaced(state);
   dropKeep(state, jobId, ended);
+  if (ended.outline === undefined) unlistJob(state, jobId);
   if (!isBack && ended.revision > 1 && cold.get(coldKeys.carried(jobId)) !== undefined) cold.del(coldKeys.carried(jobId));
 }
 

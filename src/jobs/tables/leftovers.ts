@@ -13,7 +13,7 @@ import { coldKeys } from "./cold.ts";
 import { blockOf, definitionOf, hasBlock } from "./definitionrows.ts";
 import { jobFlags } from "./jobtable.ts";
 
-/** The ids of a job's dependents. If there are too many to list, its results stay until they expire. */
+/** The ids of a job's dependents. If there are too many to list, the leader searches for them (planner/needs.ts). */
 export type Readers = readonly string[] | "many";
 
 export type Stay = {

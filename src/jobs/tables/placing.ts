@@ -1,6 +1,6 @@
 // Puts finished jobs into segments, and remembers where the bodies of replaced jobs are (H34).
 // - Every finished job gets a place, which lists it for expiry and for the index. Only a one-off job's definition leaves the state, and
-//   only if nothing that apply does later can need it.
+//   only if nothing that apply does later can need it. Others may follow later (apply/applyfiling.ts).
 // - When a finished job's id is used again, its body stays where it is until it expires. An "earlier" row points to it, for the sake of the
 //   old run's result, the previous revision and erasures. A "replaced" row, which sorts by day, makes the two expire.
 
@@ -20,6 +20,8 @@ import { limits } from "../../limits.ts";
 import { tracedEntry } from "../traces.ts";
 import { jobFlags } from "./jobtable.ts";
 import { listBlock, listRuns } from "./leftovers.ts";
+import { listJob } from "./unfiled.ts";
+import type { SpecSettings } from "../../definition/spec.ts";
 
 export type Leaving = {
   /** The job has a dead letter or a live run, so apply may still need its definition. */
@@ -41,6 +43,11 @@ export function dayOf({ historyFromDay }: State, { endedAtMs }: EndedFacts): num
   return Math.max(historyFromDay, Math.floor(endedAtMs / DAY_MS));
 }
 
+/** Whether apply may read the job's definition at any time. */
+export function isFixedJob(state: State, jobId: string, spec: SpecSettings): boolean {
+  return spec.class.everyNode === true || findItem(state, { kind: "job", id: jobId }) !== undefined;
+}
+
 /** Gives the job a place, and returns its row. `job` is its number, if it is still in the table. */
 export function place(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job = 0): Uint8Array {
   const { isNeeded = false, isEarlier = false, sequence = 0, isShared = false } = leaving;
@@ -48,7 +55,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const { jobId } = definition;
   const spec = settingsOf(definition);
   const [day, encoded] = [dayOf(state, facts), encodeDefinition(definition)];
-  const isFixed = spec.class.everyNode === true || findItem(state, { kind: "job", id: jobId }) !== undefined;
+  const isFixed = isFixedJob(state, jobId, spec);
   const untilMs = isFixed || isEarlier ? undefined : keptUntil(state, spec, facts);
   const terms = [...rowTerms(spec), ...traitTerms(spec)];
   if (untilMs !== undefined && job !== 0 && (facts.revision > 1 || state.jobs.has(job, jobFlags.inBlock))) listBlock(state, untilMs, job);
@@ -60,6 +67,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
     const entry = untilMs === undefined ? indexEntry(jobId, terms) : tracedEntry(state, jobId, spec, terms);
     const lastRun = supports(state, "oneRemoval") ? sequence : 0;
     markLastResult(state, jobId, lastRun);
+    if (!isFixed && (!isNeeded || facts.status === "cancelled")) listJob(state, jobId);
     if (untilMs !== undefined && lastRun !== 0)
       listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence, uid: definition.uid });
     return encodePlaced({ ...facts, keptUntilMs: untilMs, lastRun, place: segments.add(day, entry, state) }, encoded);
@@ -69,7 +77,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const isReserved = untilMs !== undefined && supports(state, "families") && mayBeItemId(jobId, limits.upstreamsMax);
   if (details !== undefined && isReserved) listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence });
   else if (details !== undefined && !isShared) cold.del(coldKeys.about(sequence));
-  if (isReserved || (isShared && untilMs !== undefined)) markLastResult(state, jobId, sequence);
+  if (isReserved || isShared) markLastResult(state, jobId, sequence);
   const own = { jobId, terms: untilMs === undefined ? terms : traitTerms(spec), definition: encoded, details: details ?? NO_BYTES };
   const body = segments.add(day, own, state, untilMs);
   const listed = untilMs === undefined ? body : segments.add(day, tracedEntry(state, jobId, spec), state);
@@ -80,7 +88,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   return encodePlaced(row, NO_BYTES);
 }
 
-/** For a result that has no copy in a body, or may outlast that copy. */
+/** For a result that stays in the state. */
 function markLastResult(state: State, jobId: string, sequence: number): void {
   const stored = sequence !== 0 && supports(state, "oneRemoval") ? state.cold.get(coldKeys.about(sequence)) : undefined;
   const about = stored && decodeAbout(stored);
@@ -111,6 +119,13 @@ export function rememberLateRun(state: State, definition: Definition, ordinal: n
   const key = coldKeys.earlierJob(jobId, listed);
   state.cold.put(key, utf8Bytes(JSON.stringify({ body: 0, ordinal, namespace: settingsOf(definition).namespace } satisfies Earlier)));
   state.cold.add(coldKeys.replaced(day, listed), utf8Bytes(key));
+}
+
+/** The body that has a run's details, if they left the state with its job. */
+export function detailsPlace({ cold }: State, jobId: string, sequence: number, ended: EndedFacts | undefined): number | undefined {
+  if (ended?.outline?.detailsOf === sequence) return ended.outline.body;
+  const earlier = cold.get(coldKeys.earlierRun(jobId, sequence));
+  return earlier && decodeEarlier(earlier).body;
 }
 
 export function decodeEarlier(value: Uint8Array): Earlier {

@@ -2,6 +2,7 @@
 // ended on one day, and their ids are listed in cold rows, so that the day can expire without a look at any body or any other day's rows.
 // - An open segment is part of the scalars, with the ids that don't fill a list yet. A closed one is a cold row that is held in memory.
 // - A timed segment has the bodies of jobs whose `keep` ends at one time (H35). It lists no ids: those jobs have a second, plain place.
+// - An extra segment has what left the state after its job or run had ended (H52). It lists no ids either.
 // - When a segment closes depends only on the entries, so places are the same on every replica.
 
 import { utf8Bytes, utf8Text, type ByteReader, type ByteWriter } from "../../base/bytes.ts";
@@ -22,6 +23,8 @@ export type Segment = {
   readonly sequence: number;
   /** Set if it is timed. */
   readonly untilMs?: number | undefined;
+  /** Since state version 6. */
+  readonly isExtra?: true;
   count: number;
   /** The places whose bodies an operator has given up. */
   lost: Ranges;
@@ -115,24 +118,40 @@ export class Segments {
   }
 
   /** Gives the body of a job that ended on `day` the next place of that day. */
-  add(day: number, body: Body, now: Moment, untilMs?: number): number {
-    const open = this.open.findLast(({ segment }) => segment.day === day && segment.untilMs === untilMs) ?? this.begin(day, now, untilMs);
+  add(day: number, body: Body, now: Moment, untilMs?: number, isExtra?: true): number {
+    const open =
+      this.open.findLast(({ segment }) => segment.day === day && segment.untilMs === untilMs && segment.isExtra === isExtra) ??
+      this.begin(day, now, untilMs, isExtra);
     const { segment } = open;
     const place = firstPlaceOf(segment.number) + segment.count++;
     open.bytes += body.definition.length + body.details.length + body.terms.length * TERM_BYTES;
-    if (untilMs === undefined) open.ids.push(body.jobId);
+    if (listsJobs(segment)) open.ids.push(body.jobId);
     this.sink.append(place, body);
     if (open.ids.length === this.listIds) this.storeIds(open);
     if (segment.count === this.jobsMax || open.bytes >= limits.segmentMaxBytes) this.close(open);
     return place;
   }
 
-  private begin(day: number, { clockMs, lastSequence }: Moment, untilMs: number | undefined): OpenSegment {
+  /** For a body whose job has another place, or needs none. */
+  addExtra(day: number, body: Body, now: Moment, untilMs?: number): number {
+    return this.add(day, body, now, untilMs, untilMs === undefined || undefined);
+  }
+
+  private begin(day: number, { clockMs, lastSequence }: Moment, untilMs: number | undefined, isExtra?: true): OpenSegment {
     const today = Math.floor(clockMs / DAY_MS);
     for (const each of this.open) {
       if (Math.floor(each.segment.openedAtMs / DAY_MS) !== today || this.open.length >= limits.segmentsOpenMax) this.close(each);
     }
-    const segment = { number: ++this.last, day, openedAtMs: clockMs, sequence: lastSequence, untilMs, count: 0, lost: [] };
+    const segment = {
+      number: ++this.last,
+      day,
+      openedAtMs: clockMs,
+      sequence: lastSequence,
+      untilMs,
+      count: 0,
+      lost: [],
+      ...(isExtra && { isExtra }),
+    };
     const open = { segment, bytes: 0, ids: [] };
     this.hold(segment);
     this.open.push(open);
@@ -229,6 +248,10 @@ export class Segments {
 
 export function rangeOf({ number, count }: Segment): Range {
   return { from: firstPlaceOf(number), to: firstPlaceOf(number) + count };
+}
+
+export function listsJobs({ untilMs, isExtra }: Segment): boolean {
+  return untilMs === undefined && isExtra === undefined;
 }
 
 export function undropped(segment: Segment): Range[] {

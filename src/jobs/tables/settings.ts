@@ -50,6 +50,8 @@ export const settingNames = {
   untraced: "untraced",
   /** The day of that upgrade, if `keep` may have removed labels before it. */
   unlabeledDay: "unlabeled-day",
+  /** How far the leader has moved data into the files (unfiled.ts). */
+  filing: "filing",
   /** The outcome of scheduled backups (backups.ts). */
   backup: "backup",
 } as const;

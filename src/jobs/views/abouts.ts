@@ -3,7 +3,7 @@
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
-import { decodeAbout, KEPT, withoutValues, type About, type UpstreamRun } from "../about.ts";
+import { decodeAbout, hasResult, KEPT, valuesOf, withoutValues, type About, type UpstreamRun } from "../about.ts";
 import { settingsOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { UpstreamSpec } from "../../definition/spec.ts";
@@ -17,7 +17,7 @@ import { isUntimed } from "../../definition/stored.ts";
 import { omissionIn } from "../warnings.ts";
 import { alternativeFor, takeoverOf } from "./pods.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
-import { filedDetails, removalOf, unlessMissing, whyRemoved } from "./bodies.ts";
+import { bodyAt, filedDetails, removalOf, unlessMissing, whyRemoved } from "./bodies.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
 import type { Removal } from "../bodies.ts";
 import { findEnded } from "../tables/endedrows.ts";
@@ -38,14 +38,21 @@ export function extrasOf(state: State, sequence: number, jobId?: string): Extras
   if (about?.isErased) return { ...about, resultOmitted: whyRemoved("erased"), removal: "erased" };
   if (about?.hadResult !== undefined)
     return { ...about, resultOmitted: about.hadResult ? whyRemoved("expired") : undefined, removal: "expired" };
-  if (jobId === undefined || !supports(state, "bodyFiles")) return about;
+  if (jobId === undefined || !supports(state, "bodyFiles")) return withValues(state, about);
   const ended = findEnded(state, jobId);
   const filed = about === undefined ? filedDetails(state, jobId, sequence, ended) : undefined;
   if (filed !== undefined) return typeof filed === "string" ? { atMs: 0, resultOmitted: whyRemoved(filed), removal: filed } : filed;
   const removal = ended && removalOf(state, ended);
-  if (removal === undefined || removal === "lost") return about;
+  if (removal === undefined || removal === "lost") return withValues(state, about);
   const rest = (about && withoutValues(about)) ?? about ?? { atMs: 0 };
-  return { ...rest, resultOmitted: about?.result === undefined ? undefined : whyRemoved(removal), removal };
+  return { ...rest, resultOmitted: about && hasResult(about) ? whyRemoved(removal) : undefined, removal };
+}
+
+function withValues(state: State, about: About | undefined): Extras | undefined {
+  if (about?.filed === undefined) return about;
+  const body = bodyAt(state, about.filed[0]);
+  if (typeof body !== "string") return { ...about, ...valuesOf(decodeAbout(body.details)) };
+  return { ...about, resultOmitted: hasResult(about) ? whyRemoved(body) : undefined, removal: body };
 }
 
 function withoutErasedEvents({ erasures }: State, about: About): About {

@@ -6,13 +6,13 @@ import { PawlError } from "../../base/errors.ts";
 import { rangeAt, type Range } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import { decodeAbout, type About } from "../about.ts";
-import { indexEntry, rowTerms, segmentOf, traitTerms, type Body, type Removal } from "../bodies.ts";
+import { hasData, indexEntry, rowTerms, segmentOf, traitTerms, type Body, type Removal } from "../bodies.ts";
 import { decodeDefinition, specOf, type Definition, type Ended } from "../definition.ts";
 import { earlierBodyOf, joinedPast } from "../earlier-revisions.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findEnded, storedEnded } from "../tables/endedrows.ts";
-import { decodeEarlier } from "../tables/placing.ts";
+import { decodeEarlier, detailsPlace } from "../tables/placing.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { hasAged } from "../apply/applyretention.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -24,7 +24,7 @@ export function bodyAt(state: State, place: number): Body | Removal {
   if (removal !== undefined) return removal;
   const body = state.bodies.body(place);
   if (body === undefined) throw bodiesIncomplete();
-  return body.definition.length === 0 ? "erased" : body;
+  return hasData(body) ? body : "erased";
 }
 
 function removalAt({ segments, erasures }: State, place: number): Removal | undefined {
@@ -59,8 +59,7 @@ export function wholeDefinition(state: State, ended: Ended): Definition & { read
 /** The details of a run, if they left the state with its job. */
 export function filedDetails(state: State, jobId: string, sequence: number, ended: Ended | undefined): About | Removal | undefined {
   const isLast = ended?.outline?.detailsOf === sequence;
-  const earlier = isLast ? undefined : state.cold.get(coldKeys.earlierRun(jobId, sequence));
-  const place = isLast ? ended.outline?.body : earlier && decodeEarlier(earlier).body;
+  const place = detailsPlace(state, jobId, sequence, ended);
   if (place === undefined) return undefined;
   const body = (isLast ? ended.removal : undefined) ?? bodyAt(state, place);
   return typeof body === "string" ? body : decodeAbout(body.details);
