@@ -7,7 +7,7 @@ import { figuresOf, known, progress, say, type BenchOptions, type Figure, type S
 import { expired } from "./expiry.ts";
 import { checkpointed, runJobs, type Load } from "./jobs.ts";
 import { erasureFigures, replacementFigures, restoreFigures } from "./operations.ts";
-import { countJobs, lookUpUsers } from "./reads.ts";
+import { countJobs, lookUpUsers, newestJobsMs } from "./reads.ts";
 import { Rig } from "./rig.ts";
 
 const MIB = 2 ** 20;
@@ -25,6 +25,7 @@ const costs = {
   jobsMs: { figure: "one label's jobs, processor time", unit: "ms", aim: "<= 2" },
   runsMs: { figure: "one label's runs, processor time", unit: "ms", aim: "<= 2" },
   countMs: { figure: "a namespace's count, processor time", unit: "ms", aim: "<= 2" },
+  newestMs: { figure: "the newest 20, processor time", unit: "ms", aim: "<= 2" },
 } as const;
 const names = Object.keys(costs) as (keyof typeof costs)[];
 
@@ -83,7 +84,8 @@ async function measure(rig: Rig, sizes: Sizes, day: Load, days: number): Promise
   const { cpuMs, writtenBytes, gets } = rig.usageSince(before);
   const perJob = { cpuUs: (1_000 * cpuMs) / batch, writtenBytes: writtenBytes / batch, gets: gets / batch };
   const [jobsMs, runsMs] = [(await lookUpUsers(rig, load, "jobs")).cpuMs, (await lookUpUsers(rig, load, "executions")).cpuMs];
-  const measured = { jobs, load, restartMs, restMib, filterBytes, ...perJob, jobsMs, runsMs, countMs: await countingMs(rig, jobs) };
+  const reads = { jobsMs, runsMs, countMs: await countingMs(rig, jobs), newestMs: await newestJobsMs(rig) };
+  const measured = { jobs, load, restartMs, restMib, filterBytes, ...perJob, ...reads };
   progress(figuresAt(measured));
   return measured;
 }

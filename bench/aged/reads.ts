@@ -1,12 +1,14 @@
 // Everyday reads among finished jobs.
 
 import { ask } from "../asking.ts";
-import type { BenchCluster, BenchNode } from "../cluster.ts";
+import { WORK, type BenchCluster, type BenchNode } from "../cluster.ts";
 import { JOBS_PER_USER, type Load } from "./jobs.ts";
 import type { Rig } from "./rig.ts";
 
 /** No further user is looked up after this much processor time. */
 const LOOKUPS_CPU_MS = 5_000;
+const NEWEST_JOBS = 20;
+const NEWEST_LISTS = 50;
 
 /** Returns the averages for listing all jobs or runs of one user. */
 export async function lookUpUsers(
@@ -29,6 +31,19 @@ export async function lookUpUsers(
     if (rig.usageSince(before).cpuMs > LOOKUPS_CPU_MS) break;
   }
   return { requests: requests / asked, cpuMs: rig.usageSince(before).cpuMs / asked };
+}
+
+/** The average processor time for listing the newest completed jobs of a type. It is NaN for a build that can't. */
+export async function newestJobsMs(rig: Rig): Promise<number> {
+  const path = `/jobs?namespace=default&job_type=${WORK}&status=completed&sort=-time&payload=true&limit=${NEWEST_JOBS}`;
+  const before = rig.usage();
+  for (let lists = 0; lists < NEWEST_LISTS; lists++) {
+    const response = await rig.request(path);
+    const jobs = (await response.json()) as unknown[];
+    if (response.status === 400) return Number.NaN;
+    if (jobs.length !== NEWEST_JOBS) throw new Error(`${path}: ${response.status}, with ${jobs.length} jobs`);
+  }
+  return rig.usageSince(before).cpuMs / NEWEST_LISTS;
 }
 
 /** How many jobs the default namespace has, by this node's count. */

@@ -295,6 +295,7 @@ export const jobQuery = input({ consistency, actions: optional(Type.Boolean({ de
 export const wakeJobQuery = input({ status: optional(Type.Enum([...waitKinds], { description: "End only this kind of wait" })) });
 const COUNT = `(${countedStatuses.join("|")})`;
 const COUNTED_AS = "The jobs behind counts of /job-types, separated by commas";
+const SORT = "`time` is when a job finished, or else was created. A minus reverses the order. Jobs without a next run come last";
 export const jobsQuery = input({
   ...page,
   status: optional(jobStatus),
@@ -313,7 +314,7 @@ export const jobsQuery = input({
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
   payload: optional(Type.Boolean({ description: `Include payloads. Limits a page to ${limits.payloadPageMax} jobs` })),
   actions: optional(Type.Boolean({ description: `${ACTIONS}. Limits a page to ${limits.pageDefault} jobs` })),
-  sort: optional(Type.Enum([...jobSorts], { description: "A minus reverses the order. Jobs without a next run come last" })),
+  sort: optional(Type.Enum([...jobSorts], { description: SORT })),
 });
 const byJob = { namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, search, match };
 const span = { from: optional(instant), to: optional(instant) };

@@ -10,13 +10,13 @@ import { hasExactCounts } from "../../src/jobs/apply/recount.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { ResultWriter } from "../../src/jobs/items.ts";
 import { findDeleted } from "../../src/jobs/tables/deletedrows.ts";
-import { storedEnded } from "../../src/jobs/tables/endedrows.ts";
-import type { Answer, ExecutionFilter, ExecutionView, JobFilter } from "../../src/jobs/views.ts";
+import { findEnded, storedEnded } from "../../src/jobs/tables/endedrows.ts";
+import type { Answer, ExecutionFilter, ExecutionView, JobFilter, JobView } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem, type System } from "../../src/system.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { BodyPlay } from "../jobs/bodyplay.ts";
-import { at, everySecond, HOUR, SECOND, spec } from "../jobs/machine.ts";
+import { at, everySecond, HOUR, Machine, SECOND, smallCapacity, spec } from "../jobs/machine.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";
 import { busySystem, coldOf, historyOf } from "./answering.ts";
@@ -60,6 +60,10 @@ class Play extends BodyPlay {
 
   async runs(filter: ExecutionFilter, limit = 1_000, system?: System): Promise<ExecutionView[]> {
     return (await this.ask({ kind: "executions", filter, limit }, system)).flatMap(({ page }) => page.items);
+  }
+
+  async byTime(sort: "time" | "-time", filter: JobFilter, limit: number): Promise<string[]> {
+    return (await this.ask({ kind: "jobs", sort, filter, limit })).flatMap(({ page }) => page.items.map(({ jobId }) => jobId));
   }
 
   /** A leader archives a job long before its record expires. */
@@ -128,10 +132,21 @@ async function move(play: Play, random: () => number): Promise<void> {
   play.machine.clockMs += SECOND;
 }
 
+async function assertInOrder(play: Play, filter: JobFilter, seed: number): Promise<void> {
+  const timeOf = (job: JobView): number => job.endedAtMs ?? job.createdAtMs;
+  const turnOf = (job: JobView): number => findEnded(play.machine.state, job.jobId)?.ordinal ?? job.uid;
+  const jobs = (await play.list(filter)).jobs.toSorted((a, b) => timeOf(a) - timeOf(b) || turnOf(a) - turnOf(b));
+  const [ids, limit] = [jobs.map(({ jobId }) => jobId), 1 + Math.floor(jobs.length / 4)];
+  assert.deepEqual(await play.byTime("time", filter, limit), ids, `seed ${seed}: ${JSON.stringify(filter)}`);
+  assert.deepEqual(await play.byTime("-time", filter, limit), ids.reverse(), `seed ${seed}: ${JSON.stringify(filter)}`);
+}
+
 async function assertAsScanned(play: Play, seed: number): Promise<void> {
   const [{ jobs }, runs] = [await play.list({}), await play.runs({})];
   const specs = new Map(jobs.map((job) => [job.jobId, job.spec]));
   const others: JobFilter[] = [{}, { status: "completed", jobType: "noop" }, { status: "failed" }, { status: "cancelled" }];
+  const labels = USERS.map((value) => ({ label: { key: "user", value } }));
+  for (const filter of [...others, ...labels, { namespaces: ["a", "b"], queue: "slow" }]) await assertInOrder(play, filter, seed);
   for (const namespaces of [undefined, ["a"], ["b", "default"]]) {
     for (const other of [...others, { jobType: "send mail", queue: "slow" }, { queue: DEFAULT_QUEUE }]) {
       const filter = { ...other, namespaces };
@@ -248,4 +263,62 @@ test("ten times the finished jobs cost a count, a label's runs and a completion 
     return gets.callCount();
   };
   assert.equal(await rowsRead(2_000), await rowsRead(200));
+});
+
+test("H55: jobs that were archived out of order, or ended at once, are paged in the order of their ends", async () => {
+  const play = new Play(6);
+  const ids = Array.from({ length: 24 }, (_, turn) => `job-${(7 * turn) % 24}`);
+  for (const jobId of ids.toSorted()) play.create(jobId);
+  for (const [turn, jobId] of ids.entries()) {
+    const { machine } = play;
+    machine.clockMs += turn % 5 === 0 ? SECOND : 0;
+    machine.fire(jobId, 0, 1);
+    const [results, slot, { live }] = [new ResultWriter(), machine.only(jobId), machine.state];
+    results.addNamed(live.sequence[slot] ?? 0, live.token[slot] ?? 0, machine.clockMs, machine.clockMs, jobId);
+    machine.entry([{ kind: "results", items: results.take() }]);
+  }
+  assert.equal(play.machine.state.jobs.pool.parkedCount, 24);
+  const listed: string[] = [];
+  let cursor: string | undefined;
+  // This member runs out of time within a page, and jobs move to the archive between its requests.
+  for (const member = play.queries(busySystem()); listed.length === 0 || cursor !== undefined;) {
+    const answer = await member.answer({ kind: "jobs", sort: "-time", filter: {}, limit: 3, cursor });
+    assert.equal(answer.kind, "jobs");
+    listed.push(...answer.page.items.map(({ jobId }) => jobId));
+    ({ cursor } = answer.page);
+    play.machine.entry([{ kind: "archive", most: 4 }]);
+  }
+  assert.deepEqual(listed, ids.toReversed());
+  play.cancel("job-0");
+  play.restart();
+  assert.deepEqual([await play.byTime("time", {}, 2), await play.byTime("time", { status: "cancelled" }, 2)], [ids, ["job-0"]]);
+});
+
+test("H55: ten times the finished jobs cost the newest 20 no more reads, also of a rare kind or on a later page", async (t) => {
+  const reads = async (others: number): Promise<number[]> => {
+    const play = new Play(6, new Machine({ ...smallCapacity, segmentJobs: 1_024 }));
+    play.finish("kept", { namespace: "a", labels: { user: "ann" }, keep: { completedMs: DAY_MS } });
+    play.finish("gone");
+    play.cancel("gone");
+    play.bury(others);
+    const { cold, bodies } = play.machine.state;
+    const mocks = [t.mock.method(cold, "get").mock, t.mock.method(bodies, "body").mock];
+    const counts: number[] = [];
+    const list = async (sort: "time" | "-time", filter: JobFilter, length: number, cursor?: string): Promise<string | undefined> => {
+      const answer = await play.queries().answer({ kind: "jobs", sort, filter, limit: 20, cursor });
+      assert.equal(answer.kind, "jobs");
+      assert.equal(answer.page.items.length, length, JSON.stringify(filter));
+      counts.push(...mocks.map((mock) => mock.callCount()));
+      for (const mock of mocks) mock.resetCalls();
+      return answer.page.cursor;
+    };
+    const common: JobFilter = { status: "completed", namespaces: ["default"], jobType: "noop" };
+    for (const sort of ["-time", "time"] as const) await list(sort, common, 20, await list(sort, common, 20));
+    const rare: JobFilter[] = [{ namespaces: ["a"] }, { label: { key: "user", value: "ann" } }, { status: "cancelled" }];
+    for (const filter of rare) await list("-time", filter, 1);
+    return counts;
+  };
+  const few = await reads(512 + 200);
+  assert.deepEqual(await reads(7_168 + 200), few);
+  assert.ok((few[0] as number) < 400, `${few[0]} rows`);
 });

@@ -44,6 +44,16 @@ export const bodies: readonly Mutant[] = [
     find: "newsIn(spec).length > 0",
     put: "offer(spec) !== undefined",
   }),
+  mutant("H55a", "a closed segment's zones aren't stored", reads, {
+    file: "src/jobs/apply/apply.ts",
+    find: "  state.segments.flush();\n",
+    put: "",
+  }),
+  mutant("H55b", "a list by time and label leaves out the jobs with keep", reads, {
+    file: "src/cluster/answers/search/time-order.ts",
+    find: "traceTerm(state, pair)",
+    put: 'traceTerm(state, "")',
+  }),
   mutant("H34b", "a missing body counts as expired", jobsTest, {
     file: "src/jobs/views/bodies.ts",
     find: "if (body === undefined) throw bodiesIncomplete();",

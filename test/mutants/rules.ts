@@ -60,6 +60,7 @@ export const timelines: readonly string[] = [
   ...lettered("H51", "e"),
   ...lettered("H52", "d"),
   ...lettered("H54", "c"),
+  ...lettered("H55", "b"),
   ...lettered("H53", "f"),
 ];
 

@@ -8,6 +8,7 @@ import { segmentOf, type Body } from "../../src/jobs/bodies.ts";
 import { decodeRow } from "../../src/jobs/definition.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
+import { hasExactCounts } from "../../src/jobs/apply/recount.ts";
 import { countPlaceOf } from "../../src/jobs/tables/ended-counts.ts";
 import { storedEnded } from "../../src/jobs/tables/endedrows.ts";
 import { rangeOf } from "../../src/jobs/tables/segments.ts";
@@ -76,6 +77,10 @@ function rowsArePlaced({ state, rows }: Reference): void {
 function rowsAreCounted({ state, rows }: Reference): void {
   const filters = rows.under(coldKeys.ended("")).map((key) => {
     const row = decodeRow(rows.get(key) as Uint8Array);
+    const { place = 0, endedAtMs } = row;
+    const segment = hasExactCounts(state) ? state.segments.get(segmentOf(place)) : undefined;
+    const zone = segment && state.segments.zonesOf(segment, row.status).find(({ from, to }) => from <= place && place < to);
+    demand(!segment || (!!zone && zone.fromMs <= endedAtMs && endedAtMs <= zone.toMs), "H55", `${key} is outside the bounds of its zone`);
     const { namespace, ...rest } = countPlaceOf(row);
     return { ...rest, namespaces: [namespace], status: row.status };
   });

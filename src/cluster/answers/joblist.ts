@@ -53,7 +53,7 @@ export type JobSink = {
   /** Returns "quick" if it read only columns, so that one step can take many jobs. */
   readonly active: (job: number, search: RowSearch) => "quick" | void;
   /** If absent, finished jobs aren't read. */
-  readonly ended?: (view: JobView) => void;
+  readonly ended?: (view: JobView, row: Ended) => void;
   /** It looks at more of a finished job than its outline. A page always does. */
   readonly needsSpec?: true;
   /** Leaves out the jobs whose last record was written after `finishedCursor` was taken. */
@@ -246,7 +246,7 @@ export class JobList {
     const error = filter.isWide ? errorOfEnded(this.state, this.history, definition.jobId, ended) : undefined;
     const view = mayFit(definition, filter, error) ? showEnded(this.state, ended, undefined, definition) : undefined;
     if (view === undefined || !endedFits(view, filter)) return;
-    sink.ended?.(sink.room === undefined ? view : this.showEnded(ended, false, definition));
+    sink.ended?.(sink.room === undefined ? view : this.showEnded(ended, false, definition), ended);
   }
 
   /** Fills `sink` from the records of the span; returns the ordinal to go on with, undefined when there is room for more behind it. */

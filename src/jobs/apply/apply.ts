@@ -132,6 +132,7 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   state.keys.flush();
   state.windows.pages.flush();
   state.endedCounts.flush();
+  state.segments.flush();
   state.jobs.rows.keepUp(state.live.pool.count);
   state.live.rows.keepUp(state.live.pool.count);
   return replies;

@@ -7,6 +7,7 @@ import { firstPlaceOf, segmentOf } from "../bodies.ts";
 import { decodeRow } from "../definition.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
+import { noteRow } from "../tables/endedrows.ts";
 
 export function hasExactCounts(state: State): boolean {
   return supports(state, "endedCounts") && state.endedCounts.total === state.endedJobs;
@@ -31,7 +32,7 @@ export function applyRecount(state: State): void {
     for (const [at, jobId] of jobIds.entries()) {
       const stored = cold.get(coldKeys.ended(jobId), "once");
       const row = stored && decodeRow(stored);
-      if (row?.place === from + at) counts.add(row, 1);
+      if (row?.place === from + at) noteRow(state, row);
     }
     left -= Math.max(1, jobIds.length);
   }

@@ -100,17 +100,23 @@ export function addEnded(state: State, facts: EndedFacts, definition: Definition
   if (facts.status === "cancelled") state.recentDeletions.add({ job, jobId, atMs: state.clockMs });
   const row = supports(state, "bodyFiles") ? place(state, facts, definition, leaving, job) : encodeEndedNow(facts, definition);
   state.cold.add(coldKeys.ended(jobId), row);
-  if (supports(state, "endedCounts")) state.endedCounts.add(decodeRow(row), 1);
+  if (supports(state, "endedCounts")) noteRow(state, decodeRow(row));
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
   state.endedWatcher?.wrote(jobId);
   state.endedJobs++;
+}
+
+/** Zones are therefore complete whenever the counts are exact (H55). */
+export function noteRow(state: State, row: Ended): void {
+  state.endedCounts.add(row, 1);
+  state.segments.widenZone(row);
 }
 
 /** Every change to a row must come through here, or the counts go wrong (H54). */
 function replaceRow(state: State, jobId: string, row: Uint8Array): void {
   if (supports(state, "endedCounts")) {
     state.endedCounts.add(decodeRow(state.cold.get(coldKeys.ended(jobId)) as Uint8Array), -1);
-    state.endedCounts.add(decodeRow(row), 1);
+    noteRow(state, decodeRow(row));
   }
   state.cold.put(coldKeys.ended(jobId), row);
   state.endedWatcher?.wrote(jobId);

@@ -10,6 +10,8 @@ import { DAY_MS } from "../../base/duration.ts";
 import { difference, intersection, union, type Range, type Ranges } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import { firstPlaceOf, MemoryBodies, segmentOf, type Body, type BodySink } from "../bodies.ts";
+import type { EndedFacts } from "../endedrow.ts";
+import { endings } from "../history.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type Dropped = { readonly ranges: Ranges; readonly times: number };
@@ -30,7 +32,14 @@ export type Segment = {
   lost: Ranges;
   /** The places whose bodies an operator has dropped to free space, and how many entries did so (H49). Since state version 6. */
   dropped?: Dropped;
+  /** Three numbers for each zone: a bit for each status in it, and its `fromMs` and `toMs` within the day. Since state version 6. */
+  zones?: number[];
+  /** The bounds of all its zones. */
+  ended?: { readonly fromMs: number; readonly toMs: number };
 };
+
+/** Neighboring places, with bounds for when their jobs ended. These only ever widen (H55). */
+export type PlaceZone = Range & { readonly fromMs: number; readonly toMs: number };
 
 type OpenSegment = { readonly segment: Segment; bytes: number; ids: string[] };
 type Moment = { readonly clockMs: number; readonly lastSequence: number };
@@ -39,6 +48,8 @@ type Moment = { readonly clockMs: number; readonly lastSequence: number };
 const TERM_BYTES = 128;
 /** Ids contain no spaces. */
 const SEPARATOR = " ";
+/** How many lists of ids make a zone. Zones are stored, so this can never change. */
+const ZONE_LISTS = 4;
 
 export class Segments {
   sink: BodySink = new MemoryBodies();
@@ -50,6 +61,8 @@ export class Segments {
   /** In the order in which they were opened. */
   private open: OpenSegment[] = [];
   private last = 0;
+  /** Those whose zones this entry has changed. */
+  private readonly widened = new Set<Segment>();
   private readonly cold: ColdRows;
   private readonly jobsMax: number;
   private readonly listIds: number;
@@ -174,6 +187,44 @@ export class Segments {
     this.cold.put(coldKeys.segment(segment.number), utf8Bytes(JSON.stringify(segment)));
   }
 
+  /** Called for every row that is written. */
+  widenZone({ place = 0, status, endedAtMs }: EndedFacts): void {
+    const segment = this.all.get(segmentOf(place));
+    if (segment === undefined) return;
+    const zones = (segment.zones ??= []);
+    const at = 3 * Math.floor((place - firstPlaceOf(segment.number)) / (ZONE_LISTS * this.listIds));
+    const [bit, atMs] = [statusBit(status), endedAtMs - segment.day * DAY_MS];
+    while (zones.length <= at) zones.push(0, 0, 0);
+    const [statuses, fromMs, toMs] = [zones[at] as number, zones[at + 1] as number, zones[at + 2] as number];
+    if ((statuses & bit) !== 0 && atMs >= fromMs && atMs <= toMs) return;
+    zones[at] = statuses | bit;
+    zones[at + 1] = statuses === 0 ? atMs : Math.min(fromMs, atMs);
+    zones[at + 2] = statuses === 0 ? atMs : Math.max(toMs, atMs);
+    const { fromMs: firstMs = endedAtMs, toMs: lastMs = endedAtMs } = segment.ended ?? {};
+    segment.ended = { fromMs: Math.min(firstMs, endedAtMs), toMs: Math.max(lastMs, endedAtMs) };
+    this.widened.add(segment);
+  }
+
+  /** The zones that may have a job with this status. */
+  zonesOf(segment: Segment, status?: string): PlaceZone[] {
+    const { zones = [], day } = segment;
+    const [wanted, places, all] = [status === undefined ? -1 : statusBit(status), ZONE_LISTS * this.listIds, rangeOf(segment)];
+    const found: PlaceZone[] = [];
+    for (let at = 0, from = all.from; at < zones.length; at += 3, from += places) {
+      if (((zones[at] as number) & wanted) === 0) continue;
+      const [fromMs, toMs] = [day * DAY_MS + (zones[at + 1] as number), day * DAY_MS + (zones[at + 2] as number)];
+      found.push({ from, to: Math.min(from + places, all.to), fromMs, toMs });
+    }
+    return found;
+  }
+
+  /** Called after each entry. */
+  flush(): void {
+    if (this.widened.size === 0) return;
+    for (const segment of this.widened) if (this.all.has(segment.number) && !this.isOpen(segment.number)) this.store(segment);
+    this.widened.clear();
+  }
+
   closeAll(): void {
     for (const each of this.open) this.close(each);
   }
@@ -244,6 +295,10 @@ export class Segments {
   restoreClosed(value: Uint8Array): void {
     this.hold(JSON.parse(utf8Text(value)) as Segment);
   }
+}
+
+function statusBit(status: string): number {
+  return 1 << (endings as readonly string[]).indexOf(status);
 }
 
 export function rangeOf({ number, count }: Segment): Range {

@@ -4,7 +4,7 @@ import type { endings } from "../history.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
 import type { CountedStatus } from "../places.ts";
 
-export const jobSorts = ["name", "-name", "next_run", "-next_run"] as const;
+export const jobSorts = ["name", "-name", "next_run", "-next_run", "time", "-time"] as const;
 export type JobSort = (typeof jobSorts)[number];
 
 export type JobFilter = {

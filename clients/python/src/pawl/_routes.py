@@ -37,8 +37,8 @@ class JobsRoutes:
             job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None, job_ids: Optional[str] = None,
             prefix: Optional[str] = None, label: Optional[str] = None, owner: Optional[str] = None, search: Optional[str] = None,
             match: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None, recent: Optional[int] = None,
-            payload: Optional[bool] = None, actions: Optional[bool] = None, sort: Optional[Literal["name", "-name", "next_run",
-            "-next_run"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            payload: Optional[bool] = None, actions: Optional[bool] = None, sort: Optional[Literal["name", "-name", "next_run", "-next_run",
+            "time", "-time"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page

@@ -12,15 +12,20 @@ export class Shortlist<T> {
     this.compare = compare;
   }
 
+  /** Whether it comes too late to be kept. */
+  isBeyond(item: T): boolean {
+    return this.isMore && this.compare(item, this.items[this.items.length - 1] as T) >= 0;
+  }
+
   /** Whether adding it would change anything. */
   isNews(item: T): boolean {
     const { items, compare } = this;
-    return !(this.isMore && compare(item, items.at(-1) as T) >= 0) && items.every((each) => compare(item, each) !== 0);
+    return !this.isBeyond(item) && items.every((each) => compare(item, each) !== 0);
   }
 
   add(item: T): void {
     const { items, compare } = this;
-    if (this.isMore && compare(item, items[items.length - 1] as T) >= 0) return;
+    if (this.isBeyond(item)) return;
     let low = 0;
     for (let high = items.length; low < high;) {
       const middle = (low + high) >>> 1;

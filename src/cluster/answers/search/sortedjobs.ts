@@ -1,4 +1,5 @@
 // Sorts jobs without an index. Each page scans all matches, and keeps only the first ones after the previous page's last job.
+// Only finished jobs in the order of time have a shortcut (time-order.ts).
 // (O1) A page has no jobs until its scan is complete. A scan that runs out of time is saved, and the empty page's cursor names it. A node
 //      that doesn't have that scan starts it again, so a cursor works on every node.
 
@@ -6,6 +7,7 @@ import { PawlError } from "../../../base/errors.ts";
 import { Kept } from "../../../base/kept.ts";
 import type { State } from "../../../jobs/state.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { JobView, Page } from "../../../jobs/views.ts";
 import type { JobFilter, JobSort } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
@@ -14,10 +16,15 @@ import { cursorOf, invalidCursor } from "../cursor.ts";
 import { AFTER_TABLE, type JobList, type JobSink } from "../joblist.ts";
 import type { Slices } from "../slices.ts";
 import { ascending, Shortlist } from "./shortlist.ts";
+import { byTime, hasZones, TimeSearch, type Position } from "./time-order.ts";
 
-/** A job's position in the order: its id, or the rank of its next run. Equal ranks go by row, which needs no definition. */
-type Position = { readonly id: string; readonly rank: number; readonly job: number };
-type Scan = { readonly first: Shortlist<Position>; cursor: string | undefined };
+/** `cursor` is undefined once `sink` has had all its jobs. `finished` then looks for those that it doesn't take. */
+type Scan = {
+  readonly first: Shortlist<Position>;
+  readonly sink: JobSink;
+  readonly finished?: Generator<void, void>;
+  cursor: string | undefined;
+};
 type SortQuery = { readonly filter: JobFilter; readonly limit: number; readonly cursor?: string | undefined };
 
 export class SortedJobs {
@@ -35,19 +42,29 @@ export class SortedJobs {
   }
 
   async page(sort: JobSort, { filter, limit, cursor }: SortQuery): Promise<Page<JobView>> {
-    const [part, place = "0/0/"] = cursorOf(cursor, "s", ...(isByName(sort) ? [] : ["n", "f", "g", "e"]));
+    const [part, place = "0/0/"] = cursorOf(cursor, "s", ...(isByNextRun(sort) ? ["n", "f", "g", "e"] : []));
     if (part !== "s") return this.jobs.page(this.slices.begin(), filter, limit, cursor);
     const [given, round, after = ""] = place.split("/");
     if (Number(round) >= limits.sortRoundsMax) throw new PawlError("unprocessable", "sort: too many jobs; add a filter", { field: "sort" });
     const scanId = round === "0" ? String(Math.floor(this.system.random() * 2 ** 32)) : given;
-    const key = JSON.stringify([scanId, sort, after, filter]);
-    const scan = this.unfinished.get(key) ?? { first: new Shortlist(limit, orderOf(sort)), cursor: undefined };
+    const key = JSON.stringify([scanId, sort, after, { ...filter, nowMs: undefined }]);
+    const scan = this.unfinished.get(key) ?? this.begin(sort, filter, limit, positionIn(after, sort));
     this.unfinished.forget(key);
-    const sink = this.sinkFor(sort, positionIn(after, sort), scan.first);
-    scan.cursor = await this.jobs.scan(this.slices.begin(limits.surveySpendMs), filter, scan.cursor, sink);
-    if (scan.cursor === undefined) return this.pageOf(sort, scan.first, filter, limit);
+    const read = this.slices.begin(limits.surveySpendMs);
+    const { finished } = scan;
+    scan.cursor &&= await this.jobs.scan(read, filter, scan.cursor, scan.sink);
+    const isComplete = scan.cursor === undefined && (finished === undefined || (await read.run(() => finished.next().done === true)));
+    if (isComplete) return this.pageOf(sort, scan.first, filter, limit);
     this.unfinished.add(key, scan);
     return { items: [], cursor: `s:${scanId}/${Number(round) + 1}/${after}` };
+  }
+
+  private begin(sort: JobSort, filter: JobFilter, limit: number, after: Position | undefined): Scan {
+    const first = new Shortlist(limit, orderOf(sort));
+    const scan = { first, sink: this.sinkFor(sort, after, first), cursor: "n:0" };
+    if (!isByTime(sort) || !hasZones(this.state)) return scan;
+    const search = new TimeSearch(this.state, this.jobs, filter, { sign: sort === "time" ? 1 : -1, after, first });
+    return { ...scan, sink: { active: scan.sink.active }, finished: search.steps() };
   }
 
   private sinkFor(sort: JobSort, after: Position | undefined, first: Shortlist<Position>): JobSink {
@@ -62,6 +79,17 @@ export class SortedJobs {
         ended: ({ jobId }) => offer({ id: jobId, rank: 0, job: 0 }),
       };
     }
+    if (isByTime(sort)) {
+      return {
+        active: (job, search) => {
+          const { jobId: id, createdAtMs, uid } = search.definitionOf(job);
+          const endAtMs = jobs.has(job, jobFlags.held) ? this.jobs.show(job).execution?.endAtMs : undefined;
+          offer({ id, rank: endAtMs ?? createdAtMs, turn: uid, job });
+        },
+        ended: ({ jobId }, { endedAtMs, ordinal }) => offer({ id: jobId, rank: endedAtMs, turn: ordinal, job: 0 }),
+      };
+    }
+    // Equal ranks go by row, which needs no definition.
     return {
       active: (job) => {
         const isPlain = !skips.has(job) && !everyNode.isParent(job);
@@ -75,12 +103,12 @@ export class SortedJobs {
     const positions = first.items.slice(0, limit);
     const { items, cutAt } = await this.show(positions, filter);
     // A job may have run since the scan saw it.
-    if (!isByName(sort)) items.sort((a, b) => ascending(rankOf(sort, nextRunOf(a)), rankOf(sort, nextRunOf(b))));
+    if (isByNextRun(sort)) items.sort((a, b) => ascending(rankOf(sort, nextRunOf(a)), rankOf(sort, nextRunOf(b))));
     if (cutAt !== undefined || first.isMore || first.items.length > limit) {
-      const { id, rank, job } = cutAt ?? (positions.at(-1) as Position);
-      return { items, cursor: `s:0/0/${id || `${rank}_${job}`}` };
+      const { id, rank, job, turn } = cutAt ?? (positions.at(-1) as Position);
+      return { items, cursor: `s:0/0/${isByTime(sort) ? [rank, turn, job, id].join("_") : id || `${rank}_${job}`}` };
     }
-    if (isByName(sort)) return { items };
+    if (!isByNextRun(sort)) return { items };
     // Finished jobs have no next run, so they follow in their usual order.
     if (items.length === limit) return { items, cursor: AFTER_TABLE };
     const finished = await this.jobs.page(this.slices.begin(), filter, limit - items.length, AFTER_TABLE);
@@ -109,7 +137,16 @@ function isByName(sort: JobSort): boolean {
   return sort === "name" || sort === "-name";
 }
 
+function isByTime(sort: JobSort): boolean {
+  return sort === "time" || sort === "-time";
+}
+
+function isByNextRun(sort: JobSort): boolean {
+  return sort === "next_run" || sort === "-next_run";
+}
+
 function orderOf(sort: JobSort): (a: Position, b: Position) => number {
+  if (isByTime(sort)) return sort === "time" ? byTime : (a, b) => byTime(b, a);
   if (!isByName(sort)) return (a, b) => a.rank - b.rank || a.job - b.job;
   return sort === "name" ? (a, b) => ascending(a.id, b.id) : (a, b) => ascending(b.id, a.id);
 }
@@ -127,6 +164,11 @@ function nextRunOf({ skipping, nextDueAtMs }: JobView): number | undefined {
 function positionIn(text: string, sort: JobSort): Position | undefined {
   if (text === "") return undefined;
   if (isByName(sort)) return { id: text, rank: 0, job: 0 };
+  if (isByTime(sort)) {
+    const [, rank, turn, job, id] = /^(\d{1,16}(?:\.\d+)?)_(\d{1,16})_(\d{1,16})_(.+)$/s.exec(text) ?? [];
+    if (id === undefined) throw invalidCursor();
+    return { id, rank: Number(rank), turn: Number(turn), job: Number(job) };
+  }
   const [rank = Number.NaN, job = Number.NaN] = text.split("_").map(Number);
   if (!Number.isFinite(rank + job)) throw invalidCursor();
   return { id: "", rank, job };
