@@ -99,6 +99,10 @@ export type FilingProgress = {
   /** How often a `keep` has met a gap in its job's history, and how many of those times the leader has dealt with. */
   readonly gaps: number;
   readonly crossedGaps: number;
+  /** When it may next do so. */
+  readonly crossAtMs?: number;
+  /** The latest end of a job that has a `lapsed/` row. */
+  readonly lapsedAtMs?: number;
 };
 
 export type PastRun = { readonly sequence: number; readonly jobId: string; readonly ordinal: number };
@@ -112,8 +116,8 @@ export type FilingPlan = {
   readonly runs?: readonly PastRun[];
   readonly lost?: readonly number[];
   readonly waiting?: readonly number[];
-  /** The row that listed these runs. */
-  readonly done?: string;
+  /** The rows that listed these runs. */
+  readonly done?: readonly string[];
   readonly progress?: Partial<FilingProgress>;
 };
 

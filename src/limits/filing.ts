@@ -9,8 +9,10 @@ export const filingLimits = {
   turnsPerPage: 5,
   /** A round ends if one of its entries hasn't been applied after this many turns. */
   turnsPerEntryMax: 500,
-  /** Apply reads these two. A pointer would be no smaller than values of this size. */
+  /** Apply reads this. A pointer would be no smaller than values of this size. */
   smallChars: 64,
-  /** How long an item with a `keep` waits for a summary to claim its result (H44). */
-  reservedMs: 24 * 3_600_000,
+  /** Apply reads this too: of how many jobs with one id the ended `keep` is remembered. */
+  lapsesMax: 256,
+  /** The longest rest between two searches for the runs before gaps in the history. */
+  crossingRestMaxMs: 12 * 3_600_000,
 } as const;

@@ -57,7 +57,8 @@ function runsOf(state: State, recordOf: RecordOf, leftovers: RunLeftovers, budge
   for (let next = leftovers.ordinal; next !== 0;) {
     if (budget.left-- <= 0) return { sequences, next };
     const record = recordOf(next);
-    if (record === undefined) return { sequences, ...(mayHideRuns(state, next) && { hasGap: true }) };
+    if (record === undefined)
+      return { sequences, ...(leftovers.createdAtMs !== undefined && mayHideRuns(state, next) && { hasGap: true }) };
     const isTaken = record.sequence !== leftovers.sequence && hasValues(record.sequence);
     // The failures that led to this stay may have had no `keep` of their own, and they gave nobody a result.
     if (next <= (leftovers.after ?? 0) && (!isTaken || endings[record.ending] === "completed")) break;

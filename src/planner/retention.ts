@@ -17,6 +17,7 @@ import { neededRevision } from "../jobs/views/bodies.ts";
 import { segmentOf } from "../jobs/bodies.ts";
 import type { RetentionLag } from "../jobs/space.ts";
 import { rowsSearchedFor } from "../jobs/data-places.ts";
+import { decodeEarlier } from "../jobs/tables/placing.ts";
 import { withoutDeparted } from "../jobs/tables/definitionrows.ts";
 
 const DAY_MS = 86_400_000;
@@ -114,7 +115,9 @@ export function carriedBodies(state: State, replaced: readonly Row[]): Carried {
     const needed = neededRevision(state, utf8Text(row[1]));
     done.last = row;
     if (needed === "missing") {
-      done.blocked.push(segmentOf(dayAndPlaceIn(row[0]).place));
+      // A body that was filed later is in another segment than its job's place.
+      const earlier = state.cold.get(utf8Text(row[1]));
+      done.blocked.push(...new Set([dayAndPlaceIn(row[0]).place, ...(earlier ? [decodeEarlier(earlier).body] : [])].map(segmentOf)));
       continue;
     }
     if (needed !== undefined) done.commands.push({ kind: "carryBody", ...needed });

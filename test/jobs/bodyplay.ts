@@ -90,14 +90,11 @@ export class BodyPlay {
     }
   }
 
-  /** Lets time pass, and a new leader play one round of filing. `meanwhile` runs before each of its entries. */
-  async file(spanMs = 0, meanwhile?: () => void): Promise<void> {
+  /** Lets time pass, and a new leader play one round of filing. */
+  async file(spanMs = 0): Promise<void> {
     const { machine } = this;
     machine.clockMs += spanMs;
-    const propose = (command: Command): void => {
-      meanwhile?.();
-      machine.entry([command]);
-    };
+    const propose = (command: Command): void => void machine.entry([command]);
     const parts = { state: machine.state, cold: coldOf(machine), history: historyOf(machine), pace: { agingPageMs: 1, filingMs: 0 } };
     const filing = new Filing(parts, { propose, failed: assert.ifError }, 0);
     for (let nowMs = 0; nowMs === 0 || filing.nextWakeMs !== Number.POSITIVE_INFINITY; nowMs++) {

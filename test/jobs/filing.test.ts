@@ -208,14 +208,15 @@ test("H52a: of a schedule's results, only those stay that its dependent has fail
   assert.deepEqual([inState(play), inFiles(play)], [2, 3]);
 });
 
-test("H52a: a summary that is created late, even during a round, gets its items' results beyond their keep", async () => {
+test("H52a: a summary that is created late gets its items' results beyond their keep", async () => {
   const [play, [item = ""]] = [new BodyPlay(6), idsOf(1)];
   play.create(item, play.specOf({ keep: { completedMs: 3 * DAY_MS, failedMs: 0 } }));
   play.run(item, "completed", resultOf(item));
   await play.file();
   play.machine.clockMs += 2 * DAY_MS;
   play.machine.entry([]);
-  await play.file(0, () => play.create("sum", after(play, [item], group)));
+  await play.file();
+  play.create("sum", after(play, [item], group));
   await play.pass(2 * DAY_MS);
   await play.file();
   assert.deepEqual([inState(play), inFiles(play)], [1, 0]);
@@ -300,4 +301,44 @@ test("H50a, H50b: keep takes a result with very many dependents once the last of
     await play.file(HOUR);
     assert.deepEqual([inState(play), inFiles(play)], [0, 0]);
   }
+});
+
+test("H52a: a summary that runs again within its items' keep has their results for as long as it waits", async () => {
+  const play = new BodyPlay(6);
+  kinds["group item"](play, idsOf(2), { keep });
+  await play.file();
+  play.machine.one({ kind: "summarize", key: undefined, ref: play.machine.ref("other"), jobId: "other" });
+  await play.pass(2 * HOUR);
+  await play.file();
+  const { machine } = play;
+  machine.fire("other", 0, 1);
+  const definition = definitionOf(machine.state, machine.job("other"));
+  const { upstream } = JSON.parse(startAbout(machine.state, machine.only("other"), definition, (at) => machine.history[at - 1]));
+  assert.equal(upstream[0].result, resultOf("default:noop:k:0"));
+});
+
+test("H50a: keep reaches the runs before a gap even if the id has been used again, and spares the new job's", async () => {
+  const play = new BodyPlay(6);
+  kinds["recurring run"](play, idsOf(5), { keep });
+  await play.file();
+  loseRecord(play);
+  play.cancel("other");
+  await play.pass(1_000);
+  kinds["recurring run"](play, idsOf(1));
+  await play.pass(2 * HOUR);
+  await play.file();
+  assert.deepEqual([inState(play), inFiles(play)], [0, 1]);
+});
+
+test("runs that wait for long end up on one list", async () => {
+  const play = new BodyPlay(6);
+  kinds["recurring run"](play, []);
+  for (const jobId of idsOf(3)) {
+    play.machine.create(jobId, play.specOf({ schedule: hourly }), play.machine.clockMs);
+    play.machine.fire(jobId, play.machine.clockMs + DAY_MS, 1);
+    recur(play, "other", resultOf(jobId));
+    await play.file();
+  }
+  await play.file(HOUR);
+  assert.equal((await play.keysUnder(coldKeys.unfiledRuns)).length, 1);
 });

@@ -14,6 +14,7 @@ import { findEnded, storedEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeWaitingRuns, filingProgress } from "../../jobs/tables/unfiled.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
+import { filingLimits } from "../../limits/filing.ts";
 import { awaitsSummarizing, findNeeds, pageOf, ROWS_PER_STEP } from "../../planner/needs.ts";
 import type { Needs, PageRange, PageRows, PagedSteps } from "../../planner/needs.ts";
 import { Owners } from "../answers/owners.ts";
@@ -32,7 +33,7 @@ type Verdict = PastRun | "waits" | "lost" | undefined;
 export class FilingRound {
   /** Set during the searches that each round may have to repeat. */
   isSurveying = false;
-  /** Set while it looks for the runs before gaps. If one has to wait, the next round looks again. */
+  /** Set while it looks for the runs before gaps. If one has to wait, a later round looks again. */
   private crossing: { mustRepeat: boolean } | undefined;
   private readonly state: State;
   private readonly history: RoundParts["history"];
@@ -53,7 +54,7 @@ export class FilingRound {
     yield* this.listedJobs();
     yield* this.newRuns();
     yield* this.waitingRuns(clockMs);
-    yield* this.runsBeforeGaps();
+    yield* this.runsBeforeGaps(clockMs);
   }
 
   private *oldJobs(): RoundSteps {
@@ -114,24 +115,35 @@ export class FilingRound {
     const end = coldKeys.unfiledRun(Math.floor(clockMs) + 1, "");
     for (let after: string | undefined = coldKeys.unfiledRuns; after !== undefined;) {
       const rows: PageRows = yield pageOf(coldKeys.unfiledRuns, after, end);
-      for (const [done, value] of rows) yield* this.settle(decodeWaitingRuns(value).sequences, { done });
+      // Short lists are joined, or each would cost an entry every hour.
+      const [done, sequences] = [[] as string[], [] as number[]];
+      for (const [key, value] of rows) {
+        const more = decodeWaitingRuns(value).sequences;
+        if (done.length > 0 && sequences.length + more.length > limits.forgetKeysMax)
+          yield* this.settle(sequences.splice(0), { done: done.splice(0) });
+        done.push(key);
+        sequences.push(...more);
+      }
+      if (done.length > 0) yield* this.settle(sequences, { done });
       after = rows.at(-1)?.[0];
     }
   }
 
   /** No record leads from a job to these runs, so this goes from each run to its job. */
-  private *runsBeforeGaps(): RoundSteps {
-    const { gaps, crossedGaps } = filingProgress(this.state);
-    if (gaps === crossedGaps) return;
+  private *runsBeforeGaps(clockMs: number): RoundSteps {
+    const { gaps, crossedGaps, crossAtMs = 0 } = filingProgress(this.state);
+    if (gaps === crossedGaps || clockMs < crossAtMs) return;
     const crossing = (this.crossing = { mustRepeat: false });
-    this.isSurveying = true;
+    let restMs = 0;
     const end = coldKeys.about(lastLostSequence(this.state) + 1);
     for (let after: string | undefined = coldKeys.abouts; after !== undefined;) {
       const rows: PageRows = yield pageOf(coldKeys.abouts, after, end);
       yield* this.settle(rows.map(([key]) => lastNumberIn(key)));
+      restMs += (1_000 * rows.length) / limits.forgetKeysPerSecond / filingLimits.searchShare;
       after = rows.at(-1)?.[0];
     }
-    if (!crossing.mustRepeat) yield { plan: { progress: { crossedGaps: gaps } } };
+    const nextAtMs = clockMs + Math.min(restMs, filingLimits.crossingRestMaxMs);
+    yield { plan: { progress: { crossedGaps: crossing.mustRepeat ? crossedGaps : gaps, crossAtMs: nextAtMs } } };
   }
 
   /** `end` goes into the last entry, so that a round that is cut short loses no run. */
@@ -179,7 +191,7 @@ export class FilingRound {
     const timed = new Set(segments.dueBy(Number.POSITIVE_INFINITY));
     this.isSurveying = true;
     const needs = yield* findNeeds(this.state, false);
-    this.isSurveying = this.crossing !== undefined;
+    this.isSurveying = false;
     return (this.survey = { ...needs, ordinal, timed, isExact: redriven === this.state.redriven });
   }
 

@@ -35,7 +35,7 @@ export class LeftoversExpiry {
 
   tick(nowMs: number, clock: () => number): void {
     const { state } = this.parts;
-    if (this.isReading || nowMs < this.restUntilMs || state.endedJobs === 0 || !supports(state, "oneRemoval")) return;
+    if (this.isReading || nowMs < this.restUntilMs || state.endedJobs + state.lastOrdinal === 0 || !supports(state, "oneRemoval")) return;
     this.restUntilMs = nowMs + (1_000 * limits.forgetKeysMax) / limits.forgetKeysPerSecond;
     const plan = planTraces(state);
     if (plan !== undefined) this.io.propose({ kind: "trace", plan });
@@ -48,7 +48,7 @@ export class LeftoversExpiry {
   private async read(clockMs: number): Promise<void> {
     const { state, cold, history } = this.parts;
     const bounds = { limit: limits.forgetKeysMax, maxBytes: limits.agingPageBytes };
-    const rows = await cold.page({ gt: coldKeys.leftovers, lt: `${coldKeys.leftovers}~`, ...bounds });
+    const rows = await cold.page({ gt: coldKeys.leftovers, lt: coldKeys.lapsed(""), ...bounds });
     this.isReading = false;
     this.dueAtMs = Math.min(clockMs + erasureLimits.recheckMaxMs, rows[0] ? dueTimeIn(rows[0][0]) : Number.POSITIVE_INFINITY);
     const due = rows.filter(([key]) => dueTimeIn(key) <= clockMs);

@@ -22,7 +22,7 @@ import { changeEnded, findEnded, storedEnded } from "../tables/endedrows.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { decodeLeftovers, keepEndOf, type RunLeftovers } from "../tables/leftovers.ts";
 import { dayOf, detailsPlace, dropKeep, isFixedJob } from "../tables/placing.ts";
-import { decodeWaitingRuns, listJob, listWaitingRuns, noteFiling, unlistJob } from "../tables/unfiled.ts";
+import { decodeWaitingRuns, hasLapsed, listJob, listWaitingRuns, noteFiling, unlistJob } from "../tables/unfiled.ts";
 import { dropValues, isKept, mayRun } from "./applyleftovers.ts";
 import { hasAged } from "./applyretention.ts";
 
@@ -37,7 +37,7 @@ const [STAYS, WAITS]: readonly [Fate, Fate] = [{ kind: "stays" }, { kind: "waits
 const NO_BYTES = new Uint8Array(0);
 
 export function applyFile(state: State, body: ByteReader): void {
-  const { listed = [], jobs = [], runs = [], lost = [], waiting = [], done, progress } = JSON.parse(body.string()) as FilingPlan;
+  const { listed = [], jobs = [], runs = [], lost = [], waiting = [], done = [], progress } = JSON.parse(body.string()) as FilingPlan;
   const { cold } = state;
   for (const jobId of listed) listJob(state, jobId);
   for (const [jobId, ordinal] of jobs) fileJob(state, jobId, ordinal);
@@ -48,9 +48,14 @@ export function applyFile(state: State, body: ByteReader): void {
     if (kind === "waits") sequences.push(run.sequence);
   }
   dropValues(state, gone);
-  const before = done === undefined ? undefined : cold.get(done);
-  if (done !== undefined && before !== undefined) cold.del(done);
-  listWaitingRuns(state, { atMs: before ? decodeWaitingRuns(before).atMs : state.clockMs, sequences });
+  let atMs = state.clockMs;
+  for (const key of done) {
+    const list = cold.get(key);
+    if (list === undefined) continue;
+    atMs = Math.min(atMs, decodeWaitingRuns(list).atMs);
+    cold.del(key);
+  }
+  listWaitingRuns(state, { atMs, sequences });
   if (progress !== undefined) noteFiling(state, progress);
   state.removals.filings++;
 }
@@ -120,8 +125,9 @@ export function fateOf(state: State, run: PastRun, about: About): Fate {
   const segment = place === undefined ? undefined : state.segments.get(segmentOf(place));
   if (place !== undefined && about.filed === undefined && rangeAt(segment?.lost ?? [], place) === undefined) {
     const isAtRisk = segment === undefined || (segment.untilMs ?? segment.dropped) !== undefined;
-    return isClaimed(state, run, segment?.untilMs) ? WAITS : { kind: "inBody", place, isAtRisk };
+    return fateIfClaimed(state, run, segment?.untilMs) ?? { kind: "inBody", place, isAtRisk };
   }
+  if (hasLapsed(state, jobId, about.atMs)) return { kind: "goes", isAtRisk: true };
   const isOver = ended !== undefined && !isKept(state, ended, state.clockMs);
   if (isOver) return about.atMs >= decodeDefinition(ended.definition).createdAtMs ? { kind: "goes", isAtRisk: true } : STAYS;
   if (about.filed !== undefined) return STAYS;
@@ -133,7 +139,7 @@ export function fateOf(state: State, run: PastRun, about: About): Fate {
 
 function fateUnderKeep(state: State, run: PastRun, ended: Ended, untilMs: number): Fate {
   if (ended.outline !== undefined && run.ordinal === ended.ordinal)
-    return isClaimed(state, run, untilMs) ? WAITS : { kind: "filed", untilMs, isAtRisk: true };
+    return fateIfClaimed(state, run, untilMs) ?? { kind: "filed", untilMs, isAtRisk: true };
   // A job that finished before state version 6 has listed no leftovers, so nothing else will take these.
   return leftoversOf(state, { ...run, ordinal: ended.ordinal }, untilMs) === undefined ? WAITS : STAYS;
 }
@@ -148,11 +154,12 @@ function leftoversOf({ cold }: State, { jobId, ordinal }: PastRun, untilMs: numb
   return stored && (decodeLeftovers(stored) as RunLeftovers);
 }
 
-/** A summary may have claimed the result since the leader looked, or may yet do so. */
-function isClaimed(state: State, run: PastRun, untilMs: number | undefined): boolean {
-  if (untilMs === undefined) return false;
-  if (untilMs <= state.clockMs) return true;
-  const { readers, atMs = 0 } = leftoversOf(state, run, untilMs) ?? {};
-  if (readers !== undefined) return readers !== "many" && readers.some((jobId) => mayRun(state, jobId));
-  return mayBeItemId(run.jobId, limits.upstreamsMax) && state.clockMs < atMs + filingLimits.reservedMs;
+/** A dependent may have claimed the result since the leader looked. A summary can do so until the item's `keep` ends (H44). */
+function fateIfClaimed(state: State, run: PastRun, untilMs: number | undefined): Fate | undefined {
+  if (untilMs === undefined) return undefined;
+  if (untilMs <= state.clockMs) return WAITS;
+  const leftovers = leftoversOf(state, run, untilMs);
+  if (leftovers !== undefined && mayBeItemId(run.jobId, limits.upstreamsMax)) return STAYS;
+  const { readers = [] } = leftovers ?? {};
+  return readers !== "many" && readers.some((jobId) => mayRun(state, jobId)) ? WAITS : undefined;
 }

@@ -28,10 +28,10 @@ import {
 } from "../tables/leftovers.ts";
 import { settingNames } from "../tables/settings.ts";
 import { entryOf } from "../traces.ts";
-import { filingProgress, listWaitingRuns, noteFiling, recheckTime } from "../tables/unfiled.ts";
+import { filingProgress, listWaitingRuns, noteFiling, noteLapse, recheckTime } from "../tables/unfiled.ts";
 
 /** Called when a job has left the table, unless it left with its only run, which `place` has dealt with. */
-export function listLeftovers(state: State, job: number, { jobId, uid }: Definition, { after, readers }: Stay = {}): void {
+export function listLeftovers(state: State, job: number, { jobId, uid, createdAtMs }: Definition, { after, readers }: Stay = {}): void {
   const ended = supports(state, "oneRemoval") && state.segments.hasTimed ? storedEnded(state, jobId) : undefined;
   const untilMs = ended && keepEndOf(state, ended);
   if (ended === undefined || untilMs === undefined || decodeDefinition(ended.definition).uid !== uid) return;
@@ -41,6 +41,7 @@ export function listLeftovers(state: State, job: number, { jobId, uid }: Definit
   if (ordinal === (after ?? 0)) return;
   listRuns(state, untilMs, {
     atMs,
+    createdAtMs,
     jobId,
     ordinal,
     after,
@@ -93,6 +94,8 @@ export function applyDropLeftovers(state: State, body: ByteReader): void {
     else {
       if (leftovers.readers === "many") listWaitingRuns(state, { atMs: clockMs, sequences });
       else dropValues(state, sequences);
+      const { jobId, createdAtMs, atMs, readers } = leftovers;
+      if (createdAtMs !== undefined && (hasGap || readers === "many")) noteLapse(state, jobId, [createdAtMs, atMs]);
       if (hasGap) noteFiling(state, { gaps: filingProgress(state).gaps + 1 });
       // The rest goes to the back of the line, so that a long history holds up no other job.
       if (next !== 0) listRuns(state, Math.floor(clockMs), { ...leftovers, ordinal: next });

@@ -65,6 +65,8 @@ export const coldKeys = {
   /** What finished jobs have left in other rows, by the time that it goes, and what a job in the table notes for that (leftovers.ts). */
   leftovers: "leftovers/",
   leftover: (dueAtMs: number, name: string): string => `leftovers/${hex(dueAtMs, 12)}/${name}`,
+  /** Sorts after all that can become due, and expires as they do (unfiled.ts). */
+  lapsed: (jobId: string): string => `leftovers/lapsed/${jobId}`,
   stay: (job: number): string => `stay/${hex(job, 8)}`,
   /** What may yet leave the state for the files (unfiled.ts). */
   unfiledJobs: "unfiled/job/",

@@ -27,6 +27,8 @@ export type Stay = {
 export type RunLeftovers = Pick<Stay, "after" | "readers"> & {
   readonly atMs: number;
   readonly jobId: string;
+  /** Absent if the job left with its only run. */
+  readonly createdAtMs?: number;
   /** The newest record that is left to look at. */
   readonly ordinal: number;
   /** The last run, which a restore leaves without a record. */

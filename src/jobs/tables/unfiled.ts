@@ -5,6 +5,7 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
+import { filingLimits } from "../../limits/filing.ts";
 import type { FilingProgress } from "../erasure-commands.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
@@ -54,4 +55,23 @@ export function listWaitingRuns(state: State, runs: WaitingRuns): void {
 
 export function decodeWaitingRuns(value: Uint8Array): WaitingRuns {
   return JSON.parse(utf8Text(value)) as WaitingRuns;
+}
+
+type Lifetime = readonly [fromMs: number, toMs: number];
+
+function lapsesOf({ cold }: State, jobId: string): readonly Lifetime[] {
+  const stored = cold.get(coldKeys.lapsed(jobId));
+  return stored === undefined ? [] : (JSON.parse(utf8Text(stored)) as { lapses: Lifetime[] }).lapses;
+}
+
+/** Notes that a job's `keep` has ended, while some of its runs are left to the leader's search. Another job may have its id by then. */
+export function noteLapse(state: State, jobId: string, lifetime: Lifetime): void {
+  const lapses = [...lapsesOf(state, jobId).filter(([, toMs]) => toMs !== lifetime[1]), lifetime].slice(-filingLimits.lapsesMax);
+  const atMs = Math.max(...lapses.map(([, toMs]) => toMs));
+  state.cold.put(coldKeys.lapsed(jobId), utf8Bytes(JSON.stringify({ atMs, lapses })));
+  noteFiling(state, { lapsedAtMs: Math.max(atMs, filingProgress(state).lapsedAtMs ?? 0) });
+}
+
+export function hasLapsed(state: State, jobId: string, atMs: number): boolean {
+  return atMs <= (filingProgress(state).lapsedAtMs ?? 0) && lapsesOf(state, jobId).some(([fromMs, toMs]) => fromMs <= atMs && atMs <= toMs);
 }
