@@ -16,7 +16,7 @@ import { jobStepKinds } from "../definition/steps.ts";
 import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
 import { countedStatuses } from "../jobs/places.ts";
 import { hookNames } from "../base/abilities.ts";
-import { changeWarning, jobWarnings, operationAdvice, redriveAdvice } from "../protocol/families.ts";
+import { ancestors, cancelEffects, changeWarning, children, jobWarnings, operationAdvice, redriveAdvice } from "../protocol/families.ts";
 
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });
@@ -211,6 +211,8 @@ export const execution = Type.Object({
   news: Type.Optional(news),
   steps: Type.Optional(Type.Array(step, { description: "Its steps and sleeps, in the order they were stored" })),
   unread_signals: unreadSignals,
+  children,
+  cancel_effects: cancelEffects,
   called_by: Type.Optional(Type.String({ description: "The execution of the workflow whose child it is" })),
   failed_step: Type.Optional(Type.Object({
     name: text, attempts: count, start_time: instant, end_time: instant,
@@ -254,6 +256,7 @@ export const why = Type.Object({
 const recentRun = Type.Object({
   execution_id: orNull(text), scheduled_at: instant, status, detail, took_ms: orNull(count),
   next_attempt_at: Type.Optional(Type.String({ format: "date-time", description: "For the newest run, while it retries or sleeps" })),
+  waits: openWaits,
 });
 const jobFields = {
   job_id: text,
@@ -287,6 +290,8 @@ const jobFields = {
   })),
   actions: Type.Optional(Type.Array(Type.Enum([...jobActionNames]), { description: "With actions=true. Ignores your permissions" })),
   trigger_repeats: repeats,
+  ancestors,
+  cancel_effects: cancelEffects,
   reschedule_warning: Type.Optional(Type.String({ description: "With actions=true, if a new time would repeat a workflow's steps" })),
   ...copyShapes,
   priority: shapeOf("priority"),

@@ -23,7 +23,7 @@ import { presentTimes } from "./job-input/schedule.ts";
 import { newsForm } from "../worker/alerts/message.ts";
 import type { SkipView } from "../jobs/onerun.ts";
 import { presentEveryNode } from "./job-input/every-node.ts";
-import { presentStepLog } from "./responses/step-json.ts";
+import { presentStepLog, presentWait } from "./responses/step-json.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -67,6 +67,8 @@ export function presentListedJob(view: JobView): Json {
     ...present("removed", view.removal),
     ...present("actions", view.actions),
     ...present("trigger_repeats", view.triggerRepeats),
+    ...present("cancel_effects", view.cancelEffects),
+    ...present("ancestors", view.ancestors?.map(({ jobId, jobType, ...link }) => ({ job_id: jobId, job_type: jobType, ...link }))),
     ...present("reschedule_warning", view.rescheduleWarning),
     ...(spec.class.everyNode && presentEveryNode(view)),
     ...present("waiting_for", view.waitingFor),
@@ -89,9 +91,11 @@ function presentAwaited(run: AwaitedRunView | undefined): Json {
 function presentRecent({ executionId, scheduledAtMs, status, tookMs, isWarned }: RecentRun, newest: ExecutionView | undefined): Json {
   const scheduledAt = formatInstant(scheduledAtMs);
   const nextMs = newest?.executionId === executionId ? newest.nextAttemptAtMs : undefined;
+  const waits = newest?.executionId === executionId ? newest.waits : undefined;
   return {
     execution_id: textOrNull(executionId), scheduled_at: scheduledAt, ...statusOf(status, isWarned), took_ms: tookMs ?? null,
     ...present("next_attempt_at", nextMs && formatInstant(nextMs)),
+    ...present("waits", waits?.map(presentWait)),
   };
 }
 

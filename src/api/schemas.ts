@@ -379,6 +379,7 @@ const ofDeadLetters = {
   job_type: optional(jobType),
   queue: jobsQuery.properties.queue,
   paused: optional(Type.Boolean({ description: "Only those whose job is paused, or only the others" })),
+  child: optional(Type.Boolean({ description: "Only children whose parent was told of the failure, or only the others" })),
   error: optional(Type.String({ minLength: 1, maxLength: 256, description: ERROR })),
   error_like: optional(Type.String({ minLength: 1, description: "A whole error. Selects its group in /dead-letters/errors" })),
   error_pattern: optional(Type.String({ description: "The pattern of a group in /dead-letters/errors?by=type" })),

@@ -280,6 +280,8 @@ export type Live = {
   readonly failing: number;
   /** Failures that nobody has decided about; absent in answers of a server that is older. */
   readonly dead_letters?: number;
+  /** How many of the dead letters are children whose parent was told of the failure. */
+  readonly dead_children?: number;
   readonly members: { readonly healthy: number; readonly all: number };
   readonly leader_id: string | null;
   /** Older servers don't send this. */

@@ -25,8 +25,13 @@ export async function figuresFor(query: QueryOf<"cluster">, core: Core, leader: 
   const stats = await baseStats(query, core, leader);
   if (query.withHeldBack !== true) return stats;
   const { namespaces: names } = within(core.replica.state, query);
+  const deadChildren = stats.deadLetters && (await core.queries.followUps.childLettersIn(names));
   const all = stats.dueWaiting + stats.queued + stats.retrying === 0 ? NO_WAITS : await leader.forTeams();
-  return { ...stats, heldBack: await core.queries.heldBack.of(names === undefined ? all : waitsInNamespaces(all, names), names) };
+  return {
+    ...stats,
+    ...(deadChildren ? { deadChildren } : {}),
+    heldBack: await core.queries.heldBack.of(names === undefined ? all : waitsInNamespaces(all, names), names),
+  };
 }
 
 async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {

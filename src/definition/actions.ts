@@ -23,6 +23,13 @@ export type Relatives = {
   readonly unfinished: number;
 };
 
+/** What a cancellation sets off in other jobs. protocol/families.ts describes each count. */
+export const cancelEffectNames = ["hooks", "descendants", "descendant_hooks", "possible_hooks", "parents", "group_items"] as const;
+export type CancelEffects = Partial<Record<(typeof cancelEffectNames)[number], number>>;
+
+/** A workflow above a job. `call` leads to the job below it, and it `resumes` that job if both have failed and it is resumed. */
+export type AncestorView = { readonly jobId: string; readonly jobType: string; readonly call: string; readonly resumes: boolean };
+
 export type OfferedActions = {
   readonly actions: readonly (typeof jobActionNames)[number][];
   readonly triggerRepeats?: RepeatedWork | undefined;
@@ -30,6 +37,8 @@ export type OfferedActions = {
   readonly redriveWarning?: string | undefined;
   readonly rescheduleWarning?: string | undefined;
   readonly relatives?: Relatives | undefined;
+  readonly ancestors?: readonly AncestorView[] | undefined;
+  readonly cancelEffects?: CancelEffects | undefined;
 };
 
 /** The waits that waking a job can end, each named after the status that shows it. */

@@ -8,6 +8,8 @@ const GENERATED_ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 const DERIVED_ID = /^[^:]+:([^:]+):([^:]+)(?::(\d+)|:of:[^:]+)?$/;
 /** An id that was too long. It can be cut anywhere, even inside an escape. */
 const TRUNCATED_ID = /^[^:]+:([^:]+):([^:]*?)(?:_[\da-f]?|:.*)?::([\da-f]+)$/;
+/** The first run of a child's parent, and then the name of its call, or a hash of that. */
+const CHILD_ID = /^([a-z\d]{1,16}-[a-z\d]{1,11}):([\w.-]+|:[\da-f]{32})$/;
 const ESCAPES = /(?:_[\da-f]{2})+/g;
 const END_CHARS = 8;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -25,6 +27,13 @@ export function jobName(jobId: string, jobType: string): string {
 export function mayHaveName(jobId: string): boolean {
   const id = hookedJobId(jobId) ?? jobId;
   return [GENERATED_ID, DERIVED_ID, TRUNCATED_ID].some((pattern) => pattern.test(id));
+}
+
+/** If the call's name `isHashed`, `call` is the end of the hash. */
+export function splitChildId(jobId: string): { readonly runId: string; readonly call: string; readonly isHashed: boolean } | undefined {
+  const [, runId, call = ""] = CHILD_ID.exec(jobId) ?? [];
+  const isHashed = call.startsWith(":");
+  return runId === undefined ? undefined : { runId, call: isHashed ? `…${call.slice(-END_CHARS)}` : call, isHashed };
 }
 
 function keyedName(id: string, jobType: string): string | undefined {

@@ -4,6 +4,7 @@ import type { LateMessage } from "./tables/alerts.ts";
 import type { CalendarFields, CalendarRow } from "./tables/calendars.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { ByJob } from "./views/filters.ts";
+import type { CancelEffects } from "../definition/actions.ts";
 
 /** A dead letter must match every filter that is set. The `error` filter is a substring search. */
 export type DeadLetterQuery = ByJob & {
@@ -14,6 +15,7 @@ export type DeadLetterQuery = ByJob & {
   readonly jobType?: string | undefined;
   readonly queue?: string | undefined;
   readonly isPaused?: boolean | undefined;
+  readonly isChild?: boolean | undefined;
   readonly namespace?: string | undefined;
   readonly error?: string | undefined;
   readonly prefix?: string | undefined;
@@ -35,12 +37,14 @@ export type DeadLetterView = {
   readonly failedStep?: string;
   readonly isWorkflow?: true;
   readonly forceReason?: string | undefined;
-  /** The next five come from families/redrives.ts. */
+  /** The next six come from families/redrives.ts. */
   readonly undoneReason?: string | undefined;
   readonly finalFailure?: string | undefined;
   readonly lostChildren?: readonly string[] | undefined;
   readonly redriveWarning?: string | undefined;
   readonly asideWarning?: string | undefined;
+  readonly restartWarning?: string | undefined;
+  readonly cancelEffects?: CancelEffects | undefined;
   readonly isPayloadChanged?: boolean;
   readonly isPaused?: boolean;
   readonly scheduledAtMs: number;

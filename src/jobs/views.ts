@@ -492,6 +492,7 @@ export type FiguresView = {
   readonly failing: number;
   /** Failures that nobody has decided about; undefined where the state has none of them yet. */
   readonly deadLetters?: number | undefined;
+  readonly deadChildren?: number;
   /** Executions that started, since the process began. */
   readonly started: number;
   /** How late all but one in a hundred of the newest executions started, of the last minute; undefined when none did. */

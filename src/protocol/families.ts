@@ -1,10 +1,53 @@
 // The parts of responses that say what a change means for a job's earlier work and for its relatives.
 
-import Type from "typebox";
-import { count, text } from "./schema-parts.ts";
+import Type, { type TInteger, type TOptional } from "typebox";
+import { count, instant, text } from "./schema-parts.ts";
 
 export const changeWarning = Type.Optional(Type.String({ description: "The change was made, but may repeat or undo work" }));
 export const jobWarnings = Type.Optional(Type.Array(Type.Object({ job_id: text, message: text })));
+
+const some = (description: string): TOptional<TInteger> => Type.Optional(Type.Integer({ minimum: 1, description }));
+
+export const cancelEffects = Type.Optional(
+  Type.Object(
+    {
+      hooks: some("Its own onCancel hooks"),
+      descendants: some("Unfinished descendants, which are cancelled too. The count stops at about 10,000 for each run"),
+      descendant_hooks: some("Their onCancel hooks"),
+      possible_hooks: some("Further onCancel hooks, of running attempts that can still end by themselves"),
+      parents: some("Calls that throw JobFailed in a parent that goes on"),
+      group_items: some("Items that their summary no longer waits for"),
+    },
+    { description: "What follows if you cancel this run, delete this job, or restart or set aside this dead letter" },
+  ),
+);
+
+export const ancestors = Type.Optional(
+  Type.Array(
+    Type.Object({
+      job_id: text,
+      job_type: text,
+      call: text,
+      resumes: Type.Boolean({ description: "It has failed, and resuming it resumes the child of that call" }),
+    }),
+    { description: "The workflows above a child, nearest first. Like cancel_effects, only with actions=true for jobs that you name" },
+  ),
+);
+
+export const children = Type.Optional(
+  Type.Array(
+    Type.Object({
+      job_id: text,
+      name: text,
+      state: Type.String({ description: "Its detail, or else its status" }),
+      error: Type.Optional(text),
+      held_back: Type.Optional(Type.String({ description: "Why it doesn't start" })),
+      start_time: Type.Optional(instant),
+      next_attempt_at: Type.Optional(instant),
+    }),
+    { description: "The current state of each child whose call hasn't succeeded" },
+  ),
+);
 
 export const redriveAdvice = {
   needs_force: Type.Optional(Type.String({ description: "Why the workflow may have been undone, so that a redrive needs `force`" })),
@@ -12,6 +55,8 @@ export const redriveAdvice = {
   final_failure: Type.Optional(Type.String({ description: "The failed step or call, if resuming wouldn't run it again" })),
   needs_retry: Type.Optional(Type.Array(text, { description: "Calls whose work can only start over, if `retry` names them" })),
   redrive_warning: Type.Optional(Type.String({ description: "What to know before you redrive or resume it" })),
+  restart_warning: Type.Optional(Type.String({ description: "What to know before you redrive it afresh" })),
+  cancel_effects: cancelEffects,
   aside_warning: Type.Optional(Type.String({ description: "What setting it aside means for its parent" })),
 };
 

@@ -43,8 +43,8 @@ function assertTrue({ text, notes }: ListHeadline, all: readonly Row[], filters:
   assert.ok(text.startsWith("At least") ? said > 0 && said <= meant.length : said === meant.length, `${text} There are ${meant.length}.`);
   let isOfActive = false;
   for (const note of notes) {
-    isOfActive ||= note.text === `of the ${active(meant).length} unfinished`;
-    if ([`of the ${active(meant).length} unfinished`, `${meant.length - active(meant).length} finished`].includes(note.text)) continue;
+    isOfActive ||= note.text === `Of the ${active(meant).length} unfinished`;
+    if ([`Of the ${active(meant).length} unfinished`, `${meant.length - active(meant).length} finished`].includes(note.text)) continue;
     const scope = isOfActive ? active(all) : all;
     const [number, meaning] = [Number.parseInt(note.text, 10), MEANINGS[note.text.replace(/^\d+ /, "")]];
     assert.ok(meaning !== undefined && number > 0, note.text);

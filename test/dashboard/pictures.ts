@@ -13,7 +13,7 @@ const RUNS = 24;
 /** A page has finished loading once its text matches this pattern. */
 const READY_PATTERNS: Readonly<Record<string, RegExp>> = {
   overview: /on time[^]*not a number/,
-  jobs: /failed last time[^]*not a number/,
+  jobs: /(?:failed last time|needs? you)[^]*not a number/,
   execution: /Download[^]*reading feed/,
   job: /Roll back[^]*Download[^]*Next runs[^]*in \d/,
   chain: /count-store-\d[^]*notify-suppliers/,

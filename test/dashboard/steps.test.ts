@@ -27,7 +27,7 @@ test(
     await page.open(`/executions/${id}`);
     await page.write("Admin token", TOKEN);
     await page.press("Log in");
-    await page.sees(/order-7 is sleeping in cooling-off until .*2 steps .*Completed charge .*Sleeping cooling-off/);
+    await page.sees(/order-7 is sleeping in cooling-off until .*1 completed, 1 sleeping .*Completed charge .*Sleeping cooling-off/);
     assert.deepEqual(await findingsOn(page), []);
 
     await page.press("Wake now");
@@ -39,7 +39,7 @@ test(
     await page.open(`/executions/${id}`);
     await page.press("<img src=997>");
     await page.sees(/failed after 1,000 steps.*"<img src=x>"/);
-    await page.press("Show 975 earlier steps");
+    await page.press("Show 999 steps");
     await page.sees(/Slept cooling-off/);
     assert.deepEqual([await page.count(".step-list tbody tr"), await page.count("#page img")], [1_000, 0]);
 
@@ -74,8 +74,21 @@ async function steerWorkflow(page: BrowserPage, client: Client): Promise<void> {
   await worker.end(first, { outcome: "snoozed", seen: 1 });
   await client.jobs.signal("claim-1", { topic: "<img src=x>", value: 1 });
   await page.open("/jobs/claim-1");
-  await page.sees(/is waiting for the signal approved until .*3 open waits .*audit for \S+:audit .*1 unread signal .*<img src=x>/);
+  await page.sees(
+    /is waiting for the signal approved until .*1 completed, 2 waiting, 1 queued .*Queued audit .*1 unread signal .*<img src=x>/,
+  );
   assert.deepEqual(await findingsOn(page), []);
+
+  await page.press("Cancel run");
+  await page.sees(/Cancel the run of claim-1 .*This cancels 1 unfinished child/);
+  await page.press("Go back");
+  await page.press("Send signal");
+  await page.sees(/approved appeal Another topic/);
+  assert.equal(await page.count("dialog :checked"), 0);
+  await page.tab.getByLabel("Another topic").check();
+  await page.write("Topic", "approve");
+  await page.sees(/Nothing waits for approve,/);
+  await page.press("Cancel");
 
   await page.press("End wait");
   await page.sees(/ends approved as if its time had run out/);
@@ -113,17 +126,21 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   const [plain, saga] = [await pawl.enqueue(parcel, false), await pawl.enqueue(parcel, true)];
   await Promise.allSettled([plain.result(), saga.result()]);
   isDown = false;
+  await page.open("/failures");
+  await page.sees(/Failures ?2 .*2 jobs need you\. 2 failed children aren't listed/);
   await page.open(`/jobs/${saga.id}`);
+  await page.sees(/label failed .*, and refund ran afterward/);
   await page.press("Resume");
   await page.sees(/refund ran after label had failed. Resuming won't run label again/);
   await page.press("Cancel");
   await page.press("Erase data");
-  await page.sees(/These relatives keep their data:.*:label \(child\)/);
+  await page.sees(/These relatives keep their data:.* \/ label \(child\)/);
   await page.tab.getByLabel("Erase its relatives too").check();
   await page.press("Erase 2 jobs");
   await page.sees(/This job's data was erased/);
 
   await page.open(`/jobs/${(await client.jobs.get(plain.id)).execution_id}:label`);
+  await page.sees(/parcel …\w+ \/ label failed.*Resume parcel …/);
   await page.press("Set aside");
   await page.sees(/has also failed its parent/);
   await page.write("Reason", "twice");

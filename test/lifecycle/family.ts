@@ -61,6 +61,10 @@ export type Story = {
   readonly unfinishedRuns: number;
 };
 
+export type MemberIds = ReadonlyMap<string, { readonly jobId: string; readonly executionId: string }>;
+/** Looks at the cluster just before a move. */
+export type Onlooker = (app: Application, ids: MemberIds, move: Move) => Promise<void>;
+
 const labels = { customer: "7" };
 
 class Family {
@@ -128,8 +132,9 @@ class Family {
     return typeof reply["status"] === "number" ? "refused" : (reply["warnings"] ?? reply["warning"]) ? "warned" : "done";
   }
 
-  private async move([name, target, how]: Move): Promise<Turn> {
+  private async move([name, target, how]: Move, look: Onlooker | undefined): Promise<Turn> {
     const { byId, inBulk }: Action = actions[name];
+    await look?.(this.app, this.ids, [name, target, how]);
     if (byId === undefined) return this.app.passMinutes(12).then(() => this.turn("done"));
     if (how === "by id") return this.turn(await this.byId(target, byId));
     // At this rate, each member has time to hear what became of the one before.
@@ -157,7 +162,7 @@ class Family {
     return { ...second, effects: [...first.effects, ...second.effects] };
   }
 
-  async play(): Promise<Story> {
+  async play(look?: Onlooker): Promise<Story> {
     const shipment = this.shipment();
     const parcel = this.parent("parcel", shipment);
     const order = this.parent("order", parcel);
@@ -166,7 +171,7 @@ class Family {
     await app.pawl.enqueue(order, undefined, { key: 1, labels });
     const start = await this.turn("done");
     this.isOutage = false;
-    const moves = await inTurn(this.given.moves, (move) => this.move(move));
+    const moves = await inTurn(this.given.moves, (move) => this.move(move, look));
     for (const member of members) await this.byId(member, ["POST", "/jobs/JOB/resume"]);
     const end = await this.turn("done", "1h");
     const isDead = (await app.send<unknown[]>("GET", "/dead-letters?job_type=order")).length > 0;
@@ -176,6 +181,6 @@ class Family {
   }
 }
 
-export function playFamily(given: FamilyCase, isAged: boolean): Promise<Story> {
-  return new Family(given, isAged).play();
+export function playFamily(given: FamilyCase, isAged: boolean, look?: Onlooker): Promise<Story> {
+  return new Family(given, isAged).play(look);
 }

@@ -52,7 +52,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   packed: ["base:types"],
   dashboard: [
     "definition", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts",
-    "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts",
+    "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts", "base/abilities.ts",
   ],
   threads: top,
   node: top,

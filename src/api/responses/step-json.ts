@@ -4,18 +4,25 @@ import { formatInstant } from "../../base/time.ts";
 import type { StepTimes } from "../../definition/steps.ts";
 import type { CallOutcome, SignalOutcome } from "../../definition/workflows.ts";
 import type { ExecutionView } from "../../jobs/views.ts";
-import type { StepView, WaitView } from "../../jobs/views/attemptviews.ts";
+import type { ChildView, StepView, WaitView } from "../../jobs/views/attemptviews.ts";
 
-export function presentStepLog({ steps, waits, unread, calledBy, failedStep: failed }: ExecutionView): object {
+export function presentStepLog({ steps, waits, unread, calledBy, children, cancelEffects, failedStep: failed }: ExecutionView): object {
   return {
     ...(waits && { waits: waits.map(presentWait) }),
     ...(unread && { unread_signals: unread.map(({ topic, atMs, value }) => ({ topic, time: atMs && formatInstant(atMs), value })) }),
     ...(calledBy && { called_by: calledBy }),
+    ...(children && { children: children.map(presentChild) }),
+    ...(cancelEffects && { cancel_effects: cancelEffects }),
     ...(steps && { steps: steps.map(presentStep) }),
     ...(failed && {
       failed_step: { name: failed.name, attempts: failed.attempts, ...(failed.isReplayed && { replayed: true }), ...presentTimes(failed) },
     }),
   };
+}
+
+function presentChild({ jobId, name, status, startAtMs, error, nextAttemptAtMs: nextMs, waitingFor }: ChildView): object {
+  const times = { start_time: startAtMs && formatInstant(startAtMs), next_attempt_at: nextMs && formatInstant(nextMs) };
+  return { job_id: jobId, name, state: status, error, held_back: waitingFor?.text, ...times };
 }
 
 export function presentWait({ name, kind, startAtMs, untilMs, deadlineMs, tries, topics, jobId, error, blocked }: WaitView): object {

@@ -3,6 +3,7 @@
 import Type from "typebox";
 import { count, input, text } from "../../protocol/schema-parts.ts";
 import { executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
+import { cancelEffects } from "../../protocol/families.ts";
 
 const { limit, job_ids: _ids, recent: _recent, payload: _payload, sort: _sort, actions: _actions, ...ofJobs } = jobsQuery.properties;
 const { limit: _limit, ...ofExecutions } = executionsQuery.properties;
@@ -30,5 +31,6 @@ export const operationPreview = Type.Object({
   managed: count,
   repeated: Type.Optional(Type.Integer({ minimum: 0, description: "For trigger: one-off jobs, and jobs with stored steps" })),
   sample: Type.Array(text),
+  cancel_effects: cancelEffects,
   ...progress,
 });

@@ -116,9 +116,9 @@ function stepsIn({ steps, retry, force }: RedriveChoice): RedriveChoice {
 
 function filterOf({ namespace, error, prefix, job_type: jobType, paused, ...others }: DeadLettersQuery): DeadLetterQuery {
   const ofJob = { ...byJob(others), ...(jobType && { jobType }), ...(paused !== undefined && { isPaused: paused }) };
-  const { queue, error_like: errorLike, error_pattern: errorPattern } = others;
+  const { queue, child, error_like: errorLike, error_pattern: errorPattern } = others;
   const group = { ...(errorLike && { errorLike }), ...(errorPattern !== undefined && { errorPattern }) };
-  return { namespace, error, prefix, ...ofJob, ...(queue && { queue }), ...group };
+  return { namespace, error, prefix, ...ofJob, ...(queue && { queue }), ...group, ...(child !== undefined && { isChild: child }) };
 }
 
 function presentLetter(letter: DeadLetterView): Json {
@@ -145,6 +145,8 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.finalFailure && { final_failure: letter.finalFailure }),
     ...(letter.lostChildren && { needs_retry: letter.lostChildren }),
     ...(letter.redriveWarning && { redrive_warning: letter.redriveWarning }),
+    ...(letter.restartWarning && { restart_warning: letter.restartWarning }),
+    ...(letter.cancelEffects && { cancel_effects: letter.cancelEffects }),
     ...(letter.asideWarning && { aside_warning: letter.asideWarning }),
     ...(letter.isPayloadChanged === true && { payload_changed: true }),
     ...(letter.isPaused === true && { paused: true }),

@@ -132,6 +132,7 @@ export function presentLive({ figures, members, leaderId, halt, health }: LiveVi
     jobs: figures.jobs,
     failing: figures.failing,
     ...(figures.deadLetters !== undefined && { dead_letters: figures.deadLetters }),
+    ...(figures.deadChildren !== undefined && { dead_children: figures.deadChildren }),
     members: { healthy: members.filter(({ healthy }) => healthy).length, all: members.length },
     leader_id: leaderId ?? null,
     ...(health && { health: presentHealth(health, namespaces) }),

@@ -48,7 +48,7 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
     }),
     route({
       ...reads("POST", `${PREFIX}/operations/preview`, "jobs:read", "list"),
-      summary: "Counts the jobs that an operation would change, and names some of them",
+      summary: "Counts the jobs that an operation would change, and names some of them. `sample` and `cancel_effects` cover only this part",
       body: schemas.previewedOperation,
       answers: { 200: schemas.operationPreview },
       handle: ({ body, origin }) =>
@@ -81,5 +81,6 @@ async function count(backend: Backend, reader: Reader, question: Counting, { cur
   const before = numbers.split(".").map(Number);
   const sums = Object.fromEntries(Object.entries(answer.counts).map(([name, value], at) => [name, value + (before[at] ?? 0)]));
   const next = answer.cursor && [...Object.values(sums), answer.cursor].join(".");
-  return { body: { ...sums, ...("sample" in answer && { sample: answer.sample }), complete: next === undefined, cursor: next }, headers };
+  const ofPart = "sample" in answer && { sample: answer.sample, ...(answer.effects && { cancel_effects: answer.effects }) };
+  return { body: { ...sums, ...ofPart, complete: next === undefined, cursor: next }, headers };
 }

@@ -32,6 +32,7 @@ import type { KeptCounts } from "./stats/job-types.ts";
 import { letterText } from "../../jobs/views/searchtext.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 import { isStepTooLarge } from "../../definition/large-values.ts";
+import { effectsOfRun } from "../../jobs/families/cancel-effects.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -45,6 +46,8 @@ type Parts = {
   readonly kept: KeptCounts;
   readonly retentionDays: number;
 };
+
+type LetterPlaces = PlaceFilter & Pick<DeadLetterQuery, "isChild">;
 
 /** What can be known of a dead letter without its job's definition. */
 type Match = { readonly jobId: string; readonly row: DeadLetterRow; readonly place: CountPlace; readonly isPaused: boolean };
@@ -69,13 +72,19 @@ export class FollowUps {
     return namespaces === undefined ? this.state.deadLetters : this.count({ namespaces }, caller);
   }
 
-  private async count(filter: PlaceFilter, caller: Caller | undefined): Promise<number> {
+  /** Undefined until another query has counted a large backlog, because the live statistics can't wait for that. */
+  async childLettersIn(namespaces: readonly string[] | undefined): Promise<number | undefined> {
+    const isQuick = this.kept.letters.isCaughtUp || this.state.deadLetters <= limits.pageMax;
+    return isQuick ? this.count({ namespaces, isChild: true }, undefined) : undefined;
+  }
+
+  private async count(filter: LetterPlaces, caller: Caller | undefined): Promise<number> {
     await this.kept.letters.catchUp(this.slices.begin(Number.POSITIVE_INFINITY, caller));
     return this.placesIn(filter).reduce((sum, { count }) => sum + count, 0);
   }
 
-  private placesIn(filter: PlaceFilter): PlaceLetters[] {
-    return this.kept.letters.places().filter(({ place }) => isAt(place, filter));
+  private placesIn(filter: LetterPlaces): PlaceLetters[] {
+    return this.kept.letters.places().filter(({ place, isChild }) => isAt(place, filter) && isChild === (filter.isChild ?? isChild));
   }
 
   async deadLetters(read: Read, filter: DeadLetterQuery, limit: number, cursor = ""): Promise<Page<DeadLetterView>> {
@@ -101,8 +110,9 @@ export class FollowUps {
     await kept.tables.catchUp(read);
     const tallies = kept.tables.tallies().filter(({ place }) => isAt(place, { ...places, jobType: undefined }));
     const paused = tallies.reduce((sum, { pausedLetters }) => sum + pausedLetters, 0);
+    if (places.isChild === true && this.placesIn(places).length === 0) return { failures: [], matching: 0, paused: 0 };
     // A job's type may have changed since it failed.
-    if (paused > 0 && places.jobType !== undefined) return this.scan(read, filter, isByType);
+    if (paused > 0 && (places.jobType !== undefined || places.isChild === true)) return this.scan(read, filter, isByType);
     const summary = await keptFailures({ state, counts: kept.letters, read }, () => this.placesIn(places), isByType);
     if (summary !== undefined) return { ...summary, paused };
     const [key, { changes }] = [JSON.stringify([places, isByType]), kept.letters];
@@ -148,6 +158,7 @@ export class FollowUps {
     return (jobId, row) => {
       if (part !== undefined && !row.error.toLowerCase().includes(part.toLowerCase())) return undefined;
       if (errorLike !== undefined && normalizeError(row.error) !== normalizeError(errorLike)) return undefined;
+      if (filter.isChild === (row.parent === undefined)) return undefined;
       if (row.jobType !== (filter.jobType ?? row.jobType)) return undefined;
       if (pattern !== undefined && errorPattern(row.error) !== pattern) return undefined;
       const place = this.kept.letters.placeOf(jobId, row);
@@ -194,6 +205,8 @@ export class FollowUps {
       lostChildren: lost.length + cancelled.length > 0 ? [...lost, ...cancelled] : undefined,
       redriveWarning: redriveWarning(state, jobId, row),
       asideWarning: setAsideWarning(state, jobId, row),
+      restartWarning: redriveWarning(state, jobId, row, { steps: "fresh" }),
+      cancelEffects: row.steps && effectsOfRun(state, row.sequence),
     };
   }
 
@@ -227,10 +240,11 @@ export class FollowUps {
 }
 
 /** `namespace` is what was asked for, and `namespaces` what the caller may see. */
-function placesOf({ namespace, namespaces, jobType, queue }: DeadLetterQuery): PlaceFilter {
+function placesOf({ namespace, namespaces, jobType, queue, isChild }: DeadLetterQuery): LetterPlaces {
   return {
     namespaces: namespace === undefined ? namespaces : [namespace].filter((name) => namespaces?.includes(name) ?? true),
     jobType,
     queue,
+    isChild,
   };
 }

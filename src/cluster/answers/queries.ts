@@ -58,7 +58,7 @@ import { SpaceCounts } from "./namespaces/counts.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import { ProgressBoard } from "./results/progress.ts";
 import { ResultWaits } from "./results/waits.ts";
-import { everything } from "../../jobs/access.ts";
+import { everything, type Rights } from "../../jobs/access.ts";
 import { showStepLog } from "../../jobs/views/steps.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
 import { selectsDeadLetters } from "../../jobs/tables/operations.ts";
@@ -71,6 +71,8 @@ import { exactFirst } from "./search/exact-matches.ts";
 import { withoutErased } from "./erasure-plans.ts";
 import { planErasures } from "./erasure-scope.ts";
 import { relativesOf } from "../../jobs/families/relatives.ts";
+import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effects.ts";
+import { FamilyViews } from "./family-views.ts";
 
 /** What a node answers from its state and history, without asking other members. */
 export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" | "space" }>;
@@ -149,8 +151,10 @@ export class Queries {
   private async whole(query: StateQuery, caller?: Caller): Promise<Answer> {
     const read = this.slices.begin(limits.readSpendMs, caller);
     switch (query.kind) {
-      case "job":
-        return { kind: "job", job: await this.job(read, query.jobId).then((job) => job && this.withActions(job, query)) };
+      case "job": {
+        const job = await this.job(read, query.jobId);
+        return { kind: "job", job: job && query.withActions ? (await this.withFamilies(read, [this.withActions(job, query)]))[0] : job };
+      }
       case "jobs":
         return { kind: "jobs", page: await this.jobsBy(read, query) };
       case "job_counts":
@@ -258,8 +262,26 @@ export class Queries {
     if (execution === undefined || !withAttempts) return execution;
     const { progress } = this.progress.of(executionId) ?? {};
     const rights = reader === 0 ? everything : rightsOf(state, reader);
-    const steps = withSteps && showStepLog(state, parseExecutionId(state.idSpace, executionId) ?? 0, rights, execution.jobId);
+    const steps = withSteps && (await this.withSteps(read, execution, rights));
     return new Attempts(state).add(read, { ...execution, ...steps, ...(progress !== undefined && { progress }) });
+  }
+
+  private async withSteps(read: Read, execution: ExecutionView, rights: Rights): Promise<ExecutionView> {
+    const { state } = this;
+    const sequence = parseExecutionId(state.idSpace, execution.executionId) ?? 0;
+    const cancelEffects = execution.endAtMs === undefined ? effectsOfRun(state, sequence) : undefined;
+    const run = { ...execution, ...showStepLog(state, sequence, rights, execution.jobId), ...(cancelEffects && { cancelEffects }) };
+    const children = await new FamilyViews(this.lists(), read).childrenOf(run, sequence);
+    return children.length === 0 ? run : { ...run, children };
+  }
+
+  /** Only for jobs that were asked for by id, because it can take a search of the history. */
+  private async withFamilies(read: Read, jobs: readonly JobView[]): Promise<JobView[]> {
+    const [families, shown] = [new FamilyViews(this.lists(), read), [] as JobView[]];
+    for (const job of jobs) {
+      shown.push(await families.withAncestors({ ...job, cancelEffects: effectsOfDeletion(this.state, findJob(this.state, job.jobId)) }));
+    }
+    return shown;
   }
 
   private withActions(job: JobView, { withActions }: { readonly withActions?: true }): JobView {
@@ -284,6 +306,7 @@ export class Queries {
       isLookedUp ? exactFirst({ state, cold, jobs }, read, filter, limit, cursor) : jobs.page(read, filter, limit, cursor);
     const found = await (sort === undefined ? unsorted() : this.sorted.page(sort, query));
     const page = { ...found, items: found.items.flatMap((job) => this.withCount(this.withActions(job, query), filter)) };
+    if (query.withActions && filter.jobIds !== undefined) page.items = await this.withFamilies(read, page.items);
     return query.recent === undefined ? page : { ...page, items: await this.recent.add(read, page.items, query.recent) };
   }
 

@@ -3,8 +3,7 @@
 //      One that affects several jobs, or runs a paused job, asks for confirmation. All others run immediately.
 
 import { typeable } from "../../base/values.ts";
-import { change } from "../app/api.ts";
-import { redriveMany, setAsideParams, redriveParams, type SeenFailures } from "../runs/dead-letters.ts";
+import { change, fetchApi } from "../app/api.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import { managedText, type ManagedResult } from "../jobs/drift-notice.ts";
 import { ownerOf } from "../../definition/queues.ts";
@@ -14,11 +13,14 @@ import { to } from "../app/router.ts";
 import type { Execution, Queue } from "../app/types.ts";
 import { duration } from "../format/humanize.ts";
 import type { WaitKind } from "../../definition/actions.ts";
-import { nameOf } from "../app/job-names.ts";
+import { fetchJobs, nameOf } from "../app/job-names.ts";
+import { cancelText, effectsOfDeleting, effectsText } from "./consequences.ts";
+import { awaitedEvent } from "../format/wait-reason.ts";
 
 export type ActionResult = {
   readonly text: string;
   readonly link?: { readonly text: string; readonly address: string };
+  readonly isBad?: boolean;
   readonly once?: OneTimeSecret;
   /** The run that the action started, so the job's page can show it. */
   readonly started?: { readonly jobId: string; readonly executionId: string };
@@ -41,6 +43,8 @@ export type PromptField = {
   readonly isHidden?: boolean;
   /** Its value is "on" or empty. */
   readonly isCheckbox?: boolean;
+  /** Offered as radio buttons, followed by one for any other text. */
+  readonly choices?: readonly string[];
   /** Explains the text that the user has entered. The explanation updates as they type. */
   readonly says?: (text: string) => string;
 };
@@ -59,10 +63,16 @@ export type Action = {
   /** Fields to prompt for (D2), shown below the `about` text. An empty list gives a plain confirmation dialog. */
   readonly asks?: readonly PromptField[];
   readonly about?: string;
+  /** Like `about`, for a text that depends on the dialog's targets or values. */
+  readonly describe?: (ids: readonly string[], values: DialogValues) => string;
+  /** Asks the node what the action would set off. The dialog can't be confirmed before it has the answer. */
+  readonly predict?: (ids: readonly string[]) => Promise<string>;
+  /** What the dialog calls the target, if that is a run. */
+  readonly target?: string;
   readonly command: (id: string, values?: DialogValues) => readonly string[];
   readonly call: (id: string, values?: DialogValues) => Promise<ActionResult>;
   /** The batch version of `call`, if the API has one. Reports progress and returns an error message for each rejected id. */
-  readonly callMany?: (ids: readonly string[], onProgress: (done: number) => void) => Promise<readonly string[]>;
+  readonly callMany?: (ids: readonly string[], onProgress: (done: number) => void, values?: DialogValues) => Promise<readonly string[]>;
 };
 
 export const jobPath = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
@@ -133,6 +143,7 @@ export const jobActions = {
     label: "Delete",
     permission: "jobs:write",
     warning: "The job won't run again, and its queued and sleeping runs are cancelled. Runs in progress can finish.",
+    predict: async (ids) => effectsText(effectsOfDeleting(await fetchJobs(ids)), ids.length === 1),
     command: (id) => ["pawl", "job", "rm", id],
     call: async (id) => {
       const done = await change<ManagedResult>(`Deleting ${nameOf(id)}`, "DELETE", jobPath(id));
@@ -141,7 +152,7 @@ export const jobActions = {
   },
 } satisfies Record<string, Action>;
 
-const CANCELLING = "A cancelled run isn't retried, and the work it has already done isn't undone.";
+const CANCELLING = "A cancelled run isn't retried.";
 
 export const executionActions = {
   wake: {
@@ -162,6 +173,7 @@ export const executionActions = {
     permission: "executions:cancel",
     asks: [],
     about: CANCELLING,
+    predict: async ([id = ""]) => cancelText((await fetchApi<Execution>(to(["executions", id]))).body.cancel_effects),
     command: (id) => ["pawl", "execution", "cancel", id],
     call: async (id) => {
       const { status } = await change<{ status: string }>(`Cancelling ${id}`, "POST", `/executions/${encodeURIComponent(id)}/cancel`);
@@ -173,9 +185,12 @@ export const executionActions = {
 /** The confirmation shows the run's elapsed time, so the user can see how much work would be lost. */
 export function cancelRun(run: Execution, nowMs: number): Action {
   const ms = tookMs(run, nowMs);
-  const idle = run.sleep === undefined ? `is waiting to ${run.detail === "retrying" ? "retry" : "start"}` : `is sleeping in ${run.sleep}`;
+  const idle =
+    run.sleep === undefined
+      ? `is waiting to ${run.detail === "retrying" ? "retry" : "start"}`
+      : `is ${awaitedEvent(run) ? "waiting" : "sleeping"} in ${run.sleep}`;
   const state = ms === undefined ? idle : `has been running for ${duration(ms)}`;
-  return { ...executionActions.cancel, about: `${nameOf(run)} ${state}. ${CANCELLING}` };
+  return { ...executionActions.cancel, title: "Cancel the run of", target: nameOf(run), about: `${nameOf(run)} ${state}. ${CANCELLING}` };
 }
 
 /** Ends the backoff or sleep of one run, where its job may have several. */
@@ -238,7 +253,10 @@ const reasonFields: readonly PromptField[] = [
   { name: "reason", label: "Reason", hint: "the warehouse is down", note: "Shown to anyone who checks why a run is waiting" },
 ];
 
-function reasonIn({ reason = "" }: DialogValues = {}): { readonly option: readonly string[]; readonly body: { readonly reason?: string } } {
+export function reasonIn({ reason = "" }: DialogValues = {}): {
+  readonly option: readonly string[];
+  readonly body: { readonly reason?: string };
+} {
   const text = reason.trim();
   return text === "" ? { option: [], body: {} } : { option: ["--reason", text], body: { reason: text } };
 }
@@ -368,67 +386,6 @@ export const clusterActions = {
     },
   },
 } satisfies Record<string, Action>;
-
-const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
-
-/** `retry` names a step whose stored failure a resumed run would otherwise throw again. */
-export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", retry?: string): Action {
-  const isUnknown = [...seen.values()].some(({ status }) => status === "unknown");
-  // Each such failure needs its own check, so a redrive of several never forces.
-  const only = seen.size === 1 ? [...seen.values()][0] : undefined;
-  const undone = only?.needs_force;
-  const caution = only?.redrive_warning ?? (undone && `Its work may have been undone, because ${undone}`);
-  const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
-  const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];
-  return {
-    name: "redrive",
-    label: steps === undefined ? "Run again" : steps === "resume" ? "Resume" : "Restart",
-    permission: "jobs:trigger",
-    ...(isUnknown && { warning: "A run with an unknown outcome may have done its work. Check that first, or the work may happen twice." }),
-    ...(steps === "fresh" && { warning: "Every step runs again with a new key, including those that already succeeded." }),
-    ...(caution && { asks: [], about: `${caution}. Check that first.` }),
-    command: (id) => ["pawl", "dead-letter", "redrive", id, ...flags],
-    call: async (id) => {
-      const path = `${deadLetterPath(id)}/redrive`;
-      const body = { ...redriveParams(id, seen), steps, retry: names, force: undone ? true : undefined };
-      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${nameOf(id)} again`, "POST", path, body);
-      const next = only?.aside_warning === undefined ? "Jobs waiting for it will follow." : "Its parent stays failed until you resume it.";
-      return startedRun(id, started, `${nameOf(id)} is running again. ${next}`);
-    },
-    callMany: (ids, onProgress) => redriveMany(ids, seen, onProgress, steps),
-  };
-}
-
-/** Returns the redrive actions to offer. If any failed run has stored steps, the user must choose between resuming and starting over. */
-export function redriveChoices(seen: SeenFailures, retry?: string): readonly Action[] {
-  return [...seen.values()].some(({ steps, workflow }) => steps ?? workflow)
-    ? [redriveAction(seen, "resume", retry), redriveAction(seen, "fresh")]
-    : [redriveAction(seen)];
-}
-
-/** Actions on dead letters. They only apply to the failures that the user saw on the page. */
-export function deadLetterActions(seen: SeenFailures): { readonly redrive: Action; readonly putAside: Action } {
-  const meaning = "This marks the failure as handled. The failed run can't be run again or resumed afterward.";
-  const caution = [...seen.values()].find((letter) => letter.aside_warning !== undefined)?.aside_warning;
-  return {
-    redrive: redriveAction(seen),
-    putAside: {
-      name: "put-aside",
-      label: "Set aside",
-      permission: "jobs:trigger",
-      asks: [
-        { name: "reason", label: "Reason", hint: "the supplier sent the prices again", note: "Shown on the failed run", isNeeded: true },
-      ],
-      about: `${meaning} ${caution ?? "A schedule isn't affected"}.`,
-      command: (id, values) => ["pawl", "dead-letter", "aside", id, "--reason", values?.["reason"]?.trim() || "..."],
-      call: async (id, values) => {
-        const query = new URLSearchParams({ ...reasonIn(values).body, ...setAsideParams(id, seen) }).toString();
-        await change(`Setting ${nameOf(id)} aside`, "DELETE", `${deadLetterPath(id)}${query === "" ? "" : `?${query}`}`);
-        return { text: `The failure of ${nameOf(id)} was set aside.` };
-      },
-    },
-  };
-}
 
 const alertPath = (id: string): string => `/alerts/${encodeURIComponent(id)}`;
 

@@ -4,7 +4,8 @@ import { waitKinds } from "../../definition/actions.ts";
 import type { ListedJob } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { managedWarning } from "../jobs/badges.ts";
-import { jobActions, redriveAction, wakeActions, type Action } from "./actions.ts";
+import { jobActions, wakeActions, type Action } from "./actions.ts";
+import { redriveAction } from "./dead-letter-actions.ts";
 import { forDeletion, type BulkVerb, type Selection } from "./bulk-operations.ts";
 import { isOneOff, triggerAction, waitOf } from "./offered-actions.ts";
 
@@ -17,7 +18,11 @@ const WARNINGS: Readonly<Record<string, string>> = {
   trigger: "Each job gets an extra run now, whether or not it is due.",
   delete: "These jobs won't run again, and their queued and sleeping runs are cancelled. Runs in progress can finish.",
 };
-const rerun: Action = { ...redriveAction(new Map(), "resume"), label: "Run again", about: "Steps that have succeeded don't run again." };
+const rerun: Action = {
+  ...redriveAction(new Map(), "resume"),
+  label: "Run again",
+  about: "Steps that have succeeded don't run again. A workflow or child that may have been undone is left out, and its page says why.",
+};
 const addRuns: Action = { ...jobActions.trigger, label: "Add a run", title: "Add a run of" };
 
 export function repeatWarning(repeated: number): string {
@@ -27,6 +32,11 @@ export function repeatWarning(repeated: number): string {
 function withWarning(action: Action, more = ""): Action {
   const warning = [WARNINGS[action.name], more].filter(Boolean).join(" ");
   return warning === "" ? action : { ...action, warning };
+}
+
+function pauseFor(jobs: readonly ListedJob[]): Action {
+  const about = "Runs that have begun still wake and retry. To hold those too, pause their queue on the Queues page.";
+  return jobs.some(({ running }) => running > 0) ? { ...jobActions.pause, about } : jobActions.pause;
 }
 
 const triggerFor = (jobs: readonly ListedJob[]): Action => (jobs.every(isOneOff) ? addRuns : jobActions.trigger);
@@ -46,7 +56,7 @@ export function actionsForRows(rows: readonly ListedJob[]): readonly RowsAction[
     // A run with an unknown outcome needs a look first, and a recurring job runs again by itself.
     { action: rerun, jobs: offering("redrive").filter(({ status }) => status === "failed") },
     change(jobActions.resume, offering("resume")),
-    change(jobActions.pause, offering("pause")),
+    change(pauseFor(offering("pause")), offering("pause")),
     { action: trigger, jobs: offering("trigger") },
     // Jobs that depend on each other can be deleted together, so the server decides.
     change(jobActions.delete, [...new Set([...offering("cancel"), ...offering("update")])]),
@@ -64,10 +74,10 @@ export function operationsFor(select: Selection, shown: readonly ListedJob[]): r
     if ((select.status ?? kind) === kind) return [{ what: "wake", action, select: { ...select, status: kind } }];
     return kind === "retrying" && select.status === "queued" ? [{ what: "wake", action, select }] : [];
   });
-  const { resume, pause, delete: cancel } = jobActions;
+  const { resume, delete: cancel } = jobActions;
   const others = [
     ["resume", resume, select],
-    ["pause", pause, select],
+    ["pause", pauseFor(shown), select],
     ["trigger", triggerFor(shown), select],
     ["cancel", cancel, forDeletion(select)],
   ] as const;

@@ -12,6 +12,7 @@ import { useParts } from "../app/use-list.ts";
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
 import { count } from "../format/humanize.ts";
 import { FormDialog } from "../ui/form-dialog.tsx";
+import { effectsText, sumOfEffects } from "./consequences.ts";
 
 const PARTS_MAX = 10_000;
 const LITERAL_SEARCH = "Deleting matches the search as one text, and not in types, keys or errors, so the list may show jobs that stay.";
@@ -22,7 +23,11 @@ type BulkDialogProps = BulkRequest & {
   readonly after: () => void;
 };
 
-type Preview = Omit<OperationPreview, "cursor"> & { readonly select: Selection; readonly error: string | undefined };
+type Preview = Omit<OperationPreview, "cursor"> & {
+  readonly select: Selection;
+  readonly effects: string;
+  readonly error: string | undefined;
+};
 
 function usePreview(action: BulkVerb, select: Selection, isWanted = true): Preview {
   // A key of its own, because a count from an earlier dialog must never be confirmed.
@@ -34,7 +39,7 @@ function usePreview(action: BulkVerb, select: Selection, isWanted = true): Previ
     PARTS_MAX,
   );
   const counts = body.at(-1) ?? { total: 0, refused: 0, paused: 0, managed: 0, complete: false };
-  return { ...counts, sample: body.flatMap(({ sample }) => sample), select, error };
+  return { ...counts, sample: body.flatMap(({ sample }) => sample), effects: effectsText(sumOfEffects(body), false), select, error };
 }
 
 /** `ask` opens the dialog. */
@@ -99,6 +104,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
         <b>{isCounted ? countedText(what, number, all.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
       </p>
       <Targets ids={chosen.sample} total={number} />
+      {isCounted && chosen.effects !== "" ? <p class="why calm">{chosen.effects}</p> : null}
       {what === "trigger" && all.complete ? <PausedQuestion {...all} isIncluded={withPaused} include={include} /> : null}
       {what === "cancel" && select.search !== undefined ? <p>{LITERAL_SEARCH}</p> : null}
       {all.managed === 0 || what === "trigger" ? null : (

@@ -3,7 +3,8 @@
 
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
-import { deadLetterActions, jobActions, redriveChoices, wakeActions, type Action } from "./actions.ts";
+import { jobActions, wakeActions, type Action } from "./actions.ts";
+import { deadLetterActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 
 /** A job that was fetched with `actions=true`. `recent` tells what a recurring job's runs are waiting for. */

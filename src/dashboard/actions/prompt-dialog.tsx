@@ -1,6 +1,6 @@
 // The dialog that confirms an action, prompts for its inputs and shows the equivalent command.
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { commandText, type PromptField } from "./actions.ts";
 import { pendingAction, run, stillHolds, submit, type PendingAction } from "./run-action.ts";
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
@@ -13,19 +13,23 @@ import { nameOf } from "../app/job-names.ts";
 
 export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const { action } = asked;
-  const { asks = [], about, label, warning } = action;
+  const { asks = [], label, warning } = action;
   const paused = new Set(asked.paused === "unknown" ? [] : asked.paused);
   const [withPaused, include] = useState(false);
   const ids = asked.ids.filter((each) => withPaused || paused.size === asked.ids.length || !paused.has(each));
   const [id = ""] = ids;
-  const target = ids.length === 1 ? nameOf(id) : count(ids.length, "job");
+  const target = ids.length === 1 ? (action.target ?? nameOf(id)) : count(ids.length, "job");
   // A key can be long or hard to type, so a job that is named after its type is confirmed with that.
   const expected = ids.length > 1 ? String(ids.length) : target === id ? id : target.replace(/ .*/s, "");
   const [typed, setTyped] = useState("");
-  const isTyped = warning !== undefined && action.asks === undefined && needsTyping(action.name, ids.length);
+  const isTyped =
+    (action.name === "redrive" ? ids.length > 1 : warning !== undefined && action.asks === undefined) &&
+    needsTyping(action.name, ids.length);
   // Put the target before a trailing "now" or "again", as in "Run 6 jobs again?"
   const question = `${(action.title ?? label).replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
   const [values, setValues] = useState<DialogValues>(Object.fromEntries(asks.map(({ name, value = "" }) => [name, value])));
+  const about = action.describe?.(ids, values) ?? action.about;
+  const prediction = usePrediction(asked);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
   const send = async (): Promise<void> => {
@@ -41,12 +45,17 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
       error={error}
       command={ids.length === 1 ? commandText(action, id, values) : undefined}
       label={isBusy ? "Working…" : label.replace(/ with…$/, "")}
-      isReady={!isBusy && (!isTyped || typed.trim() === expected)}
+      isReady={!isBusy && prediction !== undefined && (!isTyped || typed.trim() === expected)}
       submit={send}
       close={() => (pendingAction.value = undefined)}
     >
       {about === undefined ? null : <p>{about}</p>}
       {warning === undefined ? null : <p>{isTyped ? `${warning} This can't be undone.` : warning}</p>}
+      {prediction === "" ? null : (
+        <p class="why calm" role="status">
+          {prediction ?? "Checking for hooks and children…"}
+        </p>
+      )}
       {asked.ids.length > 1 ? <Targets ids={ids} /> : null}
       {asked.paused === "unknown" ? <p>Pawl couldn't check for paused jobs. If you continue, a paused job runs too.</p> : null}
       <PausedQuestion paused={paused.size} total={asked.ids.length} isIncluded={withPaused} include={include} />
@@ -65,9 +74,43 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   );
 }
 
+/** Undefined until the node has answered. */
+function usePrediction({ action: { predict }, ids }: PendingAction): string | undefined {
+  const [text, setText] = useState(predict === undefined ? "" : undefined);
+  const unknown = "Pawl couldn't check for hooks and children. Any onCancel hook will run, and unfinished children will be cancelled.";
+  useEffect(() => void predict?.(ids).then(setText, () => setText(unknown)), []);
+  return text;
+}
+
 type AskProps = { readonly ask: PromptField; readonly value: string; readonly set: (value: string) => void };
 
-function Ask({ ask: { label, hint = "", note, says, isHidden, isCheckbox }, value, set }: AskProps) {
+function Choices({ ask: { choices = [], ...ask }, value, set }: AskProps) {
+  const [isOther, setOther] = useState(false);
+  const choose = (choice: string): void => {
+    setOther(choice === "");
+    set(choice);
+  };
+  return (
+    <div role="radiogroup" aria-label={ask.label}>
+      {[...choices, ""].map((choice) => (
+        <label key={choice} class="include">
+          <input
+            type="radio"
+            name={ask.name}
+            checked={choice === "" ? isOther : !isOther && choice === value}
+            onChange={() => choose(choice)}
+          />{" "}
+          {choice || <span class="soft">Another {ask.label.toLowerCase()}</span>}
+        </label>
+      ))}
+      {isOther ? <Ask ask={ask} value={value} set={set} /> : null}
+    </div>
+  );
+}
+
+function Ask({ ask, value, set }: AskProps) {
+  const { label, hint = "", note, says, isHidden, isCheckbox } = ask;
+  if (ask.choices !== undefined) return <Choices ask={ask} value={value} set={set} />;
   if (isCheckbox !== true)
     return <Text label={label} value={value} set={set} hint={hint} note={says?.(value) ?? note} isHidden={isHidden === true} />;
   return (

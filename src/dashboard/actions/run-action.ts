@@ -27,7 +27,7 @@ export type PendingAction = {
   /** The paused jobs that the action would run, or "unknown" if the node couldn't tell. */
   readonly paused?: readonly string[] | "unknown";
 };
-export type Notice = ActionResult & { readonly isBad?: boolean };
+export type Notice = ActionResult;
 
 export const pendingAction = signal<PendingAction | undefined>(undefined);
 export const notice = signal<Notice | undefined>(undefined);
@@ -118,7 +118,7 @@ export async function run({ action, ids, after }: PendingAction, values?: Dialog
   const many = ids.length > 1 ? action.callMany : undefined;
   const left = many === undefined ? [...ids] : [];
   progress.value = { done: 0, of: ids.length };
-  if (many !== undefined) errors.push(...(await many(ids, (done) => (progress.value = { done, of: ids.length }))));
+  if (many !== undefined) errors.push(...(await many(ids, (done) => (progress.value = { done, of: ids.length }), values)));
   const work = async (): Promise<void> => {
     for (let id = left.shift(); id !== undefined; id = left.shift()) {
       try {

@@ -4,6 +4,8 @@ import { change } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import type { Action } from "./actions.ts";
+import { nameOf } from "../app/job-names.ts";
+import { signalText } from "./consequences.ts";
 
 /** Whether a plain wake would be refused, because it could end a deadline. */
 export function needsNamedWake({ waits = [] }: Execution): boolean {
@@ -14,25 +16,36 @@ export function needsNamedWake({ waits = [] }: Execution): boolean {
 /** They take the run's id. */
 export function waitActions(run: Execution): readonly Action[] {
   const { waits = [], detail } = run;
-  const topic = waits.find(({ topics }) => topics !== undefined)?.topics?.[0];
+  const awaited = waits.flatMap(({ topics = [] }) => topics);
   const timed = detail === "sleeping" && needsNamedWake(run) ? waits.find(({ kind }) => kind !== "call") : undefined;
-  return [...(topic === undefined ? [] : [signalAction(topic)]), ...(timed === undefined ? [] : [endWaitAction(timed.name)])];
+  const actions = [...(awaited.length === 0 ? [] : [signalAction(awaited)]), ...(timed === undefined ? [] : [endWaitAction(timed.name)])];
+  return actions.map((action) => ({ ...action, target: nameOf(run) }));
 }
 
-function signalAction(awaited: string): Action {
+function signalAction(awaited: readonly string[]): Action {
+  // With "approved" preselected, one Enter too many would approve.
+  const only = awaited.length === 1 ? awaited.join() : "";
   return {
     name: "signal",
     label: "Send signal",
-    title: "Send a signal to run",
+    title: "Send a signal to",
     permission: "jobs:signal",
     asks: [
-      { name: "topic", label: "Topic", value: awaited, isNeeded: true },
+      { name: "topic", label: "Topic", value: only, choices: awaited, says: (topic) => signalText(topic, awaited), isNeeded: true },
       { name: "value", label: "Value", hint: '{"by": "ann"}', note: "Optional, as JSON" },
     ],
-    command: (id, { topic = awaited, value = "" } = {}) => ["pawl", "execution", "signal", id, topic, ...(value.trim() ? [value] : [])],
-    call: async (id, { topic = awaited, value = "" } = {}) => {
+    command: (id, { topic = only, value = "" } = {}) => [
+      "pawl",
+      "execution",
+      "signal",
+      id,
+      topic || "TOPIC",
+      ...(value.trim() ? [value] : []),
+    ],
+    call: async (id, { topic = only, value = "" } = {}) => {
       await change(`Signalling ${id}`, "POST", to(["executions", id, "signal"]), { topic, value: valueOf(value) });
-      return { text: `The signal ${topic} was sent.` };
+      const doubt = signalText(topic, awaited);
+      return { text: `The signal ${topic} was sent. ${doubt}`.trim(), isBad: doubt !== "" };
     },
   };
 }
@@ -49,7 +62,7 @@ function endWaitAction(wait: string): Action {
   return {
     name: "wake",
     label: "End wait",
-    title: "End a wait of run",
+    title: "End a wait of",
     permission: "jobs:trigger",
     asks: [],
     about: `This ends ${wait} as if its time had run out, so the workflow does what it does after that timeout.`,

@@ -1,36 +1,63 @@
-// Gives every job one name, on every page. A name needs the job's type, so where a response has only the id, the type is looked up.
+// Gives every job one name, on every page. A name needs the job's type or its ancestors, so whatever a response lacks is looked up.
 
 import { signal } from "@preact/signals";
-import { jobName, mayHaveName } from "../../definition/job-names.ts";
+import { jobName, mayHaveName, splitChildId } from "../../definition/job-names.ts";
 import { askPages, Problem } from "./api.ts";
 import type { ListedJob } from "./types.ts";
 import { to } from "./url.ts";
+import { hookedJobId } from "../../base/abilities.ts";
 
-type Typed = Pick<ListedJob, "job_id" | "job_type">;
+type Typed = Pick<ListedJob, "job_id" | "job_type" | "ancestors">;
 
 const KEPT_MAX = 20_000;
 const IDS_PER_REQUEST = 50;
-/** By job id. The type is "" while it is being looked up, and for a job that the user can't see. */
-const types = new Map<string, string>();
+const CHILD_IDS = /\b[a-z\d]{8}-[a-z\d]+::?[\w.-]*\w/g;
+/** By job id. The name is "" while it is being looked up, and for a job that the user can't see. */
+const names = new Map<string, string>();
 const wanted: string[] = [];
 /** Redraws the components that had to show an id. */
 const arrivals = signal(0);
 
-/** Given only an id, this returns the id until the type has arrived. */
+/** This returns the id until the name has arrived. */
 export function nameOf(job: Typed | string): string {
   const id = typeof job === "string" ? job : job.job_id;
-  if (!mayHaveName(id)) return id;
-  if (typeof job !== "string") remember(id, job.job_type);
-  else if (!types.has(id)) request(id);
-  const type = types.get(id);
-  if (type) return jobName(id, type);
+  const owner = hookedJobId(id);
+  if (owner !== undefined) return `${nameOf(owner)} ${id.slice(id.lastIndexOf("~") + 1, id.lastIndexOf("."))}`;
+  const mayBeChild = splitChildId(id) !== undefined;
+  if (!mayBeChild && !mayHaveName(id)) return id;
+  if (typeof job !== "string" && (!mayBeChild || job.ancestors !== undefined)) remember(id, fullName(job));
+  else if (!names.has(id)) request(id);
+  const name = names.get(id);
+  if (name) return name;
   void arrivals.value;
   return id;
 }
 
-function remember(id: string, type: string): void {
-  types.set(id, type);
-  if (types.size > KEPT_MAX) types.delete(types.keys().next().value ?? "");
+/** Like "order 1009 / parcel / label". */
+function fullName({ ancestors = [], ...job }: Typed): string {
+  const first = ancestors.at(-1) ?? job;
+  return [jobName(first.job_id, first.job_type), ...ancestors.map(({ call }) => call).reverse()].join(" / ");
+}
+
+/** Puts names in place of the ids in a message: those of children, and that of the job which it is about. */
+export function withNames(text: string, about?: string): string {
+  const id = about && (hookedJobId(about) ?? about);
+  return (id ? text.replaceAll(`${id} `, () => `${nameOf(id)} `) : text).replace(CHILD_IDS, (child) => nameOf(child));
+}
+
+function remember(id: string, name: string): void {
+  names.set(id, name);
+  if (names.size > KEPT_MAX) names.delete(names.keys().next().value ?? "");
+}
+
+/** Fetches jobs with their ancestors, and with what deleting them would set off. */
+export async function fetchJobs(ids: readonly string[]): Promise<readonly ListedJob[]> {
+  const jobs: ListedJob[] = [];
+  for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
+    const path = to(["jobs"], { job_ids: ids.slice(from, from + IDS_PER_REQUEST).join(), actions: "true" });
+    jobs.push(...(await askPages<ListedJob>(path, {})).body);
+  }
+  return jobs;
 }
 
 function request(id: string): void {
@@ -41,12 +68,11 @@ function request(id: string): void {
 async function lookUp(ids: readonly string[]): Promise<void> {
   for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
     try {
-      const { body } = await askPages<Typed>(to(["jobs"], { job_ids: ids.slice(from, from + IDS_PER_REQUEST).join() }), {});
-      for (const job of body) remember(job.job_id, job.job_type);
+      for (const job of await fetchJobs(ids.slice(from, from + IDS_PER_REQUEST))) remember(job.job_id, fullName(job));
       arrivals.value++;
     } catch (error) {
       // After an outage, the next redraw asks again.
-      if (!(error instanceof Problem) || error.isUnknown) for (const id of ids.slice(from)) types.delete(id);
+      if (!(error instanceof Problem) || error.isUnknown) for (const id of ids.slice(from)) names.delete(id);
       return;
     }
   }

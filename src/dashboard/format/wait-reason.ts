@@ -14,7 +14,7 @@ export function waitText({ text }: { readonly text: string }): string {
 }
 
 /** The signal or child that a workflow waits for. */
-export function awaitedEvent({ waits, detail }: Execution): NonNullable<Execution["waits"]>[number] | undefined {
+export function awaitedEvent({ waits, detail }: Pick<Execution, "waits" | "detail">): NonNullable<Execution["waits"]>[number] | undefined {
   return detail === "sleeping" ? waits?.find(({ kind }) => kind === "signal" || kind === "call") : undefined;
 }
 
@@ -23,5 +23,13 @@ export function sleepText(run: Execution): string | undefined {
   const until = (time: string | undefined): string => (time ? ` until ${moment(Date.parse(time), nowMs.value, zone.value)}` : "");
   const event = awaitedEvent(run);
   if (event === undefined) return sleep && next && `in ${sleep}${until(next)}`;
+  const calls = run.waits?.filter(({ kind }) => kind === "call").length ?? 0;
+  if (event.kind === "call" && calls > 1) return `for ${calls.toLocaleString("en")} children`;
   return `for ${event.topics ? `the signal ${event.topics.join(" or ")}` : `its call ${event.name}`}${until(event.until)}`;
+}
+
+/** For a row in a list, like "for approved or rejected". */
+export function awaitedText(run: Pick<Execution, "waits" | "detail"> | undefined): string | undefined {
+  const event = run && awaitedEvent(run);
+  return event && `for ${event.topics?.join(" or ") ?? event.name}`;
 }

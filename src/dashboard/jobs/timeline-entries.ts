@@ -41,9 +41,9 @@ export function describeAuthor({ by, apply }: Revision): string {
   return `pawl apply --name ${apply.name}${about === "" ? "" : ` (${about})`}`;
 }
 
-/** The time that determines which definition a run used. For a backfill it is the start time, and otherwise the due time. */
+/** The time that determines which definition a run used. For a backfill or a redrive it is the start time, and otherwise the due time. */
 export function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
-  return kind === "backfill" ? (start ?? due) : due;
+  return kind === "backfill" || kind === "redrive" ? (start ?? due) : due;
 }
 
 function endedAlike(a: Execution, b: Execution): boolean {

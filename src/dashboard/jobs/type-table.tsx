@@ -10,6 +10,8 @@ import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
+import { useMemo } from "preact/hooks";
+import { shownTypes, typeName } from "./type-rows.ts";
 
 type Types = readonly JobTypeSummary[];
 
@@ -17,8 +19,9 @@ const POLL_MS = 2_000;
 const RETRYING_MAX = 4;
 const NUMBERS = ["Scheduled", "Waiting", "Longest wait", "Running", "Retrying", "Sleeping", "Failed", "Completed in 1 h"];
 
-export function useJobTypes(filter: Query = {}): QueryResult<Types> {
-  return useQuery<Types>(areStatsForbidden.value ? undefined : to(["job-types"], filter), POLL_MS);
+export function useJobTypes(filter: Query = {}, pollMs = POLL_MS): QueryResult<Types> {
+  const result = useQuery<Types>(areStatsForbidden.value ? undefined : to(["job-types"], filter), pollMs);
+  return { ...result, body: useMemo(() => result.body && shownTypes(result.body), [result.body]) };
 }
 
 export function TypeTable({ types }: { readonly types: Types }) {
@@ -49,8 +52,8 @@ function TypeRow({ summary, hasPaused }: { readonly summary: JobTypeSummary; rea
   return (
     <tr>
       <td class="name">
-        <a class="job" href={to(["jobs"], { type })} title={type}>
-          {type}
+        <a class={typeName(type) === type ? "job" : "job of-type"} href={to(["jobs"], { type })} title={type}>
+          {typeName(type)}
         </a>
       </td>
       {hasPaused ? cell("paused", summary.paused, jobs("paused")) : null}
@@ -62,7 +65,7 @@ function TypeRow({ summary, hasPaused }: { readonly summary: JobTypeSummary; rea
       {cell("running", summary.running, runs("running"))}
       {cell("retrying", summary.retrying, runs("retrying"))}
       {cell("sleeping", summary.sleeping, runs("sleeping"))}
-      {cell("failed", summary.failed, to(["failures"], { type }))}
+      {cell("failed", summary.failed, to(["failures"], { type, children: "included" }))}
       {completed === null ? <td class="num soft">counting…</td> : cell("completed", completed, runs("completed"), " in 1 h")}
       <td class="cut">
         {workers === 0 ? <State state="down" word="No worker" /> : null}
@@ -95,7 +98,7 @@ export function Retrying({ types, namespace }: { readonly types: Types; readonly
               <b class="retrying">{retrying.toLocaleString("en")}</b>
             </td>
             <td class="name">
-              <b>{type}</b>
+              <b>{typeName(type)}</b>
             </td>
             <td class="cut" title={last?.error ?? ""}>
               <a href={to(["jobs"], { type, namespace, status: "retrying" })}>{last?.error || "View the jobs"}</a>

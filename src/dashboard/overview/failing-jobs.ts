@@ -20,7 +20,7 @@ export type FailingJob = ListedJob & { readonly letter?: DeadLetter | undefined 
 /** Returns up to JOBS_MAX jobs, newest failure first. Cached responses may be up to `maxAgeS` seconds old. */
 export async function findUnhandled(signal: AbortSignal, maxAgeS: number): Promise<readonly FailingJob[]> {
   const options = { signal, ...allowCached(maxAgeS) };
-  const { body: letters } = await fetchApi<DeadLetter[]>(`/dead-letters?limit=${JOBS_MAX}`, options);
+  const { body: letters } = await fetchApi<DeadLetter[]>(`/dead-letters?child=false&limit=${JOBS_MAX}`, options);
   if (letters.length === 0) return [];
   const order = letters.toSorted((a, b) => Date.parse(b.ended_at) - Date.parse(a.ended_at)).map(({ job_id: id }) => id);
   const jobs = await fetchPages(`/jobs?job_ids=${encodeURIComponent(order.join(","))}&recent=${RUNS}`, order.length, options);

@@ -6,6 +6,7 @@ import type { Live } from "../app/types.ts";
 import { to } from "../app/url.ts";
 import { count } from "../format/humanize.ts";
 import { ELECTING, isLate, isMajority, problemSentence } from "./health.ts";
+import { typeName } from "../jobs/type-rows.ts";
 
 export type Sentence = {
   readonly text: string;
@@ -32,7 +33,9 @@ const CONDITIONS = [
 const alarm = (text: string, page = "cluster"): Sentence => ({ text, address: to([page]), isAlarm: true });
 
 export function badgesOf(now: Live | undefined): { readonly failures: number; readonly cluster: number } {
-  return { failures: now?.dead_letters ?? now?.failing ?? 0, cluster: now?.health?.problem_count ?? 0 };
+  // A child's failure is its parent's to handle. If the parent doesn't, it fails too, and is counted.
+  const failures = Math.max(0, (now?.dead_letters ?? now?.failing ?? 0) - (now?.dead_children ?? 0));
+  return { failures, cluster: now?.health?.problem_count ?? 0 };
 }
 
 export function needsYou(failures: number): Sentence {
@@ -73,7 +76,7 @@ export function headlineOf(now: Live, types: Types = []): readonly Sentence[] {
 function retryingSentence(number: number, noun: string, types: Types): Sentence {
   const [first, ...others] = types.filter(({ retrying }) => retrying > 0);
   const only = others.length === 0 ? first : undefined;
-  const what = only === undefined ? noun : `${only.job_type} ${noun}`;
+  const what = only === undefined ? noun : `${typeName(only.job_type)} ${noun}`;
   const error = Array.from((only?.last_retry?.error?.trim().split("\n")[0] ?? "").replace(/\.$/, ""));
   const why = error.length === 0 ? "" : `: ${error.slice(0, ERROR_CHARS).join("")}${error.length > ERROR_CHARS ? "…" : ""}`;
   const text = `${count(number, `${what} is`, `${what}s are`)} retrying${why}`;
@@ -92,7 +95,10 @@ function clusterSentences(now: Live): Sentence[] {
     down.length > 0 && `${joinWithAnd(down)} ${down.length === 1 ? "is" : "are"} unreachable`,
     isElection && "The leader is changing",
     now.paused && "The cluster is paused",
-    worst && problemSentence(worst).replace(/(?: \(|: |, so |, and ).*/, ""),
+    worst &&
+      problemSentence(worst)
+        .replace(/: its worker.* lacks (?=the grant)/, " for ")
+        .replace(/(?: \(|: |, so |, and ).*/, ""),
     others.length > 0 && `The cluster has ${badgesOf(now).cluster} problems in all`,
   ];
   return texts.flatMap((text) => (text ? alarm(text) : []));

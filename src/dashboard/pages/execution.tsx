@@ -2,7 +2,8 @@
 
 import { useEffect } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { cancelRun, deadLetterActions, executionActions, wakeRun } from "../actions/actions.ts";
+import { cancelRun, executionActions, wakeRun } from "../actions/actions.ts";
+import { deadLetterActions } from "../actions/dead-letter-actions.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { isOneOff, redrivesOf, triggerAction } from "../actions/offered-actions.ts";
 import { notice } from "../actions/run-action.ts";
@@ -17,7 +18,7 @@ import { isBad, isOpen } from "../jobs/last-run.ts";
 import type { Revisions } from "../jobs/timeline-entries.ts";
 import { useRunTimes } from "../runs/fetch-durations.ts";
 import { RunPayload, RunResult } from "../runs/related-runs.tsx";
-import { RunActivity, RunNotices, runFacts } from "../runs/run-details.tsx";
+import { FinalFailure, RunActivity, RunNotices, runFacts } from "../runs/run-details.tsx";
 import { RunHeadline } from "../runs/run-headline.tsx";
 import { SlowBadge } from "../runs/slow-badge.tsx";
 import { useDeadLetter, useJustEnded, useRun } from "../runs/use-run.ts";
@@ -36,6 +37,7 @@ export function Execution() {
   useEffect(() => (isJobsPage ? redirect(to(["jobs", job.job_id])) : undefined), [isJobsPage]);
   // The job's actions change when its run ends.
   useEffect(() => (job === undefined ? undefined : jobQuery.again()), [isLive]);
+  const { body: letter } = useDeadLetter(run?.failed_step && isBad(run) ? run.job_id : undefined);
   const runs = <Link path={["executions"]}>Runs</Link>;
   if (run === undefined || isJobsPage || (job ?? jobQuery.error) === undefined) {
     const what = result.status === 404 ? "This run doesn't exist, or is no longer in the history" : "This run";
@@ -70,6 +72,7 @@ export function Execution() {
         </p>
       ) : null}
       <RunNotices run={run} />
+      <FinalFailure run={run} letter={letter} />
       <Columns run={run} job={job} />
       <Commands
         id={id}

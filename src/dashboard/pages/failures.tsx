@@ -3,7 +3,7 @@
 import { Fragment } from "preact";
 import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { deadLetterActions, redriveChoices } from "../actions/actions.ts";
+import { deadLetterActions, redriveChoices } from "../actions/dead-letter-actions.ts";
 import { errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
 import { failurePlace, fetchDeadLetters, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
@@ -25,14 +25,15 @@ import { SHARED, sharedFilters, type Facet } from "../ui/facets.ts";
 import { FilterBar } from "../ui/filter-bar.tsx";
 import { failuresHeadline, hasFilters } from "../ui/list-headlines.ts";
 import { JobName, ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
-import { nameOf } from "../app/job-names.ts";
-import type { JobTypeSummary } from "../../client/types.ts";
+import { nameOf, withNames } from "../app/job-names.ts";
 import { Retrying, useJobTypes } from "../jobs/type-table.tsx";
+import { RunsAtRisk } from "../runs/runs-at-risk.tsx";
 
 const FACETS: readonly Facet[] = [
   { name: "error", label: "Error contains" },
   { name: "like", label: "Error like", fromLink: "text" },
   { name: "pattern", label: "Error", fromLink: "text" },
+  { name: "children", label: "Children", values: { included: "included", only: "only" } },
   ...SHARED,
 ];
 const SHOWN_ERRORS = 5;
@@ -40,11 +41,17 @@ const idOf = ({ job_id: id }: DeadLetter): string => id;
 
 export function Failures() {
   const { query } = currentRoute.value;
-  const { error = "", like = "", pattern = "" } = Object.fromEntries(query);
-  const filters = { ...sharedFilters(query), error, error_like: like, error_pattern: pattern };
+  const { error = "", like = "", pattern = "", children = "" } = Object.fromEntries(query);
+  const chosen = { ...sharedFilters(query), error, error_like: like, error_pattern: pattern };
+  const filters = { ...chosen, child: children === "included" ? "" : String(children === "only") };
+  const folded = useQuery<DeadErrors>(
+    children === "" ? to(["dead-letters", "errors"], { ...chosen, child: "true", by: "type" }) : undefined,
+  );
   const key = to(["dead-letters", "errors"], { ...filters, by: "type" });
   const errors = useQuery<DeadErrors>(key);
-  const retrying = useRetrying(filters);
+  const { body: types = [] } = useJobTypes({ namespace: chosen.namespace, job_type: chosen.job_type });
+  // Retrying runs are counted only by namespace and type, so any other filter hides them.
+  const retrying = hasFilters({ ...chosen, namespace: "", job_type: "" }) ? [] : types.filter((each) => each.retrying > 0);
   const list = useList(key, (paging) => to(["dead-letters"], { ...filters, ...paging }), idOf);
   // A link can open a failure that isn't on the first page.
   const open = query.get("job");
@@ -70,29 +77,28 @@ export function Failures() {
     <div class="list" aria-busy={list.isStale && list.isLoading}>
       <ListHead
         title="Failures"
-        says={groups?.matching === undefined ? undefined : failuresHeadline(all, groups.paused ?? 0, filters, retrying.length > 0)}
+        says={
+          groups?.matching === undefined
+            ? undefined
+            : failuresHeadline(all, groups.paused ?? 0, { ...chosen, children }, retrying.length > 0, folded.body?.matching)
+        }
       />
       <FilterBar facets={FACETS} isStale={list.isStale} />
       <QueryStatus asked={list} what="Failures" />
+      <RunsAtRisk errors={groups?.errors ?? []} types={types} />
       <Retrying types={retrying} namespace={filters.namespace} />
       {isGrouped ? <ByError errors={groups} /> : null}
       <UpdatesButton fresh={list.fresh} gone={list.gone.size} show={show} />
-      {list.isEmpty ? <None isFiltered={hasFilters(filters)} /> : null}
+      {list.isEmpty ? <None isFiltered={hasFilters({ ...chosen, children })} /> : null}
       {rows.length === 0 ? null : <h2 class={isGrouped || retrying.length > 0 ? "after" : "unseen"}>By job</h2>}
       {rows.length === 0 ? null : <Table letters={rows} gone={list.gone} picked={picked} pick={pick} again={again} />}
       <ShowMore list={list} />
       {picked.size === 0 || list.isStale ? null : (
         <Bulk picked={picked} all={all} filters={filters} pick={pick} again={() => again(true)} />
       )}
-      <Commands filters={filters} />
+      <Commands filters={chosen} />
     </div>
   );
-}
-
-/** Retrying runs are counted only by namespace and type, so any other filter hides them. */
-function useRetrying({ namespace, job_type: type, ...others }: LetterFilters): readonly JobTypeSummary[] {
-  const { body: types = [] } = useJobTypes({ namespace, job_type: type });
-  return hasFilters(others) ? [] : types.filter(({ retrying }) => retrying > 0);
 }
 
 type Picking = { readonly picked: SeenFailures; readonly pick: Dispatch<StateUpdater<SeenFailures>>; readonly again: () => void };
@@ -191,7 +197,7 @@ function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick, agai
       <td class="cut" title={error}>
         <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => updateQuery({ job: isOpen ? undefined : id })}>
           {failurePlace(letter)}
-          {error === "" ? "no reason given" : error}
+          {error === "" ? "no reason given" : withNames(error)}
           <LastLine id={letter.execution_id} error={error} attempt={attempts} />
         </button>
       </td>
@@ -225,7 +231,6 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
   const ids = [...picked.keys()];
   const spaces = [...picked.values()].flatMap(({ namespace = [] }) => namespace);
   const { putAside } = deadLetterActions(picked);
-  const warning = "Each of these jobs will run again now.";
   const more = async (): Promise<void> => {
     setLoading(true);
     try {
@@ -248,14 +253,7 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
         )}
       </p>
       {redriveChoices(picked).map((redrive) => (
-        <ActionButton
-          key={redrive.label}
-          action={ids.length === 1 ? redrive : { warning, ...redrive }}
-          ids={ids}
-          spaces={spaces}
-          after={again}
-          look="small"
-        />
+        <ActionButton key={redrive.label} action={redrive} ids={ids} spaces={spaces} after={again} look="small" />
       ))}
       <ActionButton action={putAside} ids={ids} spaces={spaces} after={again} look="small" />
       <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Map())}>

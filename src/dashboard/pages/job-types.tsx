@@ -5,15 +5,17 @@ import { areStatsForbidden } from "../app/live-stats.ts";
 import { count } from "../format/humanize.ts";
 import { TypeTable, useJobTypes } from "../jobs/type-table.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
+import { splitAbilityType } from "../../base/abilities.ts";
 
 export function JobTypes() {
   const result = useJobTypes();
   const { body: types = [] } = result;
-  const unserved = types.filter(({ workers }) => workers === 0).length;
+  const own = types.filter(({ job_type: type }) => splitAbilityType(type) === undefined);
+  const unserved = own.filter(({ workers }) => workers === 0).length;
   return (
     <>
       <Head small title="Job types">
-        {result.body === undefined ? "Job types" : `${count(types.length, "job type")}. `}
+        {result.body === undefined ? "Job types" : `${count(own.length, "job type")}. `}
         {unserved === 0 ? null : <b class="failed">{count(unserved, "has", "have")} no worker.</b>}
       </Head>
       {areStatsForbidden.value ? (

@@ -21,13 +21,16 @@ import { RunStrip } from "../jobs/run-strip.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
 import type { ListedJob } from "../app/types.ts";
-import { waitText } from "../format/wait-reason.ts";
+import { awaitedText, waitText } from "../format/wait-reason.ts";
 import { scheduleSummary } from "../format/humanize.ts";
 import { SelectAllHeader } from "../ui/data-table.tsx";
-import { nameOf } from "../app/job-names.ts";
+import { nameOf, withNames } from "../app/job-names.ts";
 import { nextStartOf } from "../../protocol/next-start.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
 import { live } from "../app/live-stats.ts";
+import { useJobTypes } from "../jobs/type-table.tsx";
+import { FoundChildren } from "../jobs/family.tsx";
+import { failureCount } from "../overview/failing-jobs.ts";
 
 const STATES = {
   ...valuesOf("scheduled waiting paused queued running retrying sleeping"),
@@ -85,6 +88,7 @@ export function Jobs() {
   const again = (isReset = true): void => {
     list.again(isReset);
     void counts.again();
+    types.again();
   };
   const [picked, pick] = useState<ReadonlySet<string>>(new Set());
   useEffect(() => pick(new Set()), [key, isStale]);
@@ -98,7 +102,8 @@ export function Jobs() {
   const mayHaveFailed = counted?.complete && counted.finished > 0 && hasFilters(filters) && filters.status === "";
   const failed = useJobCounts(mayHaveFailed ? { ...filters, status: "failed" } : undefined).totals;
   const totals = counted && { ...counted, finishedFailed: failed?.complete ? failed.finished : undefined };
-  const failures = useComputed(() => live.value?.dead_letters).value;
+  const failures = useComputed(() => failureCount(live.value)).value;
+  const types = useJobTypes({ namespace: filters.namespace, job_type: filters.type, queue: filters.queue }, SLOW_POLL_MS);
   const operations = useOperations(() => again(false));
   const create = (
     <a class="button first" href={to(["new"])} title="Shortcut: n">
@@ -109,7 +114,7 @@ export function Jobs() {
     <div class="list joblist" aria-busy={isStale && list.isLoading} onPointerMove={operations.moved} onPointerDown={operations.moved}>
       <ListHead
         title="Jobs"
-        says={totals && jobsHeadline(totals, filters, failures)}
+        says={totals && jobsHeadline(totals, filters, failures, types.body)}
         asOfMs={counts.asOfMs ?? list.asOfMs}
         actions={create}
       />
@@ -119,6 +124,7 @@ export function Jobs() {
       {list.isEmpty ? <None isFiltered={hasFilters(filters)} /> : null}
       <UpdatesButton fresh={list.fresh} gone={gone.size} show={list.show} />
       {rows.length === 0 ? null : <Table jobs={rows} gone={gone} picked={picked} pick={pick} />}
+      {filters.search !== "" && rows[0] !== undefined && isOneOff(rows[0]) ? <FoundChildren job={rows[0]} /> : null}
       <ShowMore list={list} />
       {picked.size === 0 || isStale ? null : (
         <BulkBar
@@ -199,7 +205,8 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
   const { job_id: id, description, error, start_time: start, recent = [] } = job;
   const wait = isHeldUp(job) ? job.waiting_for : undefined;
   const trouble = job.copies !== undefined && job.copies.completed < job.copies.total ? job.copies.text : (error ?? job.warning);
-  const summary = wait === undefined ? trouble : waitText(wait);
+  const awaited = wait === undefined && job.detail === "sleeping" ? awaitedText(recent[0]) : undefined;
+  const summary = wait === undefined ? (awaited ?? (trouble && withNames(trouble))) : waitText(wait);
   const toggle = (): void =>
     pick((was) => {
       const ids = new Set(was);
@@ -224,8 +231,8 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
       {hasSpaces ? <td class="fit soft space">{job.namespace}</td> : null}
       <td class="cut result" title={summary}>
         <div>
-          <State {...lastRun(job)} /> {start === null || wait !== undefined || job.status === "paused" ? null : <Time at={start} />}{" "}
-          {summary}
+          <State {...lastRun(job)} {...(awaited && { word: "Waiting" })} />{" "}
+          {start === null || wait !== undefined || job.status === "paused" ? null : <Time at={start} />} {summary}
           {job.end_time === null ? null : <LastLine id={job.execution_id} error={summary === error ? error : undefined} />}
         </div>
       </td>
@@ -238,8 +245,8 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
           <span class="soft">when resumed</span>
         ) : (
           <>
-            <span class="narrow soft">next </span>
-            <Time at={nextStartOf(job)} none={nextRunFallback(job)} />
+            {awaited && nextStartOf(job) ? <span class="soft">by </span> : <span class="narrow soft">next </span>}
+            <Time at={nextStartOf(job)} none={awaited ? "after its wait" : nextRunFallback(job)} />
           </>
         )}
       </td>

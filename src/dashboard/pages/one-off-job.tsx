@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import { cancelRun, type Action } from "../actions/actions.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
-import { actionsOf } from "../actions/offered-actions.ts";
+import { actionsOf, redrivesOf } from "../actions/offered-actions.ts";
 import { waitActions } from "../actions/workflow-actions.ts";
 import { nameOf } from "../app/job-names.ts";
 import { nowMs } from "../app/live-stats.ts";
@@ -22,14 +22,16 @@ import { Timeline, type HistoryProps } from "../jobs/timeline.tsx";
 import { OneRunButtons, SkippedRuns } from "../jobs/upcoming-runs.tsx";
 import { DidItRun } from "../jobs/why-form.tsx";
 import { Payload, RunPayload, RunResult } from "../runs/related-runs.tsx";
-import { RunActivity, RunNotices, runFacts } from "../runs/run-details.tsx";
+import { FinalFailure, RunActivity, RunNotices, runFacts } from "../runs/run-details.tsx";
 import { RunHeadline } from "../runs/run-headline.tsx";
 import { useDeadLetter, useJustEnded, useRun } from "../runs/use-run.ts";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Menu } from "../ui/menu.tsx";
-import { Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
+import { Head, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { EraseButton } from "../jobs/erase-dialog.tsx";
+import { Trail } from "../jobs/family.tsx";
+import { resumingAncestor } from "../actions/consequences.ts";
 
 type OneOffProps = Omit<HistoryProps, "times" | "rollBack"> & { readonly graph: Graph | undefined; readonly again: () => void };
 
@@ -44,31 +46,25 @@ const REMOVED = {
 
 export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
   const { job, recent, revisions } = props;
-  const { job_id: id, job_type: type, payload } = job;
+  const { job_id: id, payload } = job;
   const query = useRun(job.execution_id);
   const run = query.body ?? recent.find(({ execution_id: each }) => each !== null && each === job.execution_id);
   const letter = useDeadLetter(job.actions?.includes("put_aside") ? id : undefined);
   const again = (): void => [reloadJob, query.again, letter.again].forEach((reload) => reload());
   // The run is polled more often than the job, whose actions depend on it.
   useEffect(() => (run === undefined ? undefined : reloadJob()), [run?.status, run?.detail, run?.waiting_for?.reason]);
+  useEffect(() => (letter.body === undefined ? undefined : letter.again()), [job.execution_id]);
   const actions = actionsOf(job, letter.body, run);
-  const trail = (
-    <>
-      <Link path={["jobs"]}>Jobs</Link> /{" "}
-      <a class="bare" href={to(["jobs"], { type })}>
-        {type}
-      </a>
-    </>
-  );
   return (
     <>
-      <Head title={nameOf(job)} trail={trail} actions={<Buttons job={job} run={run} actions={actions} again={again} />}>
+      <Head title={nameOf(job)} trail={<Trail job={job} />} actions={<Buttons job={job} run={run} actions={actions} again={again} />}>
         <Headline {...props} run={run} graph={graph} />
       </Head>
       {job.description === "" ? null : <p class="about">{job.description}</p>}
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
       {job.paused && run !== undefined && isOpen(run) ? <PausedNotice job={job} /> : null}
       {run === undefined ? null : <RunNotices run={run} />}
+      {run === undefined ? null : <FinalFailure run={run} letter={letter.body} />}
       <div class="two run-page">
         <div>
           {query.error === undefined ? null : <QueryStatus asked={query} what="Its run" />}
@@ -123,13 +119,17 @@ type ButtonsProps = JobAndRun & { readonly actions: readonly Action[]; readonly 
 function Buttons({ job, run, actions, again }: ButtonsProps) {
   const isLive = run !== undefined && isOpen(run);
   const shared = { spaces: job.namespace, after: again, over: useJustEnded(isLive) };
-  const main = actions.find(({ name }, at) => ["wake", "redrive", "resume"].includes(name) || (name === "put-aside" && at === 0));
+  // Running a child again by itself would leave its parent failed.
+  const { body: above } = useDeadLetter(resumingAncestor(job));
+  const resume = above && !above.payload_changed ? redrivesOf(above)[0] : undefined;
+  const main = resume ?? actions.find(({ name }, at) => ["wake", "redrive", "resume"].includes(name) || (name === "put-aside" && at === 0));
   const button = (action: Action) => (
     <ActionButton key={action.label} {...shared} action={action} ids={[job.job_id]} look={action === main ? "first" : ""} />
   );
   const inMenu = (name: string) => actions.filter((action) => action.name === name).map(button);
   return (
     <>
+      {above && resume && <ActionButton {...shared} action={resume} label={`Resume ${nameOf(above)}`} ids={[above.job_id]} look="first" />}
       {actions.filter(({ name }) => !IN_MENU.includes(name)).map(button)}
       {isLive && run.detail !== "cancelling"
         ? [...waitActions(run), cancelRun(run, nowMs.value)].map((action) => (

@@ -1,7 +1,8 @@
 // The Overview page: health headline, live statistics, activity chart, failing jobs, job types, upcoming runs and nodes.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { jobActions, deadLetterActions } from "../actions/actions.ts";
+import { jobActions } from "../actions/actions.ts";
+import { deadLetterActions } from "../actions/dead-letter-actions.ts";
 import { useQuery } from "../app/use-query.ts";
 import { JOBS_MAX, sortByFailure, findFailing, findUnhandled } from "../overview/failing-jobs.ts";
 import { failureCount, failedRuns, failingSince, failureSummary, streakOf } from "../overview/failing-jobs.ts";
@@ -35,7 +36,7 @@ import { byName } from "../ui/row-order.ts";
 import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../app/types.ts";
 import { LATE_MS, latenessMs } from "../overview/health.ts";
 import { count, duration } from "../format/humanize.ts";
-import { nameOf } from "../app/job-names.ts";
+import { nameOf, withNames } from "../app/job-names.ts";
 import { JobName } from "../ui/list-parts.tsx";
 import type { JobTypeSummary } from "../../client/types.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
@@ -52,8 +53,8 @@ export function Overview() {
   const running = useQuery<Execution[]>("/executions?status=running&limit=100");
   const { found, again } = useFailing();
   const needsErrors = areStatsForbidden.value || failureCount(live.value) > JOBS_MAX;
-  const errors = useQuery<DeadErrors>(needsErrors ? "/dead-letters/errors?by=type" : undefined, FAILING_POLL_MS);
-  const failures = areStatsForbidden.value ? errors.body?.count : failureCount(live.value);
+  const errors = useQuery<DeadErrors>(needsErrors ? "/dead-letters/errors?by=type&child=false" : undefined, FAILING_POLL_MS);
+  const failures = areStatsForbidden.value ? errors.body?.matching : failureCount(live.value);
   const alerts = useQuery<Alert[]>("/alerts", FAILING_POLL_MS);
   const cluster = useQuery<Cluster>("/cluster", CLUSTER_POLL_MS);
   const calendars = useQuery<ListedCalendar[]>("/calendars", CLUSTER_POLL_MS);
@@ -253,7 +254,7 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
 function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: () => void }) {
   const { job_id: id, recent = [], next_run: next, letter } = job;
   const { newest } = failedRuns(job);
-  const what = failureSummary(job);
+  const what = withNames(failureSummary(job));
   const { failures, isWhole } = streakOf(job);
   const run = to(["executions", newest?.execution_id ?? ""]);
   const redrive = live.value?.dead_letters === undefined ? jobActions.trigger : deadLetterActions(new Map()).redrive;
@@ -279,7 +280,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
       <td class="fit soft later">{job.paused ? <State state="paused" /> : <Time at={next} relative none="none" />}</td>
       <td class="fit num">
         <span class="row-actions">
-          {newest?.status === "unknown" || (letter?.steps ?? letter?.workflow) !== undefined ? (
+          {newest?.status === "unknown" || (letter?.steps ?? letter?.workflow ?? letter?.redrive_warning) !== undefined ? (
             <a class="button" href={letter?.execution_id ? to(["executions", letter.execution_id]) : to(["failures"], { q: id, job: id })}>
               Review
             </a>

@@ -17,6 +17,7 @@ import { nameOf } from "../app/job-names.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { useJobTypes } from "../jobs/type-table.tsx";
 import { failureCount, JOBS_MAX } from "../overview/failing-jobs.ts";
+import { typeName } from "../jobs/type-rows.ts";
 
 /** Returns a warning if the data is stale, or undefined while it is live. */
 function staleness() {
@@ -36,7 +37,7 @@ export function Wall() {
   // Ten jobs with generated ids say less than their types do.
   const failed = types?.filter((each) => each.failed > 0).sort((a, b) => b.failed - a.failed) ?? [];
   const isByType = failureCount(live.value) > JOBS_MAX && failed.some(({ job_type: type }) => !BUILT_IN_TYPES.has(type));
-  const names = isByType ? failed.map((each) => `${each.job_type} (${each.failed.toLocaleString("en")})`) : found?.map(nameOf);
+  const names = isByType ? failed.map((each) => `${typeName(each.job_type)} (${each.failed.toLocaleString("en")})`) : found?.map(nameOf);
   const stale = staleness();
   const now = live.value;
   const waiting = areStatsForbidden.value ? "The wall needs the permission cluster:read." : "Loading…";

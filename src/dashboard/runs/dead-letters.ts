@@ -6,7 +6,7 @@
 import { askPages, change, errorMessage } from "../app/api.ts";
 import { to } from "../app/url.ts";
 import type { DeadLetter } from "../app/types.ts";
-import { nameOf } from "../app/job-names.ts";
+import { nameOf, withNames } from "../app/job-names.ts";
 import { count } from "../format/humanize.ts";
 
 export type LetterFilters = Readonly<Record<string, string>>;
@@ -22,10 +22,7 @@ export async function fetchDeadLetters(filters: LetterFilters): Promise<readonly
 /** Maps each job id to the failure that was shown to the user. */
 export type SeenFailures = ReadonlyMap<
   string,
-  Pick<DeadLetter, "execution_id" | "status"> &
-    Partial<Pick<DeadLetter, "namespace" | "steps" | "workflow" | "needs_force" | "needs_retry" | "redrive_warning" | "aside_warning">> & {
-      readonly isPinned?: true;
-    }
+  Pick<DeadLetter, "execution_id" | "status"> & Partial<DeadLetter> & { readonly isPinned?: true }
 >;
 
 export function setAsideParams(id: string, seen: SeenFailures): { readonly execution_id?: string } {
@@ -47,6 +44,7 @@ export async function redriveMany(
   seen: SeenFailures,
   onProgress: (done: number) => void,
   steps?: "resume" | "fresh",
+  isForced = false,
 ): Promise<readonly string[]> {
   const refusals: string[] = [];
   for (let from = 0; from < ids.length; from += REDRIVES_MAX) {
@@ -56,8 +54,9 @@ export async function redriveMany(
       const { refused } = await change<RedriveResponse>(`Running ${part.length} jobs again`, "POST", "/dead-letters/redrive", {
         jobs,
         steps,
+        force: isForced || undefined,
       });
-      refusals.push(...refused.map(({ job_id: id, message }) => `${nameOf(id)}: ${message}`));
+      refusals.push(...refused.map(({ job_id: id, message }) => `${nameOf(id)}: ${withNames(message, id)}`));
     } catch (error) {
       refusals.push(...part.map((id) => `${nameOf(id)}: ${errorMessage(error)}`));
     }

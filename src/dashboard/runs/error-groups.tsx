@@ -9,8 +9,9 @@ import { JobSample } from "../overview/job-sample.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { LastLine, wantsLine } from "./last-line.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { nameOf } from "../app/job-names.ts";
+import { nameOf, withNames } from "../app/job-names.ts";
 import { mayHaveName } from "../../definition/job-names.ts";
+import { typeName } from "../jobs/type-rows.ts";
 
 const NAMED_MAX = 3;
 /** The maximum number of error groups that show sample output. Each sample costs extra requests. */
@@ -45,11 +46,11 @@ export function Errors({ errors, within }: { readonly errors: Readonly<DeadError
             <b class="failed">{count.toLocaleString("en")}</b>
           </td>
           <td class="name">
-            <b>{type}</b>
+            <b>{type && typeName(type)}</b>
           </td>
           <td class="cut" title={error}>
             <a href={to(["failures"], { ...within, type, pattern: pattern || " " })}>
-              {error === "" ? "No reason given" : count === 1 ? error : pattern}
+              {error === "" ? "No reason given" : count === 1 ? withNames(error) : pattern}
             </a>
             {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
           </td>

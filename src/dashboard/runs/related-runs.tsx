@@ -150,7 +150,7 @@ type Rows = readonly (readonly [string, ComponentChildren])[];
 export function relatedRows({ redrive_of: failed, for_run: first, called_by: parent, put_aside: aside }: Execution): Rows {
   return [
     ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),
-    ...(parent === undefined ? [] : [["Called by", <LinkTo id={parent} />] as const]),
+    ...(parent === undefined ? [] : [["Parent's run", <LinkTo id={parent} />] as const]),
     ...(first === undefined ? [] : [["For run", <LinkTo id={first} />] as const]),
     ...(aside === undefined
       ? []

@@ -2,7 +2,7 @@
 
 import { SECOND_MS } from "../../base/duration.ts";
 import { to } from "../app/router.ts";
-import type { Execution } from "../app/types.ts";
+import type { DeadLetter, Execution } from "../app/types.ts";
 import { duration, outcomeText } from "../format/humanize.ts";
 import { awaitedEvent, waitText } from "../format/wait-reason.ts";
 import { isOpen } from "../jobs/last-run.ts";
@@ -15,7 +15,8 @@ import { LastLine } from "./last-line.tsx";
 import { Outputs } from "./output.tsx";
 import { RelatedSections, RunProgress, relatedRows } from "./related-runs.tsx";
 import { Steps } from "./steps.tsx";
-import { UnreadSignals, Waits } from "./waits.tsx";
+import { UnreadSignals } from "./unread-signals.tsx";
+import { withNames } from "../app/job-names.ts";
 
 type RunProps = { readonly run: Execution };
 
@@ -39,7 +40,7 @@ export function RunNotices({ run }: RunProps) {
         <p class={status === "failed" ? "why" : detail === "retrying" || detail === "warned" ? "why wary" : "why calm"}>
           {status === "running" ? "Previous attempt: " : null}
           <code>
-            {why}
+            {withNames(why)}
             {isOpen(run) ? null : <LastLine id={run.execution_id} error={why} attempt={run.attempt} />}
           </code>
         </p>
@@ -48,12 +49,25 @@ export function RunNotices({ run }: RunProps) {
   );
 }
 
+/** A stored error looks like a new one, so without this an outage would seem to go on. */
+export function FinalFailure({ run, letter }: RunProps & { readonly letter: DeadLetter | undefined }) {
+  const { steps = [] } = run;
+  const failed = steps.find(({ name, kind }) => kind === "failure" && name === letter?.final_failure);
+  if (failed === undefined || letter?.execution_id !== run.execution_id) return null;
+  const later = steps.slice(steps.indexOf(failed) + 1).find(({ kind, start_time: start }) => kind !== "sleep" && start >= failed.end_time);
+  return (
+    <p class="why calm">
+      {failed.name} failed <Time at={failed.end_time} worded />, and {later ? `${later.name} ran afterward` : "the run went on without it"}.{" "}
+      <b>Resuming won't run {failed.name} again,</b> and only repeats the error from then.
+    </p>
+  );
+}
+
 export function RunActivity({ run }: RunProps) {
   return (
     <>
       <RunProgress value={run.progress} />
       <Steps run={run} />
-      <Waits run={run} />
       <UnreadSignals run={run} />
       <Section title="Output">
         <Outputs key={run.execution_id} run={run} />

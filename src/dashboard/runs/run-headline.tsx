@@ -31,6 +31,7 @@ export function RunHeadline({ run, job }: RunProps): ComponentChildren {
     <>
       {statusPhrase(run)}
       {run.detail === "retrying" ? <span>. {retryText(run, job?.retry.max_attempts)}</span> : progressText(run)}
+      {run.hook?.status === "failed" ? <span> Its {run.hook.name} hook failed.</span> : null}
     </>
   );
 }
@@ -68,6 +69,13 @@ function retryText(run: Execution, attemptsMax: number | undefined): string {
 function progressText(run: Execution): ComponentChildren {
   const { status, end_time: end, retries } = run;
   if (isAsleep(run)) return <span> {sleepText(run)}.</span>;
+  const current = run.current_step;
+  if (current !== undefined)
+    return (
+      <span>
+        . It has been in {current.name} for {duration(nowMs.value - Date.parse(current.started_at))}.
+      </span>
+    );
   if (run.failed_step !== undefined) {
     const { name, attempts } = run.failed_step;
     return (

@@ -6,7 +6,7 @@ import { nowMs } from "../app/live-stats.ts";
 import { isForPast, unstartedBefore } from "./describe.ts";
 import type { Execution } from "../app/types.ts";
 import type { TimedRun } from "./usual-duration.ts";
-import { sleepText, waitText } from "../format/wait-reason.ts";
+import { awaitedEvent, sleepText, waitText } from "../format/wait-reason.ts";
 import { duration, outcomeText } from "../format/humanize.ts";
 import { LastLine } from "./last-line.tsx";
 import { SlowBadge } from "./slow-badge.tsx";
@@ -14,6 +14,7 @@ import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { to } from "../app/router.ts";
 import { JobName } from "../ui/list-parts.tsx";
+import { withNames } from "../app/job-names.ts";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
@@ -99,7 +100,7 @@ function Row({ run, rows, times, hasEnd, isGone }: RowProps) {
         <JobName {...run} />
       </td>
       <td class="fit">
-        <State state={run.detail ?? run.status} />
+        <State state={run.detail ?? run.status} {...(awaitedEvent(run) && { word: "Waiting" })} />
       </td>
       <td class="fit">
         {id === null ? due : <a href={to(["executions", id])}>{due}</a>}
@@ -111,7 +112,7 @@ function Row({ run, rows, times, hasEnd, isGone }: RowProps) {
       <td class="cut soft result" title={why}>
         <div>
           {isGone ? null : <SlowBadge run={run} times={times} />}
-          {why}
+          {withNames(why)}
           {isOpen(run) ? null : <LastLine id={id} error={why} attempt={run.attempt} />}
           {note === "" ? null : <span class="mark">{note}</span>}
         </div>

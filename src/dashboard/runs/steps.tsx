@@ -1,68 +1,72 @@
-// A timeline of a run's stored steps and sleeps.
+// A run's timeline: its steps, waits, children and hook.
 
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { withNames } from "../app/job-names.ts";
+import { nowMs } from "../app/live-stats.ts";
+import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
-import { JobLink, Section } from "../ui/page-layout.tsx";
+import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Bar, WIDTH } from "./attempts.tsx";
+import { countedState, stepRows, stretchesOf, tallyText, type StepRow } from "./step-rows.ts";
 
-type Step = NonNullable<Execution["steps"]>[number] & { readonly attempts?: number };
+type Span = { readonly fromMs: number; readonly toMs: number };
 
-const SHOWN = 25;
 const BAR_MIN = 8;
-const states: Readonly<Record<Step["kind"], string>> = { step: "completed", failure: "failed", sleep: "slept" };
 
-/** The step that failed the newest attempt isn't stored, unless its error was replayed or the run is a workflow. */
-function stepsOf({ steps = [], failed_step: failed, attempt }: Execution): readonly Step[] {
-  const isStored = steps.some(({ name, kind }) => kind === "failure" && name === failed?.name);
-  return failed === undefined || isStored ? steps : [...steps, { ...failed, kind: "failure", attempt }];
+/** A row that hasn't ended lasts until now. */
+function spanOf(rows: readonly StepRow[]): Span | undefined {
+  const timed = rows.filter(({ start }) => start !== undefined);
+  const fromMs = Math.min(...timed.map(({ start = "" }) => Date.parse(start)));
+  return timed[0] && { fromMs, toMs: Math.max(fromMs, ...timed.map(({ end }) => (end === undefined ? nowMs.value : Date.parse(end)))) };
 }
 
 export function Steps({ run }: { readonly run: Execution }) {
-  const [steps, { sleep }] = [stepsOf(run), run];
-  const [isExpanded, expand] = useState(false);
-  if (steps.length === 0) return null;
-  const shown = isExpanded ? steps : steps.slice(-SHOWN);
-  const fromMs = Math.min(...shown.map((step) => Date.parse(step.start_time)));
-  const scale = WIDTH / Math.max(1, ...shown.map((step) => Date.parse(step.end_time) - fromMs));
+  const rows = stepRows(run);
+  const [opened, open] = useState<readonly string[]>([]);
+  if (rows.length === 0) return null;
+  const whole = spanOf(rows);
+  const lines = stretchesOf(rows).flatMap((stretch) => {
+    const [first] = stretch;
+    if (stretch.length === 1 || opened.includes(first.key)) {
+      return stretch.map((row) => (
+        <Line key={row.key} state={row.state} span={spanOf([row])} whole={whole}>
+          <Subject {...row} />
+        </Line>
+      ));
+    }
+    return (
+      <Line key={first.key} state={countedState(first)} span={spanOf(stretch)} whole={whole}>
+        <button type="button" class="link soft" onClick={() => open([...opened, first.key])}>
+          Show {count(stretch.length, "step", stretch.every(({ jobId }) => jobId) ? "children" : "steps")}
+        </button>
+      </Line>
+    );
+  });
   return (
-    <Section title={count(steps.length, "step")}>
-      {shown.length === steps.length ? null : (
-        <p class="more">
-          <button type="button" class="link soft" onClick={() => expand(true)}>
-            Show {count(steps.length - shown.length, "earlier step")}
-          </button>
-        </p>
-      )}
+    <Section title="Timeline" more={<p class="soft">{tallyText(rows)}</p>}>
       <table class="tries step-list">
         <thead>
           <tr>
             <th>State</th>
             <th>Step</th>
-            <th class="at">Started</th>
-            <th aria-sort="ascending">Timeline</th>
-            <th>Took</th>
+            <th class="at" aria-sort="ascending">
+              Started
+            </th>
+            <th>
+              <span class="unseen">Chart</span>
+            </th>
+            <th class="num">Took</th>
           </tr>
         </thead>
-        <tbody>
-          {shown.map((step) => (
-            <Row
-              key={`${step.wait ?? step.kind} ${step.name}`}
-              step={step}
-              isAsleep={step.kind === "sleep" && step.name === sleep && run.waits === undefined}
-              fromMs={fromMs}
-              scale={scale}
-            />
-          ))}
-        </tbody>
+        <tbody>{lines}</tbody>
       </table>
     </Section>
   );
 }
-
-type RowProps = { readonly step: Step; readonly isAsleep: boolean; readonly fromMs: number; readonly scale: number };
 
 export function NamedValue({ name, value }: { readonly name: string; readonly value: string | undefined }) {
   if (value === undefined) return <>{name}</>;
@@ -76,30 +80,39 @@ export function NamedValue({ name, value }: { readonly name: string; readonly va
   );
 }
 
-function Row({ step, isAsleep, fromMs, scale }: RowProps) {
-  const { name, kind, value, wait, job_id: child, attempts = 1, start_time: start, end_time: end } = step;
-  const ms = Date.parse(end) - Date.parse(start);
+function Subject({ name, state, jobId, mark, note, error, value, until }: StepRow) {
   return (
-    <tr data-kind={kind}>
+    <>
+      {jobId === undefined ? <NamedValue name={name} value={value} /> : <a href={to(["jobs", jobId])}>{name}</a>}{" "}
+      {mark === undefined ? null : <span class="mark">{mark}</span>}
+      {error ? <p class="step-error">{withNames(error)}</p> : null}
+      {(note ?? until) === undefined ? null : (
+        <p class="soft">
+          {note?.replace(/: `.*/, "")} {until && (state === "retrying" ? "retries " : "until ")}
+          {until && <Time at={until} worded={state === "retrying"} />}
+        </p>
+      )}
+    </>
+  );
+}
+
+type LineProps = Readonly<{ state: string; span: Span | undefined; whole: Span | undefined; children: ComponentChildren }>;
+
+function Line({ state, span, whole: { fromMs, toMs } = { fromMs: 0, toMs: 0 }, children }: LineProps) {
+  const scale = WIDTH / Math.max(1, toMs - fromMs);
+  const ms = span === undefined ? 0 : span.toMs - span.fromMs;
+  const look = ["sleeping", "waiting", "queued"].includes(state) ? "next" : state;
+  return (
+    <tr>
       <td class="fit">
-        <State state={isAsleep ? "sleeping" : states[kind]} />
+        <State state={state} />
       </td>
-      <td class="step-name">
-        <NamedValue name={name} value={value} /> {attempts > 1 ? <span class="mark">{attempts} attempts</span> : null}
-        {wait === "signal" ? <span class="mark">{kind === "sleep" ? "timed out" : "signal"}</span> : null}
-        {child === undefined ? null : <JobLink id={child} />}
-      </td>
-      <td class="fit at">
-        <Time at={start} seconds />
-      </td>
+      <td class="step-name">{children}</td>
+      <td class="fit at soft">{span && <Time at={new Date(span.fromMs).toISOString()} seconds />}</td>
       <td class="bars">
-        <Bar
-          x={Math.min(WIDTH - BAR_MIN, (Date.parse(start) - fromMs) * scale)}
-          width={Math.max(BAR_MIN, ms * scale)}
-          state={isAsleep ? "next" : states[kind]}
-        />
+        {span && <Bar x={Math.min(WIDTH - BAR_MIN, (span.fromMs - fromMs) * scale)} width={Math.max(BAR_MIN, ms * scale)} state={look} />}
       </td>
-      <td class={isAsleep ? "fit soft" : "fit"}>{duration(ms)}</td>
+      <td class="fit num soft">{span && duration(ms)}</td>
     </tr>
   );
 }

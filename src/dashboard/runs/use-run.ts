@@ -10,12 +10,20 @@ import { isOpen } from "../jobs/last-run.ts";
 const FEW_STEPS = 100;
 const SETTLE_MS = 1_500;
 
+/** The hook and the children of a finished run can still change. */
+function pollMsOf(run: Execution): number {
+  const { steps = [], waits = [], hook, children } = run;
+  if (isOpen(run)) return steps.length + waits.length > FEW_STEPS ? 5_000 : 1_000;
+  if (hook?.status === "queued" || hook?.status === "running") return 1_000;
+  return children !== undefined || (hook !== undefined && hook.status !== "completed") ? 5_000 : 0;
+}
+
 export function useRun(id: string | null | undefined): QueryResult<Execution> {
   const [[slowId, slowMs], slowDown] = useState<readonly [typeof id, number]>([undefined, 0]);
   const pollMs = slowId === id ? slowMs : 1_000;
   const result = useQuery<Execution>(id ? `/executions/${encodeURIComponent(id)}` : undefined, pollMs, true);
   const run = result.body?.execution_id === id ? result.body : undefined;
-  const wantedMs = run === undefined ? pollMs : !isOpen(run) ? 0 : (run.steps?.length ?? 0) > FEW_STEPS ? 5_000 : pollMs;
+  const wantedMs = run === undefined ? pollMs : pollMsOf(run);
   if (wantedMs !== pollMs) slowDown([id, wantedMs]);
   return { ...result, body: run };
 }

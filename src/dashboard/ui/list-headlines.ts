@@ -3,6 +3,7 @@
 import type { ExecutionCounts, JobCounts } from "../../client/index.ts";
 import type { Query } from "../app/url.ts";
 import { count } from "../format/humanize.ts";
+import type { JobTypeSummary } from "../../client/types.ts";
 
 /** `filter` is the URL parameter and value that narrow the list to what the note counts. Or `page` lists them. */
 type Note = { readonly text: string; readonly filter: readonly [string, string] | undefined; readonly page?: string };
@@ -21,11 +22,27 @@ function counted({ total, complete }: ExecutionCounts, noun: string, filters: Qu
   return { text, notes };
 }
 
+/** Maps the counts on the Types page to the filters that list them. */
+const STATES = [
+  ["retrying", "retrying"],
+  ["running", "running"],
+  ["waiting", "due"],
+  ["sleeping", "sleeping"],
+  ["scheduled", "later"],
+  ["paused", "paused"],
+] as const;
+
+function stateNotes(types: readonly JobTypeSummary[]): readonly Note[] {
+  const sumOf = (state: (typeof STATES)[number][0]): number => types.reduce((sum, each) => sum + (each[state] ?? 0), 0);
+  return STATES.flatMap(([state, status]) => note(sumOf(state), state, ["status", status]));
+}
+
 /** `finishedFailed` is counted only with a filter. Without one, the number of dead letters (`failures`) stands in. */
 export function jobsHeadline(
   counts: JobCounts & { readonly finishedFailed?: number | undefined },
   filters: Query,
   failures = 0,
+  types?: readonly JobTypeSummary[],
 ): ListHeadline | undefined {
   const notes = [
     ...note(counts.failed, "failed last time", ["last", "failed"]),
@@ -34,11 +51,16 @@ export function jobsHeadline(
   ].filter(({ filter }) => filter && !filters[filter[0]]);
   const { total, finished, finishedFailed: failed = 0 } = counts;
   const ended = [...note(finished, "finished"), ...(filters["status"] ? [] : note(failed, "of them failed", ["status", "failed"]))];
-  const unfinished = { text: `of the ${(total - finished).toLocaleString("en")} unfinished`, filter: undefined };
+  const unfinished = { text: `Of the ${(total - finished).toLocaleString("en")} unfinished`, filter: undefined };
   const unhandled =
     hasFilters(filters) || finished === 0
       ? []
       : note(failures, failures === 1 ? "needs you" : "need you").map((each) => ({ ...each, page: "failures" }));
+  // An application's jobs are told apart by their state, and recurring jobs by their last result.
+  const states = types && !hasFilters({ ...filters, namespace: "", type: "", queue: "" }) ? stateNotes(types) : undefined;
+  if (states !== undefined && finished > 0 && (unhandled.length > 0 || counts.failed + counts.unknown === 0))
+    return counted(counts, "job", filters, [...unhandled, ...states, ...ended]);
+  notes.push(...(states ?? []).filter(({ filter }) => filter?.[1] === "retrying"));
   return counted(counts, "job", filters, [...unhandled, ...ended, ...(finished > 0 && notes.length > 0 ? [unfinished] : []), ...notes]);
 }
 
@@ -46,9 +68,10 @@ export function runsHeadline(counts: ExecutionCounts, { status, ...others }: Que
   return counted(counts, status ? `${status} run` : "run", others, status ? [] : note(counts.failed, "failed", ["status", "failed"]));
 }
 
-export function failuresHeadline(total: number, paused: number, filters: Query, isRetrying = false): ListHeadline {
+export function failuresHeadline(total: number, paused: number, filters: Query, isRetrying = false, children = 0): ListHeadline {
   const none = isRetrying ? "Some jobs are retrying. None has run out of attempts." : "No failures need your attention.";
-  if (total === 0) return { text: hasFilters(filters) ? "0 failures found." : none, notes: [] };
+  const folded = note(children, children === 1 ? "failed child isn't listed" : "failed children aren't listed", ["children", "only"]);
+  if (total === 0) return { text: hasFilters(filters) ? "0 failures found." : none, notes: folded };
   const text = `${count(total, hasFilters(filters) ? "matching job" : "job")} ${total === 1 ? "needs" : "need"} you.`;
-  return { text, notes: note(paused, paused === 1 ? "is paused" : "are paused") };
+  return { text, notes: [...note(paused, paused === 1 ? "is paused" : "are paused"), ...folded] };
 }

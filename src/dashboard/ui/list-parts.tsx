@@ -17,7 +17,7 @@ function urlWith(name: string, value: string): string {
 type ListHeadProps = Readonly<{ title: string; says: ListHeadline | undefined; asOfMs?: number | undefined; actions?: ComponentChildren }>;
 
 export function ListHead({ says, asOfMs, ...head }: ListHeadProps) {
-  const notes = says?.notes.map(({ text, filter, page }, i, { length }) => (
+  const notes = says?.notes.map(({ text, filter, page }, i, all) => (
     <Fragment key={i}>
       {filter || page ? (
         <a class={filter?.[1] ?? "failed"} href={filter ? urlWith(...filter) : to([page ?? ""])}>
@@ -26,7 +26,7 @@ export function ListHead({ says, asOfMs, ...head }: ListHeadProps) {
       ) : (
         text
       )}
-      {i === length - 1 ? "." : ", "}
+      {i === all.length - 1 ? "." : all[i + 1]?.text.startsWith("Of ") ? ". " : ", "}
     </Fragment>
   ));
   return (
@@ -53,10 +53,16 @@ export function JobName(job: Readonly<{ job_id: string; job_type: string; descri
 export function NoMatch({ what }: { readonly what: string }) {
   const { parts, query } = currentRoute.value;
   const { search, label } = searchIn(query);
+  const [parent] = search.split(" / ");
   const asText = urlWith("q", `${search} "${label}"`.trim());
   return (
     <Empty>
-      No {what} match.{" "}
+      No {what} match. {search === "" || parent !== search ? null : "Payloads aren't searched, except for a URL, a command or an image. "}
+      {parent === search ? null : (
+        <>
+          To find a child, <a href={to(["jobs"], { q: parent })}>search for {parent}</a>.{" "}
+        </>
+      )}
       {label === "" || query.has("label") ? <a href={to(parts)}>Show all</a> : <a href={asText}>Search for {label} as text</a>}
     </Empty>
   );

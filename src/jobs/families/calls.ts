@@ -82,7 +82,8 @@ function obstacleTo(state: State, { family }: Call, { by, denied }: ChildOrder, 
   const { families, principals } = state;
   if (denied !== undefined && by !== undefined) {
     if (families.denials.size >= limits.callDenialsMax) families.denials.clear();
-    families.denials.set(denied, { namespace, atMs: state.clockMs, by });
+    const runs = [...new Set([family.sequence, ...(families.denials.get(denied)?.runs ?? [])])].slice(0, limits.callDenialsMax);
+    families.denials.set(denied, { namespace, atMs: state.clockMs, by, runs });
     return { blocked: denied };
   }
   if (by?.index !== undefined && principals.indexOf(by.number) !== by.index)

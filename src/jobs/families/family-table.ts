@@ -32,6 +32,14 @@ export type Family = {
   stopping?: { readonly hooks: readonly number[] } | undefined;
 };
 
+/** `runs` are the last ones whose calls were denied for this reason. */
+type Denial = {
+  readonly namespace: string;
+  readonly atMs: number;
+  readonly by: NonNullable<ChildOrder["by"]>;
+  readonly runs: readonly number[];
+};
+
 export function hasDescendants({ children, branches }: Family): boolean {
   return children.length + branches.length > 0;
 }
@@ -41,7 +49,7 @@ export class FamilyTable {
   readonly unattended = new Set<number>();
   /** Children that this process has seen created, and the reasons for which it saw calls denied, with the time. Neither is replicated. */
   created = 0;
-  readonly denials = new Map<string, { readonly namespace: string; readonly atMs: number; readonly by: NonNullable<ChildOrder["by"]> }>();
+  readonly denials = new Map<string, Denial>();
   private readonly cold: ColdRows;
 
   constructor(cold: ColdRows) {

@@ -78,7 +78,7 @@ function ownReason({ steps }: DeadLetterRow): string | undefined {
 }
 
 /** Whether the parent has failed too, and would retry this call when it resumes. */
-function isAwaited(state: State, { root, name }: ParentLink): boolean {
+export function isAwaited(state: State, { root, name }: ParentLink): boolean {
   return retriedCalls(state, ancestorsFrom(state, root)[0] as Ancestor).some((call) => call.name === name);
 }
 

@@ -54,8 +54,9 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
 }
 
 /** A denied call is repeated until it goes through, so an older denial is over. So is one whose token has changed since. */
-function deniedCalls({ families, principals, clockMs }: State): NonNullable<HealthFacts["deniedCalls"]> {
-  return [...families.denials].flatMap(([text, { namespace, atMs, by }]) => {
+function deniedCalls({ families, principals, live, clockMs }: State): NonNullable<HealthFacts["deniedCalls"]> {
+  return [...families.denials].flatMap(([text, { namespace, atMs, by, runs }]) => {
+    if (runs.every((sequence) => live.find(sequence) === 0)) return [];
     return clockMs - atMs < 2 * limits.callRepeatMaxMs && principals.indexOf(by.number) === by.index ? { namespace, text } : [];
   });
 }

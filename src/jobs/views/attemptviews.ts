@@ -2,6 +2,7 @@
 
 import type { StepFault, TimelineStep } from "../../definition/steps.ts";
 import type { OpenWait } from "../tables/steplogs.ts";
+import type { CancelEffects } from "../../definition/actions.ts";
 
 /** The resources that a command used. */
 export type Usage = { readonly cpuMs: number; readonly memoryMib?: number | undefined };
@@ -38,9 +39,22 @@ export type WaitingView = {
   readonly unheardTopics?: readonly string[] | undefined;
 };
 
+/** A child as it is now. `startAtMs` is when an open call began. */
+export type ChildView = {
+  readonly jobId: string;
+  readonly name: string;
+  readonly status: string;
+  readonly startAtMs?: number;
+  readonly error?: string | undefined;
+  readonly nextAttemptAtMs?: number | undefined;
+  readonly waitingFor?: { readonly text: string } | undefined;
+};
+
 export type StepLogView = WaitingView & {
   readonly steps?: readonly StepView[] | undefined;
   readonly failedStep?: StepFault | undefined;
   readonly unread?: readonly SignalView[];
   readonly calledBy?: string;
+  readonly children?: readonly ChildView[];
+  readonly cancelEffects?: CancelEffects;
 };

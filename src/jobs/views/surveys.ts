@@ -2,6 +2,7 @@
 
 import type { OperationAction, OperationFields } from "../tables/operations.ts";
 import type { ExecutionFilter, JobFilter } from "./filters.ts";
+import type { CancelEffects } from "../../definition/actions.ts";
 
 type Continued = { readonly cursor?: string | undefined };
 
@@ -23,5 +24,7 @@ export type SurveyAnswer = Continued &
     | ({ readonly kind: "job_counts" } & Counted<"finished" | "paused" | "failed" | "unknown">)
     | ({ readonly kind: "execution_counts" } & Counted<"failed">)
     | { readonly kind: "suggestions"; readonly values: readonly string[]; readonly isMore: boolean }
-    | ({ readonly kind: "operation_preview"; readonly sample: readonly string[] } & Counted<"refused" | "paused" | "managed">)
+    | ({ readonly kind: "operation_preview"; readonly sample: readonly string[]; readonly effects?: CancelEffects } & Counted<
+        "refused" | "paused" | "managed"
+      >)
   );

@@ -22,6 +22,8 @@ import type { ColdPages } from "../stores.ts";
 import { JobSelector } from "./jobselector.ts";
 import { triggerRepeats } from "../../../jobs/repeats.ts";
 import type { System } from "../../../system.ts";
+import type { CancelEffects } from "../../../definition/actions.ts";
+import { addDeletion } from "../../../jobs/families/cancel-effects.ts";
 
 export type PreviewSources = {
   readonly state: State;
@@ -34,6 +36,7 @@ type Preview = {
   readonly query: PreviewQuery;
   readonly rights: Rights;
   readonly counts: Record<"total" | "refused" | "paused" | "managed", number> & { repeated?: number };
+  readonly effects: CancelEffects;
   readonly selector: () => JobSelector;
   /** Adds a job to the sample and to the managed jobs, where it belongs there. */
   readonly name: (jobId: string, uid: number) => void;
@@ -47,6 +50,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
   const operation = { action, select, dependants, byWords: selectsByWords(state, query), index: state.appliedIndex };
   if (query.isLiteral === true) operation.byWords = undefined;
   const counts = { total: 0, refused: 0, paused: 0, managed: 0, ...(action === "trigger" && { repeated: 0 }) };
+  const effects: CancelEffects = {};
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
   let [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
@@ -54,6 +58,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
     query,
     rights,
     counts,
+    effects,
     selector: () => {
       // A selector caches definitions, which any entry can change.
       if (madeAtIndex !== state.appliedIndex) [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
@@ -65,7 +70,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
     },
     needsNames: () => mayBeManaged || sample.length < limits.previewSampleMax,
   });
-  return { kind, cursor, counts, sample };
+  return { kind, cursor, counts, sample, ...(Object.keys(effects).length > 0 && { effects }) };
 }
 
 function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
@@ -79,8 +84,12 @@ function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: 
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
       if (counts.repeated !== undefined && triggerRepeats(state, job) !== undefined) counts.repeated++;
+      // A descendant's effects are counted with the ancestor that takes it along.
+      const isCovered = action === "cancel" && state.ties.has(job, "parent") && selector().deletedAncestors(job).length > 0;
+      const isCostly = isCovered || (action === "cancel" && addDeletion(state, job, preview.effects));
       // The selector reads the definition of a job in a reused row.
-      if (!preview.needsNames()) return state.jobs.generation[job] === 1 && !state.everyNode.isParent(job) ? "quick" : undefined;
+      if (!preview.needsNames())
+        return !isCostly && state.jobs.generation[job] === 1 && !state.everyNode.isParent(job) ? "quick" : undefined;
       const { jobId, uid } = table.definitionOf(job);
       return void preview.name(jobId, uid);
     },

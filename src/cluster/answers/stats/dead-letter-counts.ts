@@ -30,7 +30,13 @@ export type ErrorGroup = {
 };
 
 /** `ungrouped` counts those whose error found no room. While there are any, no group is added, so each group is complete. */
-export type PlaceLetters = { readonly place: CountPlace; count: number; ungrouped: number; readonly groups: Map<string, ErrorGroup> };
+export type PlaceLetters = {
+  readonly place: CountPlace;
+  readonly isChild: boolean;
+  count: number;
+  ungrouped: number;
+  readonly groups: Map<string, ErrorGroup>;
+};
 
 /** The page that is being counted, last row first. The ids that have `changed` since it was requested are read again. */
 type Page = { readonly arrived: Promise<void>; readonly changed: Set<string>; rows?: [string, Uint8Array][]; isLast?: boolean };
@@ -61,6 +67,10 @@ export class DeadLetterCounts {
       await (this.page ??= this.readPage(this.countedUpTo)).arrived;
       await read.run(() => this.countNext());
     }
+  }
+
+  get isCaughtUp(): boolean {
+    return this.countedUpTo === undefined;
   }
 
   /** Call `catchUp` first. */
@@ -100,7 +110,7 @@ export class DeadLetterCounts {
 
   private groupOf(jobId: string, letter: DeadLetterRow | undefined): ErrorGroup | undefined {
     const place = letter && this.placeOf(jobId, letter);
-    return place && this.byPlace.get(placeKey(place))?.groups.get(errorPattern(letter.error));
+    return place && this.byPlace.get(keyOf(place, letter))?.groups.get(errorPattern(letter.error));
   }
 
   private readPage(after: string): Page {
@@ -144,8 +154,14 @@ export class DeadLetterCounts {
   private add(jobId: string, letter: DeadLetterRow | undefined): void {
     const place = letter && this.placeOf(jobId, letter);
     if (place === undefined || letter === undefined) return;
-    const key = placeKey(place);
-    const letters = this.byPlace.get(key) ?? { place, count: 0, ungrouped: 0, groups: new Map<string, ErrorGroup>() };
+    const key = keyOf(place, letter);
+    const letters = this.byPlace.get(key) ?? {
+      place,
+      isChild: letter.parent !== undefined,
+      count: 0,
+      ungrouped: 0,
+      groups: new Map<string, ErrorGroup>(),
+    };
     this.byPlace.set(key, letters);
     if (letter.namespace === undefined) this.earlier.set(jobId, letters.place);
     letters.count++;
@@ -169,8 +185,8 @@ export class DeadLetterCounts {
     const place = letter.namespace === undefined ? this.earlier.get(jobId) : this.placeOf(jobId, letter);
     if (place === undefined) return;
     this.earlier.delete(jobId);
-    const letters = this.byPlace.get(placeKey(place)) as PlaceLetters;
-    if (--letters.count === 0) this.byPlace.delete(placeKey(place));
+    const letters = this.byPlace.get(keyOf(place, letter)) as PlaceLetters;
+    if (--letters.count === 0) this.byPlace.delete(keyOf(place, letter));
     const group = letters.groups.get(errorPattern(letter.error));
     if (group === undefined) return void letters.ungrouped--;
     group.endedAtMs.remove(letter.endedAtMs);
@@ -179,6 +195,11 @@ export class DeadLetterCounts {
     letters.groups.delete(group.pattern);
     this.groups--;
   }
+}
+
+/** Children are counted apart, so that a failure that reached their parent can be shown once. */
+function keyOf(place: CountPlace, { parent }: DeadLetterRow): string {
+  return `${parent === undefined ? "own" : "child"} ${placeKey(place)}`;
 }
 
 /** Keeps the lowest ids. */

@@ -1,0 +1,104 @@
+// The sentences in which a dialog says what its action will do. They are pure functions of the API's responses, so the life-cycle tests can
+// hold them against what then happens.
+
+import { cancelEffectNames, type CancelEffects } from "../../definition/actions.ts";
+import type { DeadLetter, ListedJob } from "../app/types.ts";
+import { count } from "../format/humanize.ts";
+
+type Letter = Partial<DeadLetter>;
+export type RedriveSteps = "resume" | "fresh" | undefined;
+
+const sentences = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
+
+export function sumOfEffects(parts: readonly Pick<Letter, "cancel_effects">[]): CancelEffects {
+  return Object.fromEntries(
+    cancelEffectNames.map((name) => [name, parts.reduce((sum, part) => sum + (part.cancel_effects?.[name] ?? 0), 0)]),
+  );
+}
+
+/** A job that goes with one of its ancestors is already part of that one's effects. */
+export function effectsOfDeleting(jobs: readonly ListedJob[]): CancelEffects {
+  const ids = new Set(jobs.map(({ job_id: id }) => id));
+  return sumOfEffects(jobs.filter(({ ancestors = [] }) => !ancestors.some(({ job_id: id }) => ids.has(id))));
+}
+
+/** What happens to other jobs, or "" if nothing does. */
+export function effectsText(effects: CancelEffects = {}, isOne = true): string {
+  const {
+    hooks = 0,
+    descendants = 0,
+    descendant_hooks: below = 0,
+    possible_hooks: possible = 0,
+    parents = 0,
+    group_items: items = 0,
+  } = effects;
+  const children = count(descendants, "unfinished child", "unfinished children");
+  return sentences(
+    hooks > 0 && `This runs ${isOne && hooks === 1 ? "its onCancel hook" : count(hooks, "onCancel hook")}, which may undo finished work.`,
+    descendants > 0 &&
+      `${hooks > 0 ? "It also" : "This"} cancels ${children}${below > 0 ? `, which runs ${count(below, "onCancel hook")}` : ""}.`,
+    possible > 0 && `${count(possible, "running attempt")} can still finish, and onCancel runs otherwise.`,
+    parents > 0 &&
+      `${isOne ? "Its parent" : `For ${count(parents, "child", "children")}, the parent`} gets JobFailed, and fails unless it catches that.`,
+    items > 0 &&
+      (isOne ? "Its group's summary will run without it." : `Summaries that you don't delete will run without ${count(items, "item")}.`),
+  );
+}
+
+export function cancelText(effects: CancelEffects | undefined): string {
+  return effectsText(effects) || "No hook runs, so the work that it has already done isn't undone.";
+}
+
+/** What to know before a redrive of one dead letter, or "" if it needs no question. */
+export function redriveText(letter: Letter, steps: RedriveSteps): string {
+  const caution = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;
+  const undone = caution ?? (letter.needs_force && `Its work may have been undone, because ${letter.needs_force}`);
+  return sentences(
+    undone && `${undone}. Check that first.`,
+    steps === "fresh" && effectsText(letter.cancel_effects),
+    letter.aside_warning !== undefined && "Its parent stays failed until you resume that too.",
+  );
+}
+
+/** Whether a redrive of several leaves it out, unless it is forced. */
+export function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
+  return (steps === "fresh" && letter.workflow ? (letter.restart_warning ?? letter.needs_force) : letter.may_be_undone) !== undefined;
+}
+
+export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps, isForced: boolean): string {
+  const stuck = new Set(steps === "fresh" ? [] : letters.filter((each) => each.payload_changed ?? each.needs_retry ?? each.final_failure));
+  const doubtful = letters.filter((each) => !stuck.has(each) && needsForceInBulk(each, steps));
+  const running = letters.filter((each) => !stuck.has(each) && (isForced || !needsForceInBulk(each, steps)));
+  const [reason, ...others] = new Set(doubtful.map((each) => each.may_be_undone ?? "a child has run again"));
+  const which = `${count(doubtful.length, "job")} ${isForced ? "may have been undone" : "will be left out, since the work may have been undone"}`;
+  return sentences(
+    `${running.length === 0 ? "No job" : count(running.length, "job")} will run again now.`,
+    steps === "resume" && running.length > 0 && "Steps that have succeeded aren't repeated.",
+    steps === "fresh" && effectsText(sumOfEffects(running), false),
+    doubtful.length > 0 && `${which} (${others.length > 0 ? "for example, " : ""}${reason}).`,
+    stuck.size > 0 && `Resuming won't repair ${count(stuck.size, "job")}; each one's page says why.`,
+  );
+}
+
+export function asideText(letters: readonly Letter[]): string {
+  const awaited = letters.filter((each) => each.aside_warning !== undefined).length;
+  const who =
+    letters.length === 1 ? "This job has also failed its parent" : `${count(awaited, "job has", "jobs have")} also failed a parent`;
+  return sentences(
+    "This marks the failure as handled. The failed run can't be run again or resumed afterward.",
+    letters.some(({ workflow }) => workflow) && "A workflow that is set aside doesn't run its own onCancel.",
+    effectsText(sumOfEffects(letters), false),
+    awaited > 0 && `${who}, which can then only start it over. To keep its steps, resume the parent instead.`,
+    letters.some(({ expires_at: at }) => at === undefined) && "A schedule isn't affected.",
+  );
+}
+
+/** The outermost workflow that would run this failed child again, if it were resumed. */
+export function resumingAncestor({ ancestors = [] }: Pick<ListedJob, "ancestors">): string | undefined {
+  const end = ancestors.findIndex(({ resumes }) => !resumes);
+  return ancestors[(end < 0 ? ancestors.length : end) - 1]?.job_id;
+}
+
+export function signalText(topic: string, awaited: readonly string[]): string {
+  return topic === "" || awaited.includes(topic) ? "" : `Nothing waits for ${topic}, so the run keeps waiting for ${awaited.join(" or ")}.`;
+}

@@ -1,0 +1,78 @@
+// The actions on dead letters: running them again, and setting them aside.
+
+import { change } from "../app/api.ts";
+import { nameOf, withNames } from "../app/job-names.ts";
+import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
+import { reasonIn, startedRun, type Action } from "./actions.ts";
+import { asideText, bulkRedriveText, needsForceInBulk, redriveText } from "./consequences.ts";
+import type { DeadLetter } from "../app/types.ts";
+
+const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
+
+/** `retry` names a step whose stored failure a resumed run would otherwise throw again. */
+export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", retry?: string): Action {
+  const isUnknown = [...seen.values()].some(({ status }) => status === "unknown");
+  // A redrive of several forces only if the user ticks a box.
+  const only = seen.size === 1 ? [...seen.values()][0] : undefined;
+  const undone = only?.needs_force;
+  const caution = only && redriveText(only, steps);
+  const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
+  const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];
+  return {
+    name: "redrive",
+    label: steps === undefined ? "Run again" : steps === "resume" ? "Resume" : "Restart",
+    permission: "jobs:trigger",
+    ...(isUnknown && { warning: "A run with an unknown outcome may have done its work. Check that first, or the work may happen twice." }),
+    ...(steps === "fresh" && { warning: "Every step runs again with a new key, including those that already succeeded." }),
+    ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) }),
+    ...(seen.size > 1 && questionsForMany(seen, steps)),
+    command: (id) => ["pawl", "dead-letter", "redrive", id, ...flags],
+    call: async (id) => {
+      const path = `${deadLetterPath(id)}/redrive`;
+      const body = { ...redriveParams(id, seen), steps, retry: names, force: undone ? true : undefined };
+      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${nameOf(id)} again`, "POST", path, body);
+      const next = only?.aside_warning === undefined ? "Jobs waiting for it will follow." : "Its parent stays failed until you resume it.";
+      const skipped = steps === "resume" && only?.final_failure;
+      return startedRun(id, started, `${nameOf(id)} is running again${skipped ? `, but ${skipped} isn't retried.` : `. ${next}`}`);
+    },
+    callMany: (ids, onProgress, values) => redriveMany(ids, seen, onProgress, steps, values?.["force"] === "on"),
+  };
+}
+
+function questionsForMany(seen: SeenFailures, steps: "resume" | "fresh" | undefined): Pick<Action, "asks" | "describe"> {
+  const force = { name: "force", label: "I have checked. Include those that may have been undone", isCheckbox: true };
+  const lettersOf = (ids: readonly string[]): Partial<DeadLetter>[] => ids.flatMap((id) => seen.get(id) ?? []);
+  return {
+    ...([...seen.values()].some((letter) => needsForceInBulk(letter, steps)) && { asks: [force] }),
+    describe: (ids, values) => withNames(bulkRedriveText(lettersOf(ids), steps, values["force"] === "on")),
+  };
+}
+
+/** Returns the redrive actions to offer. If any failed run has stored steps, the user must choose between resuming and starting over. */
+export function redriveChoices(seen: SeenFailures, retry?: string): readonly Action[] {
+  return [...seen.values()].some(({ steps, workflow }) => steps ?? workflow)
+    ? [redriveAction(seen, "resume", retry), redriveAction(seen, "fresh")]
+    : [redriveAction(seen)];
+}
+
+/** Actions on dead letters. They only apply to the failures that the user saw on the page. */
+export function deadLetterActions(seen: SeenFailures): { readonly redrive: Action; readonly putAside: Action } {
+  return {
+    redrive: redriveAction(seen),
+    putAside: {
+      name: "put-aside",
+      label: "Set aside",
+      permission: "jobs:trigger",
+      asks: [
+        { name: "reason", label: "Reason", hint: "the supplier sent the prices again", note: "Shown on the failed run", isNeeded: true },
+      ],
+      about: asideText([...seen.values()]),
+      command: (id, values) => ["pawl", "dead-letter", "aside", id, "--reason", values?.["reason"]?.trim() || "..."],
+      call: async (id, values) => {
+        const query = new URLSearchParams({ ...reasonIn(values).body, ...setAsideParams(id, seen) }).toString();
+        await change(`Setting ${nameOf(id)} aside`, "DELETE", `${deadLetterPath(id)}${query === "" ? "" : `?${query}`}`);
+        return { text: `The failure of ${nameOf(id)} was set aside.` };
+      },
+    },
+  };
+}

@@ -1,0 +1,46 @@
+// Links between relatives: the breadcrumb of a child or a hook, and the children of a job that a search has found.
+
+import { Fragment } from "preact";
+import { hookedJobId } from "../../base/abilities.ts";
+import { to } from "../app/router.ts";
+import type { Execution, Job, ListedJob } from "../app/types.ts";
+import { useQuery } from "../app/use-query.ts";
+import { JobSample } from "../overview/job-sample.tsx";
+import { stepRows } from "../runs/step-rows.ts";
+import { JobLink, Link } from "../ui/page-layout.tsx";
+
+const NAMED_MAX = 5;
+
+export function Trail({ job: { job_id: id, job_type: type, ancestors = [] } }: { readonly job: Job }) {
+  const first = hookedJobId(id) ?? ancestors.at(-1)?.job_id;
+  const between = ancestors.slice(0, -1).map(({ job_id: each }, at) => (
+    <Fragment key={each}>
+      {" / "}
+      <a href={to(["jobs", each])}>{ancestors[at + 1]?.call}</a>
+    </Fragment>
+  ));
+  return (
+    <>
+      <Link path={["jobs"]}>Jobs</Link> /{" "}
+      {first === undefined ? (
+        <a class="bare" href={to(["jobs"], { type })}>
+          {type}
+        </a>
+      ) : (
+        <JobLink id={first} look="" />
+      )}
+      {between.reverse()}
+    </>
+  );
+}
+
+/** A child's row doesn't contain its parent's key, so the search itself can't find it. */
+export function FoundChildren({ job: { execution_id: id } }: { readonly job: ListedJob }) {
+  const { body: run } = useQuery<Execution>(id === null ? undefined : to(["executions", id]), 0);
+  const children = (run ? stepRows(run) : []).flatMap(({ jobId, mark }) => (jobId && mark !== "hook" ? { job_id: jobId, count: 1 } : []));
+  return children.length === 0 ? null : (
+    <p class="note soft">
+      Children: <JobSample jobs={children.slice(0, NAMED_MAX)} of={children.length} noun="job" />
+    </p>
+  );
+}

@@ -1,0 +1,82 @@
+// Predicts what cancelling a run, deleting a job or dropping a dead letter would set off in other jobs (H37, H41). It changes nothing.
+
+import type { CancelEffects } from "../../definition/actions.ts";
+import { limits } from "../../limits.ts";
+import { abilityBit } from "../abilities.ts";
+import type { State } from "../state.ts";
+import { findDeadLetter } from "../tables/deadletters.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import { runKind } from "../tables/livetable.ts";
+import { isWorkflow } from "../waits.ts";
+import { ancestorsOf, familyOf, isGroupItem } from "./relatives.ts";
+
+function add(effects: CancelEffects, name: keyof CancelEffects): void {
+  effects[name] = (effects[name] ?? 0) + 1;
+}
+
+function unlessEmpty(effects: CancelEffects): CancelEffects | undefined {
+  return Object.keys(effects).length === 0 ? undefined : effects;
+}
+
+/** `sequence` is a live run, or that of a dead letter. */
+export function effectsOfRun(state: State, sequence: number): CancelEffects | undefined {
+  const effects: CancelEffects = {};
+  const slot = state.live.find(sequence);
+  if (slot !== 0) {
+    addHook(state, slot, effects, "hooks");
+    addParent(state, state.live.job[slot] as number, effects);
+  }
+  if (slot === 0 || state.live.kindOf(slot) !== runKind.plain) addDescendants(state, sequence, effects);
+  return unlessEmpty(effects);
+}
+
+export function effectsOfDeletion(state: State, job: number): CancelEffects | undefined {
+  const effects: CancelEffects = {};
+  if (job !== 0) addDeletion(state, job, effects);
+  return unlessEmpty(effects);
+}
+
+/** Returns false if the job's row was enough to tell that there is nothing to add. */
+export function addDeletion(state: State, job: number, effects: CancelEffects): boolean {
+  const { jobs, live } = state;
+  const [isDead, isFollowed] = [jobs.has(job, jobFlags.dead), jobs.has(job, jobFlags.followed)];
+  if (jobs.liveHead[job] === 0 && !isDead && !isFollowed) return false;
+  for (const slot of runsOf(state, job)) {
+    addHook(state, slot, effects, "hooks");
+    if (live.kindOf(slot) !== runKind.plain) addDescendants(state, live.sequence[slot] as number, effects);
+  }
+  const letter = isDead ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
+  if (letter?.steps !== undefined) addDescendants(state, letter.sequence, effects);
+  if (isFollowed && isGroupItem(state, job)) add(effects, "group_items");
+  addParent(state, job, effects);
+  return true;
+}
+
+function* runsOf({ jobs, live }: State, job: number): Iterable<number> {
+  for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) yield slot;
+}
+
+/** A plain job's attempt can still complete or fail, and then it gets no onCancel. */
+function addHook(state: State, slot: number, effects: CancelEffects, name: "hooks" | "descendant_hooks"): void {
+  if ((state.live.abilitiesOf(slot) & abilityBit.onCancel) === 0) return;
+  add(effects, state.occupies(slot) && !isWorkflow(state, slot) ? "possible_hooks" : name);
+}
+
+function addParent(state: State, job: number, effects: CancelEffects): void {
+  if (ancestorsOf(state, job)[0]?.job) add(effects, "parents");
+}
+
+function addDescendants(state: State, sequence: number, effects: CancelEffects): void {
+  const first = familyOf(state, sequence);
+  const roots = first === undefined ? [] : [first.root];
+  for (let seen = 0; roots.length > 0 && seen < limits.descendantsCountedMax;) {
+    const { children = [], branches = [] } = state.families.find(roots.pop() as number) ?? {};
+    roots.push(...branches);
+    seen += children.length;
+    for (const child of children.filter((each) => !state.jobs.has(each, jobFlags.deleted))) {
+      add(effects, "descendants");
+      for (const slot of runsOf(state, child)) addHook(state, slot, effects, "descendant_hooks");
+    }
+  }
+}

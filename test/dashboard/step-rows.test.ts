@@ -1,0 +1,67 @@
+// Builds the timelines of real workflows, in simulated time.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { JobTypeSummary } from "../../src/client/types.ts";
+import { asideText } from "../../src/dashboard/actions/consequences.ts";
+import type { DeadLetter, Execution, Job } from "../../src/dashboard/app/types.ts";
+import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
+import { stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";
+import { Application, library } from "../lifecycle/application.ts";
+
+const photo = library.defineJob("photo", {
+  retry: { delay: "1h", maxDelay: "1h", jitter: 0 },
+  run(number: number) {
+    if (number === 3 || number === 6) throw new library.GiveUp("corrupt");
+    if (number === 10) throw new Error("busy");
+  },
+});
+const album = library.defineWorkflow("album", {
+  onCancel: () => undefined,
+  async run(isStrict: boolean, { call }) {
+    const calls = Array.from({ length: 40 }, (_, at) => call(`IMG ${at + 1}.jpg`, photo, at + 1));
+    await (isStrict ? Promise.all(calls) : Promise.allSettled(calls));
+  },
+});
+
+async function rowsOf({ pawl, send }: Application, id: string): Promise<readonly StepRow[]> {
+  await pawl.advance("1m");
+  return stepRows(await send<Execution>("GET", `/executions/${(await send<Job>("GET", `/jobs/${id}`)).execution_id}`));
+}
+
+for (const isStrict of [false, true]) {
+  test(`a ${isStrict ? "failed" : "waiting"} fan-out never folds a failure, and shows its children as they are now`, async () => {
+    await using app = await Application.start([album, photo]);
+    const { id } = await app.pawl.enqueue(album, isStrict);
+    const rows = await rowsOf(app, id);
+    assert.equal(tallyText(rows), "37 completed, 2 failed, 1 retrying");
+    const lines = stretchesOf(rows);
+    assert.ok(lines.length < 10);
+    const troubled = lines.flatMap(([{ name, error, until }]) =>
+      error ? `${name} ${/corrupt|busy/.exec(error)?.[0]} ${until !== undefined}` : [],
+    );
+    assert.deepEqual(troubled, ["IMG 3.jpg corrupt false", "IMG 6.jpg corrupt false", "IMG 10.jpg busy true"]);
+    if (isStrict) assert.match(asideText(await app.send<DeadLetter[]>("GET", "/dead-letters?child=false")), /cancels 1 unfinished child\./);
+
+    await app.send("DELETE", `/${isStrict ? "dead-letters" : "jobs"}/${id}`);
+    const after = await rowsOf(app, id);
+    assert.equal(after.filter(({ state }) => state === "cancelled").length, 1);
+    assert.equal(after.at(-1)?.name === "onCancel", !isStrict);
+    const first = await app.send<Job>("GET", `/jobs/${rows[0]?.jobId}?actions=true`);
+    assert.deepEqual(first.ancestors, [{ job_id: id, job_type: "album", call: "IMG 1.jpg", resumes: false }]);
+    const types = shownTypes(await app.send<JobTypeSummary[]>("GET", "/job-types")).map(({ job_type: type }) => type);
+    assert.deepEqual(
+      types.filter((type) => type.includes("~")),
+      isStrict ? [] : ["album~onCancel"],
+    );
+  });
+}
+
+test("a job in another namespace learns nothing by choosing a child's id", async () => {
+  await using app = await Application.start([album, photo]);
+  const rows = await rowsOf(app, (await app.pawl.enqueue(album, false)).id);
+  const id = rows[0]?.jobId?.replace(/:.*/, ":guess");
+  await app.send("POST", "/jobs", { job_id: id, job_type: "noop", namespace: "other", schedule_time: "2028-01-01T00:00:00Z" });
+  const job = await app.send<Job>("GET", `/jobs/${id}?actions=true`);
+  assert.deepEqual([job.namespace, job.ancestors], ["other", undefined]);
+});
