@@ -56,6 +56,7 @@ test(
 
     await steerWorkflow(page, client);
     await resumeFamily(page, client, node.api);
+    await recoverFromDeployment(page, client, node.api);
   }),
 );
 
@@ -158,4 +159,36 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.sees(/a new time adds another, which repeats every step/);
   await page.press("Add a run");
   await page.sees(/was updated/);
+}
+
+async function recoverFromDeployment(page: BrowserPage, client: Client, server: string): Promise<void> {
+  let [isBroken, charges] = [true, 0];
+  const sale = defineWorkflow("sale", {
+    async run(waitMs: number, { step, sleep }) {
+      await step("charge", () => ++charges);
+      await sleep("cooling-off", waitMs);
+      assert.ok(!isBroken);
+    },
+  });
+  await using pawl = connect({ servers: [server], token: TOKEN });
+  void pawl.work([sale]);
+  await pawl.enqueue(sale, 86_400_000);
+  const sales = await Promise.all([1, 2, 3].map((waitMs) => pawl.enqueue(sale, waitMs)));
+  await Promise.allSettled(sales.map((each) => each.result()));
+  await page.open("/failures?type=sale");
+  await page.sees(/3 matching jobs need you.*1 more sale run is sleeping/);
+  await page.press("Pause the queue");
+  await page.press("Pause");
+  await page.sees(/The queue default is paused/);
+  isBroken = false;
+  await page.tab.getByLabel("Select all shown").check();
+  await page.tab.getByRole("region", { name: "Selected failures" }).getByText("Resume").click();
+  await page.sees(/No job will run again\. 3 jobs will be left out.*outside a step/);
+  await page.tab.getByLabel("I have checked").check();
+  await page.sees(/3 jobs will run again/);
+  await page.press("Resume");
+  await page.sees(/done for 3 jobs/);
+  await page.press("Resume the queue");
+  for (const { id } of sales) await until("it completes", 20_000, async () => (await client.jobs.get(id)).status === "completed");
+  assert.equal(charges, 4);
 }

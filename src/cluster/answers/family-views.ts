@@ -24,6 +24,7 @@ import { redriveChain } from "./lost-parents.ts";
 import type { Owners } from "./owners.ts";
 import type { Read } from "./slices.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
+import { orElse } from "../../base/values.ts";
 
 type Sources = { readonly state: State; readonly history: HistoryReader; readonly cold: ColdPages; readonly owners: Owners };
 type Call = Pick<ChildView, "jobId" | "name" | "startAtMs">;
@@ -75,7 +76,7 @@ export class FamilyViews {
     return record === undefined ? "" : (owners.known(record) ?? (await owners.at(record)));
   }
 
-  /** The names of a workflow's finished calls, by their child's id. */
+  /** The names of a workflow's finished calls, by their child's id. A body that this node lacks costs only those names. */
   private callsOf(root: number, jobId: string): ReadonlyMap<string | undefined, string> {
     const { state } = this.sources;
     const known = this.callNames.get(root);
@@ -85,7 +86,7 @@ export class FamilyViews {
     const runs = new Set([root, ended?.outline?.detailsOf || ended?.lastRun || root]);
     const steps = log
       ? state.steps.stepsOf(log).map((step) => timelineStep(state, log, step))
-      : [...runs].flatMap((run) => extrasOf(state, run, jobId)?.timeline ?? []);
+      : [...runs].flatMap((run) => orElse(() => extrasOf(state, run, jobId)?.timeline ?? [], []));
     const names = new Map(steps.map((step) => [step.jobId, step.name]));
     this.callNames.set(root, names);
     return names;
@@ -117,7 +118,7 @@ export class FamilyViews {
     if (status !== "cancelled" && aside === undefined) return [];
     // The open waits went with the run, and their children were cancelled.
     const stored = new Set(steps.map((step) => step.jobId));
-    for (const root of redriveChain(state, jobId, sequence)) {
+    for (const root of orElse(() => redriveChain(state, jobId, sequence), [sequence])) {
       const prefix = coldKeys.ended(`${executionId(state.idSpace, root)}:`);
       const rows = await cold.page({ gt: prefix, lt: `${prefix}\u007f`, limit: 2 * limits.stepsMax });
       const ids = rows.map(([key]) => key.slice(coldKeys.ended("").length)).filter((id) => !stored.has(id));

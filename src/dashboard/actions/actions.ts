@@ -98,7 +98,10 @@ function wakeAction(label: string, done: string, only?: WaitKind, about?: string
 
 /** Sleeps and delays are intended, so ending one asks first. */
 export const wakeActions = {
-  retrying: wakeAction("Retry now", "retries now", "retrying"),
+  retrying: {
+    ...wakeAction("Retry now", "retries now", "retrying"),
+    about: "This skips the rest of the backoff. A retry uses up an attempt, so fix the cause first.",
+  },
   sleeping: wakeAction("Wake now", "was woken", "sleeping", "This skips the rest of the sleep. Steps that have succeeded don't run again."),
   scheduled: wakeAction("Start now", "is due now", "scheduled", "This moves the scheduled time to now. It doesn't add a run."),
   other: wakeAction("Wake now", "was woken", undefined, "This skips the rest of the current wait. It doesn't add a run."),
@@ -195,7 +198,7 @@ export function cancelRun(run: Execution, nowMs: number): Action {
 
 /** Ends the backoff or sleep of one run, where its job may have several. */
 export function wakeRun({ detail }: Execution): Action {
-  const { label, about = "This skips the rest of the backoff." } = wakeActions[detail === "retrying" ? detail : "sleeping"];
+  const { label, about = "" } = wakeActions[detail === "retrying" ? detail : "sleeping"];
   return { ...executionActions.wake, label, about };
 }
 

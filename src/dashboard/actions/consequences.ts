@@ -61,22 +61,28 @@ export function redriveText(letter: Letter, steps: RedriveSteps): string {
 }
 
 /** Whether a redrive of several leaves it out, unless it is forced. */
-export function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
+function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
   return (steps === "fresh" && letter.workflow ? (letter.restart_warning ?? letter.needs_force) : letter.may_be_undone) !== undefined;
 }
 
+/** A resume that can only fail again is left out even with force, because it would repeat the onFailure hook. */
+export function runsInBulk(letter: Letter, steps: RedriveSteps, isForced: boolean): boolean {
+  const isStuck = steps === "resume" && (letter.payload_changed ?? letter.needs_retry ?? letter.final_failure) !== undefined;
+  return !isStuck && (isForced || !needsForceInBulk(letter, steps));
+}
+
 export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps, isForced: boolean): string {
-  const stuck = new Set(steps === "fresh" ? [] : letters.filter((each) => each.payload_changed ?? each.needs_retry ?? each.final_failure));
-  const doubtful = letters.filter((each) => !stuck.has(each) && needsForceInBulk(each, steps));
-  const running = letters.filter((each) => !stuck.has(each) && (isForced || !needsForceInBulk(each, steps)));
+  const stuck = letters.filter((each) => !runsInBulk(each, steps, true)).length;
+  const doubtful = letters.filter((each) => runsInBulk(each, steps, true) && needsForceInBulk(each, steps));
+  const running = letters.filter((each) => runsInBulk(each, steps, isForced));
   const [reason, ...others] = new Set(doubtful.map((each) => each.may_be_undone ?? "a child has run again"));
   const which = `${count(doubtful.length, "job")} ${isForced ? "may have been undone" : "will be left out, since the work may have been undone"}`;
   return sentences(
-    `${running.length === 0 ? "No job" : count(running.length, "job")} will run again now.`,
+    `${running.length === 0 ? "No job" : count(running.length, "job")} will run again.`,
     steps === "resume" && running.length > 0 && "Steps that have succeeded aren't repeated.",
     steps === "fresh" && effectsText(sumOfEffects(running), false),
     doubtful.length > 0 && `${which} (${others.length > 0 ? "for example, " : ""}${reason}).`,
-    stuck.size > 0 && `Resuming won't repair ${count(stuck.size, "job")}; each one's page says why.`,
+    stuck > 0 && `${count(stuck, "job")} will be left out, since resuming wouldn't help. Each one's page says why.`,
   );
 }
 

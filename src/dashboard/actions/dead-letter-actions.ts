@@ -4,7 +4,7 @@ import { change } from "../app/api.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
-import { asideText, bulkRedriveText, needsForceInBulk, redriveText } from "./consequences.ts";
+import { asideText, bulkRedriveText, redriveText, runsInBulk } from "./consequences.ts";
 import type { DeadLetter } from "../app/types.ts";
 
 const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
@@ -35,7 +35,12 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
       const skipped = steps === "resume" && only?.final_failure;
       return startedRun(id, started, `${nameOf(id)} is running again${skipped ? `, but ${skipped} isn't retried.` : `. ${next}`}`);
     },
-    callMany: (ids, onProgress, values) => redriveMany(ids, seen, onProgress, steps, values?.["force"] === "on"),
+    callMany: async (ids, onProgress, values) => {
+      const isForced = values?.["force"] === "on";
+      const runs = (id: string): boolean => runsInBulk(seen.get(id) ?? {}, steps, isForced);
+      const refusals = await redriveMany(ids.filter(runs), seen, onProgress, steps, isForced);
+      return [...refusals, ...ids.flatMap((id) => (runs(id) ? [] : `${nameOf(id)} was left out`))];
+    },
   };
 }
 
@@ -43,7 +48,7 @@ function questionsForMany(seen: SeenFailures, steps: "resume" | "fresh" | undefi
   const force = { name: "force", label: "I have checked. Include those that may have been undone", isCheckbox: true };
   const lettersOf = (ids: readonly string[]): Partial<DeadLetter>[] => ids.flatMap((id) => seen.get(id) ?? []);
   return {
-    ...([...seen.values()].some((letter) => needsForceInBulk(letter, steps)) && { asks: [force] }),
+    ...([...seen.values()].some((letter) => runsInBulk(letter, steps, true) && !runsInBulk(letter, steps, false)) && { asks: [force] }),
     describe: (ids, values) => withNames(bulkRedriveText(lettersOf(ids), steps, values["force"] === "on")),
   };
 }

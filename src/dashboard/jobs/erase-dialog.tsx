@@ -60,7 +60,7 @@ function EraseDialog({ job, again, close }: EraseProps & { readonly close: () =>
       <label class="include">
         <input type="checkbox" checked={isThorough} onChange={toggle} /> Erase its relatives too
       </label>
-      <Lines title="These jobs will be erased:" lines={preview?.erased} />
+      <Lines title="These jobs will be erased:" lines={preview?.erased.map((id) => nameOf(id))} />
       <Lines title="These relatives keep their data:" lines={preview?.left?.map(({ job_id: id, reason }) => `${nameOf(id)} (${reason})`)} />
       <Lines title="These can't be erased:" lines={preview?.refused.map(({ message }) => message)} />
       <Lines title="Warnings:" lines={preview?.warnings} />

@@ -5,7 +5,6 @@ import { hookedJobId } from "../../base/abilities.ts";
 import { to } from "../app/router.ts";
 import type { Execution, Job, ListedJob } from "../app/types.ts";
 import { useQuery } from "../app/use-query.ts";
-import { JobSample } from "../overview/job-sample.tsx";
 import { stepRows } from "../runs/step-rows.ts";
 import { JobLink, Link } from "../ui/page-layout.tsx";
 
@@ -37,10 +36,12 @@ export function Trail({ job: { job_id: id, job_type: type, ancestors = [] } }: {
 /** A child's row doesn't contain its parent's key, so the search itself can't find it. */
 export function FoundChildren({ job: { execution_id: id } }: { readonly job: ListedJob }) {
   const { body: run } = useQuery<Execution>(id === null ? undefined : to(["executions", id]), 0);
-  const children = (run ? stepRows(run) : []).flatMap(({ jobId, mark }) => (jobId && mark !== "hook" ? { job_id: jobId, count: 1 } : []));
+  const children = (run ? stepRows(run) : []).flatMap(({ jobId, mark }) => (jobId && mark !== "hook" ? jobId : []));
   return children.length === 0 ? null : (
-    <p class="note soft">
-      Children: <JobSample jobs={children.slice(0, NAMED_MAX)} of={children.length} noun="job" />
+    <p class="about">
+      <span class="soft">Children: </span>
+      {children.slice(0, NAMED_MAX).map((child, at) => [at === 0 ? "" : ", ", <JobLink key={child} id={child} look="" />])}
+      {children.length > NAMED_MAX ? ` and ${children.length - NAMED_MAX} more` : ""}
     </p>
   );
 }

@@ -2,9 +2,9 @@
 
 import { HOUR_MS } from "../../base/duration.ts";
 import type { JobTypeSummary } from "../../client/types.ts";
-import { queueActions } from "../actions/actions.ts";
+import { queueActions, type Action } from "../actions/actions.ts";
 import { ActionButton } from "../actions/buttons.tsx";
-import { nowMs } from "../app/live-stats.ts";
+import { areStatsForbidden, nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { DeadErrors, Queue } from "../app/types.ts";
 import { useQuery } from "../app/use-query.ts";
@@ -13,30 +13,52 @@ import { useJobTypes } from "../jobs/type-table.tsx";
 import { useDeadLetter } from "./use-run.ts";
 
 const FAILURES_MIN = 3;
+const PAUSES_MAX = 2;
 
 export function RunsAtRisk({ errors, types }: Readonly<{ errors: DeadErrors["errors"]; types: readonly JobTypeSummary[] }>) {
   const recent = errors.filter((each) => each.count >= FAILURES_MIN && nowMs.value - Date.parse(each.newest_at) < HOUR_MS);
   const group = recent.find(({ job_type: type }) => types.some((each) => each.job_type === type && each.sleeping > 0));
   const { body: letter } = useDeadLetter(group?.jobs[0]);
-  return letter?.queue === undefined ? null : <Offer type={letter.job_type} name={letter.queue} />;
+  const { body: queues = [], again } = useQuery<Queue[]>(areStatsForbidden.value ? undefined : "/queues");
+  const paused = queues.filter((queue) => queue.paused).map(({ name }) => name);
+  // A pause stays in view once the failures are gone, because resumed runs wait for its end too.
+  return (
+    <>
+      {paused.slice(0, PAUSES_MAX).map((name) => (
+        <div key={name} class="why calm">
+          <p>The queue {name} is paused. Its runs wait, including those that you resume here.</p>
+          <QueueButton action={queueActions.resume} name={name} again={again} />
+        </div>
+      ))}
+      {letter?.queue === undefined || paused.includes(letter.queue) ? null : (
+        <Offer type={letter.job_type} name={letter.queue} again={again} />
+      )}
+    </>
+  );
 }
 
-function Offer({ type, name }: Readonly<{ type: string; name: string }>) {
-  const { body: queue, again } = useQuery<Queue>(to(["queues", name]));
+type QueueProps = Readonly<{ name: string; again: () => void }>;
+
+function Offer({ type, name, again }: QueueProps & { readonly type: string }) {
   const sleeping = useJobTypes({ job_type: type, queue: name }).body?.[0]?.sleeping;
-  if (queue === undefined || !sleeping) return null;
-  const action = queue.paused ? queueActions.resume : queueActions.pause;
+  if (!sleeping) return null;
   return (
-    <div class={queue.paused ? "why calm" : "why wary"}>
+    <div class="why wary">
       <p>
         <a href={to(["jobs"], { type, queue: name, status: "sleeping" })}>
           {count(sleeping, `more ${type} run is`, `more ${type} runs are`)} sleeping
         </a>
-        {queue.paused ? `. The queue ${name} is paused, so nothing in it runs until you resume it.` : ", and may fail in the same way."}
+        , and may fail in the same way.
       </p>
-      <div class="acts">
-        <ActionButton action={action} label={`${action.label} the queue ${name}`} ids={[name]} after={again} look="small" />
-      </div>
+      <QueueButton action={queueActions.pause} name={name} again={again} />
+    </div>
+  );
+}
+
+function QueueButton({ action, name, again }: QueueProps & { readonly action: Action }) {
+  return (
+    <div class="acts">
+      <ActionButton action={action} label={`${action.label} the queue ${name}`} ids={[name]} after={again} look="small" />
     </div>
   );
 }
