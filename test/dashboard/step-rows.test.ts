@@ -8,6 +8,8 @@ import type { DeadLetter, Execution, Job } from "../../src/dashboard/app/types.t
 import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
 import { stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";
 import { Application, library } from "../lifecycle/application.ts";
+import { stateFacts } from "../../src/jobs/health/state-facts.ts";
+import { parseExecutionId } from "../../src/base/token.ts";
 
 const photo = library.defineJob("photo", {
   retry: { delay: "1h", maxDelay: "1h", jitter: 0 },
@@ -64,4 +66,17 @@ test("a job in another namespace learns nothing by choosing a child's id", async
   await app.send("POST", "/jobs", { job_id: id, job_type: "noop", namespace: "other", schedule_time: "2028-01-01T00:00:00Z" });
   const job = await app.send<Job>("GET", `/jobs/${id}?actions=true`);
   assert.deepEqual([job.namespace, job.ancestors], ["other", undefined]);
+});
+
+test("the overview's warning about a denied call ends with the run", async () => {
+  await using app = await Application.start([album, photo]);
+  const { id } = await app.pawl.enqueue(album, false);
+  await app.pawl.advance("1m");
+  const { state } = app.cluster;
+  const runs = [parseExecutionId(state.idSpace, (await app.send<Job>("GET", `/jobs/${id}`)).execution_id ?? "") ?? 0];
+  const by = { number: 1, index: state.principals.indexOf(1) };
+  state.families.denials.set("denied", { namespace: "default", atMs: state.clockMs, by, runs });
+  assert.equal(stateFacts(state).deniedCalls?.length, 1);
+  await app.send("DELETE", `/jobs/${id}`);
+  assert.deepEqual(stateFacts(state).deniedCalls, []);
 });

@@ -183,7 +183,7 @@ async function recoverFromDeployment(page: BrowserPage, client: Client, server: 
   isBroken = false;
   await page.tab.getByLabel("Select all shown").check();
   await page.tab.getByRole("region", { name: "Selected failures" }).getByText("Resume").click();
-  await page.sees(/No job will run again\. 3 jobs will be left out.*outside a step/);
+  await page.sees(/No job will run again\. 3 jobs may have been undone .*outside a step.*will be left out/);
   await page.tab.getByLabel("I have checked").check();
   await page.sees(/3 jobs will run again/);
   await page.press("Resume");

@@ -145,7 +145,9 @@ export const jobActions = {
     name: "delete",
     label: "Delete",
     permission: "jobs:write",
-    warning: "The job won't run again, and its queued and sleeping runs are cancelled. Runs in progress can finish.",
+    warning:
+      "The job won't run again, and its queued and sleeping runs are cancelled. " +
+      "Runs in progress can finish, but a workflow begins no further step.",
     predict: async (ids) => effectsText(effectsOfDeleting(await fetchJobs(ids)), ids.length === 1),
     command: (id) => ["pawl", "job", "rm", id],
     call: async (id) => {

@@ -16,12 +16,14 @@ type RowsAction = { readonly action: Action; readonly jobs: readonly ListedJob[]
 /** Warnings for actions that are riskier on many jobs than on one. */
 const WARNINGS: Readonly<Record<string, string>> = {
   trigger: "Each job gets an extra run now, whether or not it is due.",
-  delete: "These jobs won't run again, and their queued and sleeping runs are cancelled. Runs in progress can finish.",
+  delete:
+    "These jobs won't run again, and their queued and sleeping runs are cancelled. " +
+    "Runs in progress can finish, but a workflow begins no further step.",
 };
 const rerun: Action = {
   ...redriveAction(new Map(), "resume"),
   label: "Run again",
-  about: "Steps that have succeeded don't run again. A workflow or child that may have been undone is left out, and its page says why.",
+  about: "Steps that have succeeded don't run again. Work that may have been undone is left out. You can include it on the Failures page.",
 };
 const addRuns: Action = { ...jobActions.trigger, label: "Add a run", title: "Add a run of" };
 

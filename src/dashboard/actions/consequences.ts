@@ -39,7 +39,7 @@ export function effectsText(effects: CancelEffects = {}, isOne = true): string {
       `${hooks > 0 ? "It also" : "This"} cancels ${children}${below > 0 ? `, which runs ${count(below, "onCancel hook")}` : ""}.`,
     possible > 0 && `${count(possible, "running attempt")} can still finish, and onCancel runs otherwise.`,
     parents > 0 &&
-      `${isOne ? "Its parent" : `For ${count(parents, "child", "children")}, the parent`} gets JobFailed, and fails unless it catches that.`,
+      `${isOne ? "Its parent" : `For ${count(parents, "child", "children")}, the parent`} gets JobFailed, and fails unless it catches it.`,
     items > 0 &&
       (isOne ? "Its group's summary will run without it." : `Summaries that you don't delete will run without ${count(items, "item")}.`),
   );
@@ -76,13 +76,16 @@ export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps,
   const doubtful = letters.filter((each) => runsInBulk(each, steps, true) && needsForceInBulk(each, steps));
   const running = letters.filter((each) => runsInBulk(each, steps, isForced));
   const [reason, ...others] = new Set(doubtful.map((each) => each.may_be_undone ?? "a child has run again"));
-  const which = `${count(doubtful.length, "job")} ${isForced ? "may have been undone" : "will be left out, since the work may have been undone"}`;
+  const caution = running.find((each) => !each.workflow && !each.may_be_undone && each.redrive_warning)?.redrive_warning;
+  const which = `${count(doubtful.length, "job")} may have been undone`;
   return sentences(
     `${running.length === 0 ? "No job" : count(running.length, "job")} will run again.`,
     steps === "resume" && running.length > 0 && "Steps that have succeeded aren't repeated.",
     steps === "fresh" && effectsText(sumOfEffects(running), false),
-    doubtful.length > 0 && `${which} (${others.length > 0 ? "for example, " : ""}${reason}).`,
-    stuck > 0 && `${count(stuck, "job")} will be left out, since resuming wouldn't help. Each one's page says why.`,
+    caution && `\n\n${caution}.`,
+    doubtful.length > 0 &&
+      `\n\n${which} (${others.length > 0 ? "for example, " : ""}${reason})${isForced ? "" : ", and will be left out"}.`,
+    stuck > 0 && `\n\n${count(stuck, "job")} will be left out, since resuming wouldn't help. Open one to see why.`,
   );
 }
 

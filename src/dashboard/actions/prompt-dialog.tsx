@@ -49,7 +49,7 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
       submit={send}
       close={() => (pendingAction.value = undefined)}
     >
-      {about === undefined ? null : <p>{about}</p>}
+      {about === undefined ? null : <p class="lines">{about}</p>}
       {warning === undefined ? null : <p>{isTyped ? `${warning} This can't be undone.` : warning}</p>}
       {prediction === "" ? null : (
         <p class="why calm" role="status">

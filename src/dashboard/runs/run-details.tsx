@@ -55,10 +55,11 @@ export function FinalFailure({ run, letter }: RunProps & { readonly letter: Dead
   const failed = steps.find(({ name, kind }) => kind === "failure" && name === letter?.final_failure);
   if (failed === undefined || letter?.execution_id !== run.execution_id) return null;
   const later = steps.slice(steps.indexOf(failed) + 1).find(({ kind, start_time: start }) => kind !== "sleep" && start >= failed.end_time);
+  const sequel = later ? `${later.name} ran afterward` : "the run went on without it";
   return (
     <p class="why calm">
-      {failed.name} failed <Time at={failed.end_time} worded />, and {later ? `${later.name} ran afterward` : "the run went on without it"}.{" "}
-      <b>Resuming won't run {failed.name} again,</b> and only repeats the error from then.
+      {failed.name} failed <Time at={failed.end_time} worded />, and {sequel}. <b>Resuming won't run {failed.name} again,</b> and only
+      repeats the error from then.
     </p>
   );
 }

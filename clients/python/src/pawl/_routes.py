@@ -523,30 +523,31 @@ class DeadLettersRoutes:
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
             namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
-            job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None, error: Optional[str] = None,
-            error_like: Optional[str] = None, error_pattern: Optional[str] = None, prefix: Optional[str] = None,
-            cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
+            job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None,
+            error: Optional[str] = None, error_like: Optional[str] = None, error_pattern: Optional[str] = None,
+            prefix: Optional[str] = None, cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
         Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. A page can be shorter than its limit,
         or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
-                "label": label, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "error": error,
-                "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix}, headers={"Cache-Control": cache_control})
+                "label": label, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child,
+                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix},
+                headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def errors(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, namespace: Optional[str] = None,
             label: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None, job_type: Optional[str] = None,
-            queue: Optional[str] = None, paused: Optional[bool] = None, error: Optional[str] = None, error_like: Optional[str] = None,
-            error_pattern: Optional[str] = None, prefix: Optional[str] = None, by: Optional[Literal["type"]] = None,
-            cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
+            queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None, error: Optional[str] = None,
+            error_like: Optional[str] = None, error_pattern: Optional[str] = None, prefix: Optional[str] = None,
+            by: Optional[Literal["type"]] = None, cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
         """GET /api/v1/dead-letters/errors
 
         Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together
         """
         call = Call("GET", "/api/v1/dead-letters/errors", query={"consistency": consistency, "namespace": namespace, "label": label,
-                "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "error": error,
+                "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child, "error": error,
                 "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "by": by},
                 headers={"Cache-Control": cache_control})
         return self._caller.json(call)
@@ -988,7 +989,7 @@ class OperationsRoutes:
             dependants: Optional[Literal["cancel"]] = None, cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
-        Counts the jobs that an operation would change, and names some of them
+        Counts the jobs that an operation would change, and names some of them. `sample` and `cancel_effects` cover only this part
         """
         call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
                 "force": force, "dependants": dependants, "cursor": cursor}))

@@ -386,6 +386,22 @@ class JobPlacement(TypedDict):
     mode: str
 
 
+class JobAncestorsItem(TypedDict):
+    job_id: str
+    job_type: str
+    call: str
+    resumes: bool
+
+
+class JobCancelEffects(TypedDict, total=False):
+    hooks: int
+    descendants: int
+    descendant_hooks: int
+    possible_hooks: int
+    parents: int
+    group_items: int
+
+
 class _JobCopiesNodesItemRequired(TypedDict):
     node_id: str
     job_id: str
@@ -421,6 +437,24 @@ class JobWaitingFor(TypedDict):
     text: str
 
 
+class _JobRecentItemWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+    start_time: str
+
+
+class _JobRecentItemWaitsItemOptional(TypedDict, total=False):
+    until: str
+    tries: int
+    topics: list[str]
+    job_id: str
+    error: str
+
+
+class JobRecentItemWaitsItem(_JobRecentItemWaitsItemRequired, _JobRecentItemWaitsItemOptional):
+    pass
+
+
 class _JobRecentItemRequired(TypedDict):
     execution_id: Optional[str]
     scheduled_at: str
@@ -431,6 +465,7 @@ class _JobRecentItemRequired(TypedDict):
 class _JobRecentItemOptional(TypedDict, total=False):
     detail: Literal["retrying", "sleeping", "cancelling", "warned"]
     next_attempt_at: str
+    waits: list[JobRecentItemWaitsItem]
 
 
 class JobRecentItem(_JobRecentItemRequired, _JobRecentItemOptional):
@@ -514,6 +549,8 @@ class _JobOptional(TypedDict, total=False):
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
     trigger_repeats: Literal["job", "steps"]
+    ancestors: list[JobAncestorsItem]
+    cancel_effects: JobCancelEffects
     reschedule_warning: str
     copies: JobCopies
     copy_of: str
@@ -590,6 +627,8 @@ class _JobSummaryOptional(TypedDict, total=False):
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
     trigger_repeats: Literal["job", "steps"]
+    ancestors: list[JobAncestorsItem]
+    cancel_effects: JobCancelEffects
     reschedule_warning: str
     copies: JobCopies
     copy_of: str
@@ -607,24 +646,6 @@ class ExecutionPod(TypedDict):
     uid: str
     pool: str
     adoptions: int
-
-
-class _ExecutionWaitsItemRequired(TypedDict):
-    name: str
-    kind: Literal["sleep", "retry", "signal", "call"]
-    start_time: str
-
-
-class _ExecutionWaitsItemOptional(TypedDict, total=False):
-    until: str
-    tries: int
-    topics: list[str]
-    job_id: str
-    error: str
-
-
-class ExecutionWaitsItem(_ExecutionWaitsItemRequired, _ExecutionWaitsItemOptional):
-    pass
 
 
 class _ExecutionAttemptsItemRequired(TypedDict):
@@ -728,6 +749,23 @@ class ExecutionUnreadSignalsItem(_ExecutionUnreadSignalsItemRequired, _Execution
     pass
 
 
+class _ExecutionChildrenItemRequired(TypedDict):
+    job_id: str
+    name: str
+    state: str
+
+
+class _ExecutionChildrenItemOptional(TypedDict, total=False):
+    error: str
+    held_back: str
+    start_time: str
+    next_attempt_at: str
+
+
+class ExecutionChildrenItem(_ExecutionChildrenItemRequired, _ExecutionChildrenItemOptional):
+    pass
+
+
 class _ExecutionFailedStepRequired(TypedDict):
     name: str
     attempts: int
@@ -790,7 +828,7 @@ class _ExecutionOptional(TypedDict, total=False):
     next_attempt_at: str
     failed_attempts: int
     sleep: str
-    waits: list[ExecutionWaitsItem]
+    waits: list[JobRecentItemWaitsItem]
     range_to: str
     range_count: int
     attempts: list[ExecutionAttemptsItem]
@@ -800,6 +838,8 @@ class _ExecutionOptional(TypedDict, total=False):
     news: ExecutionNews
     steps: list[ExecutionStepsItem]
     unread_signals: list[ExecutionUnreadSignalsItem]
+    children: list[ExecutionChildrenItem]
+    cancel_effects: JobCancelEffects
     called_by: str
     failed_step: ExecutionFailedStep
     result: Any
@@ -1114,6 +1154,8 @@ class _DeadLetterOptional(TypedDict, total=False):
     final_failure: str
     needs_retry: list[str]
     redrive_warning: str
+    restart_warning: str
+    cancel_effects: JobCancelEffects
     aside_warning: str
     payload_changed: bool
     paused: bool
@@ -1627,7 +1669,7 @@ class _JobsResultResponseOptional(TypedDict, total=False):
     error: str
     last_error: str
     progress: Any
-    waits: list[ExecutionWaitsItem]
+    waits: list[JobRecentItemWaitsItem]
     seen: str
 
 
@@ -2154,7 +2196,7 @@ class _ResultsCreateResponseResultsItemOptional(TypedDict, total=False):
     error: str
     last_error: str
     progress: Any
-    waits: list[ExecutionWaitsItem]
+    waits: list[JobRecentItemWaitsItem]
     seen: str
 
 
@@ -2505,6 +2547,7 @@ class _OperationsPreviewResponseRequired(TypedDict):
 
 class _OperationsPreviewResponseOptional(TypedDict, total=False):
     repeated: int
+    cancel_effects: JobCancelEffects
     cursor: str
 
 
