@@ -138,7 +138,7 @@ async function pausedJobs({ page, client }: Scene): Promise<void> {
   assert.equal(await page.count("dialog input"), 0);
   await client.jobs.pause("broken-0");
   await page.press("Run again");
-  await page.sees(/Run 5 jobs again\?.* now\. broken-1, broken-2.*1 of the 6 selected jobs is paused\. Include it\?/);
+  await page.sees(/Run 5 jobs again\? 5 jobs will run again\. broken-1, broken-2.*1 of the 6 selected jobs is paused\. Include it\?/);
   await page.press("Run again");
   await page.sees(/broken-0 Paused.*done for 5 jobs/);
   await page.press("Run again");
