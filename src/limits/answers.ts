@@ -6,7 +6,7 @@ export const answerLimits = {
   /** After a restart, activity counts are rebuilt from history. These limit the CPU time and the number of rows (36 bytes each). */
   pastActivitySpendMs: 3_000,
   pastActivityRowsMax: 131_072,
-  /** Counting jobs by condition scans the job table. The result is cached for this many times as long as the scan took. */
+  /** Counting jobs by condition scans the unusual ones. The result is cached for this many times as long as the scan took. */
   censusRest: 100,
   /** How many forecasts are cached. Each set of namespaces has its own forecast, which takes 80 KiB. */
   forecastsKeptMax: 256,

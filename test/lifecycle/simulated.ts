@@ -66,7 +66,10 @@ export class SimulatedJob {
     const { state, wheel } = cluster;
     // Its own counter, because the cluster's keeps a result for as long as its clock stands still.
     const system = { monotonicMs: () => 0, wallMs: () => this.simulation.clock.nowMs, after: () => ({ cancel: () => undefined }) };
-    const queries = { ...cluster.queries, heldBack: new HeldBack(state, cluster.queries["slices"], system) } as never;
+    const queries = {
+      ...cluster.queries,
+      heldBack: new HeldBack(state, cluster.queries["tables"], cluster.queries["slices"], system),
+    } as never;
     const waits = async (): Promise<Waits | undefined> => cluster.waits();
     const core = { queries, replica: cluster, wheel };
     const figures = await figuresFor({ kind: "cluster", withHeldBack: true }, core, { now: waits, forTeams: waits });

@@ -12,6 +12,11 @@ export const keptCounts: readonly Mutant[] = [
     put: "if (watched !== undefined && this.dirty[row] === 0)",
   }),
   mutant("H42a", "a job that becomes due stays scheduled", counts, { file: tables, find: "dueMs !== 0 && dueMs <= nowMs", put: "false" }),
+  mutant("H42a", "a job that gets a run stays ordinary", "test/dashboard/headline.test.ts", {
+    file: tables,
+    find: "jobs.liveHead[job] !== 0 || ",
+    put: "",
+  }),
   mutant("H42b", "runs stay in their job's old queue", counts, {
     file: tables,
     find: "slot = jobs.liveHead[job] as number; slot !== 0",

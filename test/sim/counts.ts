@@ -6,7 +6,7 @@ import { findSpec } from "../../src/cluster/answers/namespaces/visibility.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
 import { DeadLetterCounts } from "../../src/cluster/answers/stats/dead-letter-counts.ts";
 import { errorPattern } from "../../src/cluster/answers/stats/error-patterns.ts";
-import { retryingSinceMs, TableCounts, waitingSinceMs } from "../../src/cluster/answers/stats/table-counts.ts";
+import { retryingSinceMs, standsAlone, TableCounts, waitingSinceMs } from "../../src/cluster/answers/stats/table-counts.ts";
 import { endings, type HistoryRow } from "../../src/jobs/history.ts";
 import { placeKey, placeOfKey } from "../../src/jobs/places.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -57,6 +57,22 @@ export function tablesAreCounted(state: State, where: string): void {
     for (const name of ["waitingSince", "retryingSince", "latestRetries"] as const) kept.least(`${key} ${name}`, tally[name].first()?.key);
   }
   agree(kept, scanTables(state, tables.nowMs()), where);
+  jobsArePartitioned(state, tables, where);
+}
+
+/** The census looks only at the jobs in `others`, so all the rest must be ordinary, and counted under their class. */
+function jobsArePartitioned(state: State, tables: TableCounts, where: string): void {
+  const { ordinary, others } = tables.partition();
+  const [kept, scanned] = [new Figures(), new Figures()];
+  const numbers = new Map(ordinary.map(({ shared }, at) => [shared, at]));
+  for (const group of ordinary) {
+    for (const kind of ["scheduled", "paused"] as const) kept.add(`class ${numbers.get(group.shared)} ${kind}`, group[kind]);
+  }
+  for (let job = 1; job < state.jobs.rows.rowCount(); job++) {
+    if (!state.jobs.pool.has(job) || ((others[job >>> 5] as number) & (1 << job)) !== 0) continue;
+    scanned.add(`class ${numbers.get(state.classOf(job))} ${standsAlone(state, job) ? countOfJob(state, job, tables.nowMs()) : "unusual"}`);
+  }
+  agree(kept, scanned, where);
 }
 
 function scanTables(state: State, nowMs: number): Figures {

@@ -115,12 +115,12 @@ export class Queries {
     this.activity = new ActivityRing(state.events.counts, system, () => state.clockMs, state.groups.spaces);
     this.pastActivity = new PastActivity({ state, history, owners: this.owners, slices: this.slices, ring: this.activity });
     state.events.onMinute = (nowMs) => this.activity.turn(nowMs);
-    this.heldBack = new HeldBack(state, this.slices, system);
     this.forecasts = new Forecasts(state, this.slices, system, (job) => this.owners.now(job));
     this.demands = new Demands(state, this.forecasts, system);
     const [tables, letters] = [new TableCounts(state, this.slices, system), new DeadLetterCounts(state, cold)];
     const kept = { tables, letters, completed: new CompletedCounts(state, history, this.owners) };
     this.tables = tables;
+    this.heldBack = new HeldBack(state, tables, this.slices, system);
     this.spaceCounts = new SpaceCounts(tables);
     this.jobs = new JobList(state, history, cold);
     this.sorted = new SortedJobs(state, this.jobs, this.slices, system);

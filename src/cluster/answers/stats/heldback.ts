@@ -11,6 +11,7 @@ import type { System } from "../../../system.ts";
 import { CachedQuery, type TimedValue } from "../cachedquery.ts";
 import type { Slices } from "../slices.ts";
 import { JobCensus, LISTED_MAX, sumOf, type JobTally } from "./job-census.ts";
+import type { TableCounts } from "./table-counts.ts";
 
 /** A busy node can take seconds to count millions of jobs. Frames must keep coming, or the dashboard reports a lost connection. */
 const PATIENCE = { waitMs: limits.liveStepMs / 2, graceMs: 30_000 };
@@ -19,23 +20,21 @@ export class HeldBack {
   private readonly state: State;
   private readonly slices: Slices;
   private readonly system: Pick<System, "wallMs" | "after">;
-  private readonly total: CachedQuery<ReadonlyMap<string, JobTally>>;
   private readonly bySpace: CachedQuery<ReadonlyMap<string, JobTally>>;
   /** When the cluster or a queue was last seen paused. Tracked here because the state doesn't record when a pause ended. */
   private readonly pausedAtMs = new WeakMap<QueueRow | State, number>();
 
-  constructor(state: State, slices: Slices, system: Pick<System, "monotonicMs" | "wallMs" | "after">) {
+  constructor(state: State, tables: TableCounts, slices: Slices, system: Pick<System, "monotonicMs" | "wallMs" | "after">) {
     this.state = state;
     this.slices = slices;
     this.system = system;
-    this.total = new CachedQuery(system, limits.censusRest, () => this.count(false));
-    this.bySpace = new CachedQuery(system, limits.censusRest, () => this.count(true));
+    this.bySpace = new CachedQuery(system, limits.censusRest, () => this.count(tables));
   }
 
   /** `names` lists the caller's namespaces, and `waits` covers only those. `waits` is undefined while the leader is unreachable. */
   async of(waits: Pick<Waits, "reasons"> | undefined, names: readonly string[] | undefined): Promise<HeldBackView> {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
-    const found = await (names === undefined ? this.total : this.bySpace).within(this.system, PATIENCE);
+    const found = await this.bySpace.within(this.system, PATIENCE);
     const visible = names?.flatMap((name) => found?.get(name) ?? []) ?? [...(found?.values() ?? [])];
     const jobs = visible
       .flatMap((each) => each.strandedJobs)
@@ -84,9 +83,10 @@ export class HeldBack {
     return lateness.sort()[Math.ceil(lateness.length * 0.99) - 1];
   }
 
-  private async count(isBySpace: boolean): Promise<TimedValue<ReadonlyMap<string, JobTally>>> {
-    const census = new JobCensus(this.state, Math.max(this.state.clockMs, this.system.wallMs()), isBySpace);
-    const steps = census.steps();
+  private async count(tables: TableCounts): Promise<TimedValue<ReadonlyMap<string, JobTally>>> {
+    await tables.catchUp();
+    const census = new JobCensus(this.state, tables.nowMs());
+    const steps = census.steps(tables.partition());
     return { value: census.tallies, spentMs: await this.slices.whole(() => steps.next().done === true) };
   }
 }

@@ -1,4 +1,5 @@
-// Counts jobs by whether they can run on time. It reads only columns, in short steps, and evaluates each job class once.
+// Counts jobs by whether they can run on time. Ordinary jobs come from the kept counts (H42), and are judged by their class. Only the
+// others are looked at, in short steps.
 
 import { supports } from "../../../base/state-versions.ts";
 import { countingEnds } from "../../../definition/spec.ts";
@@ -11,11 +12,13 @@ import { isFailure, jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { jobConditions, type JobCondition } from "../../../jobs/views/heldbackview.ts";
 import { jobStatus } from "../../../jobs/views/show.ts";
 import { eligibleNodes } from "../../../jobs/views/waiting.ts";
+import { lowestRow, standsAlone, type JobPartition } from "./table-counts.ts";
 
 export const LISTED_MAX = 10;
 const OVERDUE_MS = 2_000;
-/** The work allowed per step, and what an unusual job and a new class cost. The unit is one ordinary row. */
+/** The work allowed per step, and what an overdue job, any other job and a new class cost. The unit is a glance at one row. */
 const STEP_ROWS = 8_192;
+const OVERDUE_ROWS = 4;
 const JOB_ROWS = 16;
 const CLASS_ROWS = 256;
 const STEP_FOLLOWERS = 64;
@@ -27,83 +30,56 @@ const ON_SUCCESS = countingEnds.indexOf("success");
 /** `stranded` jobs are due and have no node. Unlike the other conditions except `paused`, this includes failing jobs. */
 type Condition = JobCondition | "stranded" | "failing" | "idle";
 export type JobTally = Record<Condition, number> & { readonly strandedJobs: number[] };
-/** `isMixed` means that the class doesn't say enough about its jobs, so each is looked at. `ordinary` counts those not yet due. */
-type ClassTally = {
-  readonly shared: ShardClass;
-  readonly condition: JobCondition;
-  readonly isMixed: boolean;
-  readonly tally: JobTally;
-  ordinary: number;
-};
 
 export class JobCensus {
-  /** By namespace. Unless `isBySpace` is set, only the sums are right, which spares reading the definitions of version 1 jobs. */
+  /** By namespace. */
   readonly tallies = new Map<string, JobTally>();
   private readonly state: State;
   private readonly nowMs: number;
-  private readonly isBySpace: boolean;
-  private readonly classes: (ClassTally | undefined)[];
+  private readonly conditions = new Map<ShardClass, JobCondition>();
   /** Jobs that hold up their downstream jobs. */
   private readonly upstreams: number[] = [];
-  private leftRows = 0;
+  private leftRows = STEP_ROWS;
 
-  constructor(state: State, nowMs: number, isBySpace: boolean) {
+  constructor(state: State, nowMs: number) {
     this.state = state;
     this.nowMs = nowMs;
-    this.isBySpace = isBySpace;
-    this.classes = Array<ClassTally | undefined>(state.classes.end);
   }
 
-  *steps(): Generator<void> {
-    for (let job = 1; job < this.state.jobs.rows.rowCount(); job = this.countRows(job)) yield;
-    for (const [ref, each] of this.classes.entries()) {
-      this.addOrdinary(each);
-      if (ref % CLASS_ROWS === 0) yield;
+  *steps({ ordinary, others }: JobPartition): Generator<void> {
+    for (const { tally: kept, shared, scheduled, paused } of ordinary) {
+      const tally = this.tallyIn(kept.place.namespace);
+      tally.paused += paused;
+      tally[this.conditionOfClass(shared)] += scheduled;
+      if (--this.leftRows <= 0) yield void (this.leftRows = STEP_ROWS);
+    }
+    for (let block = 0; block < others.length; block++) {
+      for (let bits = others[block] as number; bits !== 0; bits &= bits - 1) this.countRow(lowestRow(block, bits));
+      if (--this.leftRows <= 0) yield void (this.leftRows = STEP_ROWS);
     }
     if (this.upstreams.length > 0) yield* this.countBlocked();
   }
 
-  /** Returns the row to continue from. */
-  private countRows(from: number): number {
-    const { state, nowMs } = this;
-    const { flags, dueAtMs, liveHead, class: refs, rows } = state.jobs;
-    const { used, deleted, paused, follows, followed, dead } = jobFlags;
-    const unusual = follows | followed | dead;
-    const end = rows.rowCount();
-    let job = from;
-    let lastRef = 0;
-    let group: ClassTally | undefined;
-    for (this.leftRows = STEP_ROWS; job < end && job - from < this.leftRows; job++) {
-      const has = flags[job] as number;
-      if ((has & (used | deleted)) !== used) continue;
-      if (group === undefined || refs[job] !== lastRef) group = this.classAt((lastRef = refs[job] as number));
-      const dueMs = dueAtMs[job] as number;
-      // Millions of jobs can be scheduled, paused or overdue, so these cases have shortcuts.
-      if ((has & unusual) !== 0 || liveHead[job] !== 0 || group.isMixed) this.countJob(job);
-      else if ((has & paused) !== 0) group.tally.paused++;
-      else if (dueMs > nowMs) group.ordinary++;
-      else if (dueMs !== 0 && nowMs - dueMs > OVERDUE_MS && group.condition === "on_time") group.tally.overdue++;
-      else this.countJob(job);
-    }
-    return job;
-  }
-
-  private classAt(ref: number): ClassTally {
+  private countRow(job: number): void {
     const { state } = this;
-    const shared = state.classes.value(ref);
-    const known = this.classes[ref];
-    if (known?.shared === shared) return known;
-    // Another class may have taken this number between two steps.
-    this.addOrdinary(known);
-    this.leftRows -= CLASS_ROWS;
-    const hasNode = eligibleNodes(state, shared.spec).length > 0;
-    const condition = !hasNode ? "without_node" : pauseOf(shared) === undefined ? "on_time" : "queue_paused";
-    const isMixed = !supports(state, "deadLetters") || (this.isBySpace && !state.tellsSpace(shared));
-    return (this.classes[ref] = { shared, condition, isMixed, tally: this.tallyIn(shared.space.name), ordinary: 0 });
+    const flags = state.jobs.flags[job] as number;
+    this.leftRows -= OVERDUE_ROWS;
+    if ((flags & (jobFlags.used | jobFlags.deleted)) !== jobFlags.used) return;
+    const dueMs = state.jobs.dueAtMs[job] as number;
+    // Millions of jobs can be overdue, so that case has a shortcut.
+    const isLate = dueMs !== 0 && this.nowMs - dueMs > OVERDUE_MS && (flags & jobFlags.paused) === 0 && standsAlone(state, job);
+    if (isLate && this.conditionOfClass(state.classOf(job)) === "on_time") this.tallyOf(job).overdue++;
+    else this.countJob(job);
   }
 
-  private addOrdinary(group: ClassTally | undefined): void {
-    if (group !== undefined) group.tally[group.condition] += group.ordinary;
+  private conditionOfClass(shared: ShardClass): JobCondition {
+    const known = this.conditions.get(shared);
+    if (known !== undefined) return known;
+    this.leftRows -= CLASS_ROWS;
+    const hasNode = eligibleNodes(this.state, shared.spec).length > 0;
+    const condition = !hasNode ? "without_node" : pauseOf(shared) === undefined ? "on_time" : "queue_paused";
+    this.conditions.set(shared, condition);
+    return condition;
   }
 
   private countJob(job: number): void {
@@ -121,7 +97,7 @@ export class JobCensus {
     const { jobs, everyNode, alerts, version } = this.state;
     const isPaused = jobs.has(job, jobFlags.paused) && !jobs.has(job, jobFlags.held);
     if (jobStatus(this.state, job) === "paused") return "paused";
-    const { condition } = this.classAt(jobs.class[job] as number);
+    const condition = this.conditionOfClass(this.state.classOf(job));
     if (everyNode.isParent(job)) return condition === "without_node" && everyNode.countOf(job) === 0 ? condition : "idle";
     const waitedMs = this.nowMs - this.readyAtMs(job);
     // A per-node copy can only be waiting for its own node, which is already shown as down.
@@ -186,12 +162,12 @@ export class JobCensus {
     const { jobs, links } = this.state;
     if (!jobs.has(upstream, jobFlags.used) || !jobs.enabled(job) || this.hasRun(job) || this.conditionOf(job) !== "on_time") return false;
     if (jobs.has(upstream, jobFlags.held) && endings[jobs.lastEnding(upstream)] === "completed") return false;
-    const onlyFails = this.conditionOf(upstream) === "failing" && this.classAt(jobs.class[upstream] as number).condition === "on_time";
+    const onlyFails = this.conditionOf(upstream) === "failing" && this.conditionOfClass(this.state.classOf(upstream)) === "on_time";
     return !onlyFails || links.edgesOf(job).some((edge) => edge.upstream === upstream && edge.on === ON_SUCCESS);
   }
 
   private tallyOf(job: number): JobTally {
-    return this.tallyIn(this.isBySpace ? this.state.spaceOf(job).name : "");
+    return this.tallyIn(this.state.spaceOf(job).name);
   }
 
   private tallyIn(name: string): JobTally {

@@ -14,8 +14,9 @@ import { countOfJob, countOfRun } from "../../../jobs/counted.ts";
 import { RowHeap, type HeapColumns } from "../../../base/row-heap.ts";
 import type { System } from "../../../system.ts";
 import type { Slices } from "../slices.ts";
+import { supports } from "../../../base/state-versions.ts";
 
-/** A row's cell is `tally.number * CELLS + kind`, plus the flags below. It is 0 for an unused row. */
+/** A row's cell is `number * CELLS + kind`, plus the flags below, or 0 if it is unused. The number is an index in `byNumber`. */
 const kinds = { idle: 0, scheduled: 1, due: 2, paused: 3, queued: 4, running: 5, retrying: 6, sleeping: 7 } as const;
 const KIND_MASK = 7;
 const FAILING = 8;
@@ -59,6 +60,18 @@ export class Ranking {
   }
 }
 
+/** A class's scheduled and paused jobs without a run, a chain or a dead letter. Their class alone says whether they can run on time. */
+export type OrdinaryJobs = {
+  readonly number: number;
+  readonly tally: PlaceTally;
+  readonly shared: ShardClass;
+  scheduled: number;
+  paused: number;
+};
+
+/** Every job is either counted in `ordinary`, or has its bit set in `others`, 32 rows to an element. */
+export type JobPartition = { readonly ordinary: readonly OrdinaryJobs[]; readonly others: Int32Array };
+
 export class PlaceTally {
   readonly place: CountPlace;
   readonly number: number;
@@ -73,6 +86,7 @@ export class PlaceTally {
   deleted = 0;
   pausedLetters = 0;
   readonly counts = Array<number>(KIND_MASK + 1).fill(0);
+  readonly ordinary = new Map<ShardClass, OrdinaryJobs>();
   /** Wheel items, by when they began to wait and by when they began to fail. */
   readonly waitingSince: Ranking;
   readonly retryingSince: Ranking;
@@ -133,18 +147,25 @@ export class TableCounts {
     for (const pass = counter.pass(this.nowMs()); pass.next().done !== true;);
     return [...counter.byPlace.values()];
   }
+
+  /** A copy, which later entries don't change. Call `catchUp` first. */
+  partition(): JobPartition {
+    const ordinary = this.tallies().flatMap((tally) => Array.from(tally.ordinary.values(), (group) => ({ ...group })));
+    return { ordinary, others: (this.counter as Counter).others.slice(0, blocksOf(this.state.jobs.rows)) };
+  }
 }
 
 class Counter {
   readonly byPlace = new Map<string, PlaceTally>();
   /** All work so far, except on unchanged blocks, which no further pass would save. */
   rowWork = 0;
+  readonly others: Int32Array;
   private readonly state: State;
   private readonly columns: Columns;
   private readonly touchedJobs: Int32Array;
   private readonly touchedRuns: Int32Array;
   /** Number 0 stays unused. */
-  private readonly byNumber: (PlaceTally | undefined)[] = [undefined];
+  private readonly byNumber: (PlaceTally | OrdinaryJobs | undefined)[] = [undefined];
   private readonly freeNumbers: number[] = [];
   /** The tally that each class was last counted in. */
   private readonly byClass = new WeakMap<ShardClass, PlaceTally>();
@@ -157,6 +178,7 @@ class Counter {
     this.state = state;
     this.touchedJobs = jobs.rows.watch();
     this.touchedRuns = live.rows.watch();
+    this.others = sparseColumn<Int32Array>(Int32Array, this.touchedJobs.length);
     this.knownSpacesUpTo = spacesKnownUpTo(state);
     this.columns = {
       cells: sparseColumn<Uint32Array>(Uint32Array, memory.items),
@@ -218,7 +240,7 @@ class Counter {
     if (!jobs.has(job, jobFlags.used)) return this.dropIfEmpty(before);
     const tally = this.tallyOf(job, state.classOf(job).spec.jobType);
     const kind = kinds[countOfJob(state, job, this.nowMs) ?? "idle"];
-    cells[job] = tally.number * CELLS + kind + flagsOf(state, job);
+    cells[job] = this.classify(job, kind, tally) * CELLS + kind + flagsOf(state, job);
     addCell(tally, cells[job], 0, 1);
     const [dueMs, block] = [jobs.dueAtMs[job] as number, Math.floor(job / BLOCK_ROWS)];
     if (kind === kinds.due) tally.waitingSince.add(job, dueMs);
@@ -238,8 +260,8 @@ class Counter {
     const item = state.itemOfLive(slot);
     const before = this.uncount(item, slot);
     const name = countOfRun(state, slot);
+    const job = live.job[slot] as number;
     if (name !== undefined) {
-      const job = live.job[slot] as number;
       if (live.version[slot] !== state.jobs.revision[job]) this.spend(READ_WORK);
       const tally = this.tallyOf(job, state.classOfLive(slot).jobType);
       this.columns.cells[item] = tally.number * CELLS + kinds[name];
@@ -250,10 +272,40 @@ class Counter {
         tally.retryingSince.add(item, retryingSinceMs(state, slot));
         tally.latestRetries.add(slot, -(live.token[slot] as number));
       }
-      // A dependent job stops being scheduled when it gets a run, though its own row may be unchanged.
-      if (state.jobs.has(job, jobFlags.follows)) this.recountJob(job);
     }
     this.dropIfEmpty(before);
+    if (name === undefined) return;
+    // With a run, a job stops being ordinary, and a dependent job stops being scheduled, though its own row may be unchanged.
+    if (state.jobs.has(job, jobFlags.follows) || ((this.others[job >>> 5] as number) & (1 << job)) === 0) this.recountJob(job);
+  }
+
+  /** Adds the job to its side of the partition, and returns the number for its cell. */
+  private classify(job: number, kind: number, tally: PlaceTally): number {
+    const { state, byNumber, others } = this;
+    if ((kind !== kinds.scheduled && kind !== kinds.paused) || !standsAlone(state, job)) {
+      others[job >>> 5] = (others[job >>> 5] as number) | (1 << job);
+      return tally.number;
+    }
+    const shared = state.classOf(job);
+    let group = tally.ordinary.get(shared);
+    if (group === undefined) {
+      group = { number: this.freeNumbers.pop() ?? byNumber.length, tally, shared, scheduled: 0, paused: 0 };
+      tally.ordinary.set(shared, (byNumber[group.number] = group));
+    }
+    if (kind === kinds.paused) group.paused++;
+    else group.scheduled++;
+    return group.number;
+  }
+
+  private leave(group: OrdinaryJobs, kind: number): PlaceTally {
+    if (kind === kinds.paused) group.paused--;
+    else group.scheduled--;
+    if (group.scheduled + group.paused === 0) {
+      group.tally.ordinary.delete(group.shared);
+      this.byNumber[group.number] = undefined;
+      this.freeNumbers.push(group.number);
+    }
+    return group.tally;
   }
 
   private spend(work: number): void {
@@ -266,8 +318,10 @@ class Counter {
     this.spend(ROW_WORK);
     const cell = this.columns.cells[item] as number;
     if (cell === 0) return undefined;
-    const tally = this.byNumber[Math.floor(cell / CELLS)] as PlaceTally;
+    const holder = this.byNumber[Math.floor(cell / CELLS)] as PlaceTally | OrdinaryJobs;
     const kind = cell & KIND_MASK;
+    const tally = holder instanceof PlaceTally ? holder : this.leave(holder, kind);
+    if (slot === 0) this.others[item >>> 5] = (this.others[item >>> 5] as number) & ~(1 << item);
     this.columns.cells[item] = 0;
     addCell(tally, cell, slot, -1);
     if (kind === kinds.due || kind === kinds.queued) tally.waitingSince.remove(item);
@@ -305,6 +359,14 @@ function spacesKnownUpTo({ hasFirstJobs, firstSpaces }: State): number {
   return hasFirstJobs ? firstSpaces.upTo : Number.POSITIVE_INFINITY;
 }
 
+/** Whether the job has no run, no chain and no failure that needs attention. */
+export function standsAlone(state: State, job: number): boolean {
+  const { jobs } = state;
+  if (jobs.liveHead[job] !== 0 || ((jobs.flags[job] as number) & (jobFlags.follows | jobFlags.followed | jobFlags.dead)) !== 0)
+    return false;
+  return !isFailure(jobs.lastEnding(job)) || supports(state, "deadLetters");
+}
+
 function flagsOf({ jobs }: State, job: number): number {
   const [last, isPaused] = [jobs.lastEnding(job), jobs.has(job, jobFlags.paused)];
   const letter = isPaused && jobs.has(job, jobFlags.dead) ? PAUSED_LETTER : 0;
@@ -328,7 +390,7 @@ function blocksOf(rows: ColumnTable): number {
   return Math.ceil(rows.rowCount() / BLOCK_ROWS);
 }
 
-function lowestRow(block: number, bits: number): number {
+export function lowestRow(block: number, bits: number): number {
   return block * BLOCK_ROWS + 31 - Math.clz32(bits & -bits);
 }
 
