@@ -1,5 +1,6 @@
 // Routes to inspect, configure and pause queues.
-// (Q1) A queue exists if it has a job or a setting. An operator's pause of a queue that doesn't exist is rejected as a likely typo.
+// (Q1) A queue exists if it has a job or a setting. An operator's pause of a queue that doesn't exist is rejected as a likely typo, unless
+//      finished jobs were in it: a queue of short jobs is empty most of the time.
 // (Q2) Operators and the namespace that owns a queue have separate settings and pauses for it. Both apply.
 
 import { nearest } from "../../base/didyoumean.ts";
@@ -95,7 +96,8 @@ function changeRoutes(backend: Backend, system: System, itemPath: string): reado
       revised: (body) => body ?? {},
       answers: { 200: answers.queuePaused },
       handle: onQueue(async (call: QueueCall<{ reason?: string }>) => {
-        const { name } = await queueFor(backend, call);
+        const { name } = call;
+        if (call.owner === undefined && !(await isKnown(backend, name))) await throwNotFound(backend, name, "itself");
         const value = { reason: call.body.reason ?? "", by: call.origin.principal, atMs: system.wallMs() };
         await set(backend, { name: haltName(name, call.owner !== undefined), value, what: "queue" }, call.origin);
         return { status: "paused", queue: name };
@@ -194,6 +196,11 @@ async function set(backend: Backend, change: Omit<Extract<Change, { kind: "set" 
 
 async function findQueue(backend: Backend, name: string, reader: Reader): Promise<QueueView | undefined> {
   return (await read(backend, reader, { kind: "queues", name, limit: 1 })).answer.page.items[0];
+}
+
+async function isKnown(backend: Backend, name: string): Promise<boolean> {
+  if ((await findQueue(backend, name, "itself")) !== undefined) return true;
+  return (await read<"job_counts">(backend, "itself", { kind: "job_counts", filter: { queue: name } })).answer.counts.finished > 0;
 }
 
 async function throwNotFound(backend: Backend, name: string, reader: Reader): Promise<never> {
