@@ -17,6 +17,7 @@ import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
 import { countedStatuses } from "../jobs/places.ts";
 import { hookNames } from "../base/abilities.ts";
 import { ancestors, cancelEffects, changeWarning, children, jobWarnings, operationAdvice, redriveAdvice } from "../protocol/families.ts";
+import { errorReason, jobRefusal } from "../protocol/schema-parts.ts";
 
 const text = Type.String();
 const count = Type.Integer({ minimum: 0 });
@@ -41,7 +42,7 @@ const line = Type.Integer({ minimum: 1 });
 export const bulk = Type.Union(
   [
     Type.Object({ line, status: Type.Enum(["submitted", "kept", "replaced", "unchanged"]), job_id: text, receipt }),
-    Type.Object({ line, error: Type.Object({ code: text, message: text, field: Type.Optional(text), outcome }) }),
+    Type.Object({ line, error: Type.Object({ code: text, message: text, reason: errorReason, field: Type.Optional(text), outcome }) }),
     Type.Object(sums),
     Type.Object({ done: Type.Literal(true), ...sums }),
     Type.Object({ limit: text, ...sums }),
@@ -346,11 +347,7 @@ export const errors = Type.Object({
   })),
 });
 export const redriven = Type.Object({ status: Type.Literal("redriven"), job_id: text, execution_id: text, warning: changeWarning });
-export const allRedriven = Type.Object({
-  redriven: count,
-  warnings: jobWarnings,
-  refused: Type.Array(Type.Object({ job_id: text, code: text, message: text })),
-});
+export const allRedriven = Type.Object({ redriven: count, warnings: jobWarnings, refused: Type.Array(jobRefusal) });
 export const putAside = Type.Object({ ...done("put_aside").properties, warning: changeWarning });
 
 const alertRow = Type.Object({
@@ -379,7 +376,7 @@ export const operation = Type.Object({
   done: Type.Integer({ minimum: 0, description: "Jobs changed, or in a dry run, selected jobs that would be" }),
   refused: count,
   left: Type.Integer({ minimum: 0, description: "Jobs still to examine, selected or not; at most as many as the caller can see" }),
-  refusals: Type.Array(Type.Object({ job_id: text, code: text, message: text }), { description: "The first ten" }),
+  refusals: Type.Array(jobRefusal, { description: "The first ten" }),
   warning: Type.Optional(Type.String({ description: "When it starts, if its search selects inexact matches, or history was lost" })),
   steps: Type.Optional(Type.Enum(["resume", "fresh"])),
   ...operationAdvice,
@@ -511,6 +508,7 @@ export const problem = Type.Object(
     status: Type.Integer(),
     detail: text,
     code: text,
+    reason: errorReason,
     field: Type.Optional(text),
     errors: Type.Optional(Type.Array(Type.Object({ field: text, detail: text }))),
     outcome: Type.Optional(outcome),

@@ -19,6 +19,7 @@ import { newJob } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
 import { shownRefusal } from "./responses/stored-errors.ts";
 import { presentAccepted, specInMode } from "./job-input/if-exists.ts";
+import { reasonField } from "../protocol/error-reasons.ts";
 
 /** A line that was refused; the field is told where it is known. */
 type Refusal = { readonly code: ErrorCode; readonly message: string; readonly field?: string | undefined };
@@ -142,5 +143,6 @@ export function resultsOf(read: ReadChunk, reply: BulkReply, all: boolean, mode?
 }
 
 function shown({ code, message, field }: Refusal): object {
-  return { code, message: shownRefusal(message), ...(field === undefined ? {} : { field }), outcome: "rejected" };
+  const reason = reasonField({ code, message });
+  return { code, message: shownRefusal(message), ...reason, ...(field === undefined ? {} : { field }), outcome: "rejected" };
 }

@@ -1,7 +1,7 @@
 // Owns: the routes of jobs. The first five are the ones that others already rely on: names and answers are fixed.
 
 import { hashText } from "../base/checksum.ts";
-import { PawlError } from "../base/errors.ts";
+import { noSuchJob, PawlError } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
 import { isTimed } from "../definition/spec.ts";
 import type { JobSpec } from "../definition/spec.ts";
@@ -82,7 +82,7 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
         const jobId = param("job_id");
         const question = { kind: "job", jobId, ...(query.actions && { withActions: query.actions }) } as const;
         const { answer, headers } = await read(backend, origin, question, query.consistency);
-        if (answer.job === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
+        if (answer.job === undefined) throw noSuchJob(jobId);
         return { body: presentFor(caller)(answer.job), headers: { ...headers, etag: etagOf(answer.job) } };
       },
     }),

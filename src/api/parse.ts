@@ -192,14 +192,14 @@ export function jobPatchOf(
   change: WholeChange, known: Known, nowMs: number, jobId: string, present: JobSpec | undefined,
 ): JobPatch {
   const { job_id: _, revision: __, ...named } = change;
-  if (Object.keys(named).length === 0) throw new PawlError("invalid", "the body names nothing to change");
+  if (Object.keys(named).length === 0) throw new PawlError("invalid", "the body names nothing to change", { reason: "empty_update" });
   if (change.job_type !== undefined) requireType(change.job_type, known);
   checkEncoding(change.output_encoding);
   checkCodes(change, change.job_type ?? present?.class.jobType);
   if (change.depends_on !== undefined) checkUnchanged(change.depends_on, present?.schedule);
-  if (change.alert === null && present?.schedule.kind === "alert") throw refused("alert", "can't be removed; DELETE ends the job");
+  if (change.alert === null && present?.schedule.kind === "alert") throw irremovable("alert");
   const schedule = whenOf({ ...change, depends_on: undefined }, jobId, nowMs);
-  if (schedule === undefined && change.schedule_time === null) throw refused("schedule", "can't be removed; DELETE ends the job");
+  if (schedule === undefined && change.schedule_time === null) throw irremovable("schedule");
   const when = schedule ?? present?.schedule;
   const isOneShot = when?.kind === "at";
   if (when !== undefined) checkMisfire(change.misfire, when);
@@ -279,6 +279,10 @@ function scheduleOf(body: Timed, jobId: string, nowMs: number): ScheduleSpec | B
   const spec = scheduleSpecOf(schedule, jobId);
   checkFuture(spec, jobId, nowMs);
   return spec;
+}
+
+function irremovable(field: string): PawlError {
+  return new PawlError("invalid", `${field}: can't be removed; DELETE ends the job`, { field, reason: "needs_deletion" });
 }
 
 function refused(field: string, why: string, code: "invalid" | "unprocessable" | "too_large" = "invalid"): PawlError {

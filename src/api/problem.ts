@@ -8,6 +8,7 @@ import { BugError, PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { shownRefusal } from "./responses/stored-errors.ts";
+import { reasonField } from "../protocol/error-reasons.ts";
 
 /** Status and title of every code; codes are part of the API, titles are for people. */
 export const problems: Readonly<Record<ErrorCode, { readonly status: number; readonly title: string }>> = {
@@ -90,6 +91,7 @@ export type Problem = {
   readonly status: number;
   readonly detail: string;
   readonly code: ErrorCode | "internal";
+  readonly reason?: string;
   readonly field?: string;
   readonly errors?: readonly FieldError[];
   readonly outcome?: Outcome;
@@ -116,6 +118,7 @@ export function problemOf(error: unknown, isChange: boolean): ProblemAnswer {
       status,
       detail: shownRefusal(known.message),
       code: known.code,
+      ...reasonField(known),
       ...(known.field === undefined ? {} : { field: known.field }),
       ...(known instanceof InputError && known.errors.length > 1 ? { errors: known.errors } : {}),
       ...(isChange ? { outcome: known.outcome } : {}),

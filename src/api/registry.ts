@@ -359,7 +359,8 @@ function checkedParam(name: ParamName, value: string): string {
   if (paramFits[name](value)) return value;
   const shown = JSON.stringify(value.slice(0, limits.jobIdMaxChars));
   const form = names[name] === undefined ? "" : `; a valid name has 1 to 63 characters: ${names[name]}`;
-  throw new PawlError("not_found", `there is no ${name} ${shown}${form}`, { field: name });
+  const reason = name === "job_id" ? "no_such_job" : name === "execution_id" ? "malformed_execution_id" : undefined;
+  throw new PawlError("not_found", `there is no ${name} ${shown}${form}`, { field: name, reason });
 }
 
 function idempotencyKey(header: string | string[] | undefined): string | undefined {

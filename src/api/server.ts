@@ -321,7 +321,7 @@ function answerFailures(app: FastifyInstance, routes: readonly Route[], system: 
   app.setNotFoundHandler((request) => {
     const path = request.url.split("?", 1)[0] ?? "";
     const methods = methodsOf(routes, path);
-    if (methods.length === 0) throw new PawlError("not_found", `there is no ${path}`);
+    if (methods.length === 0) throw new PawlError("not_found", `there is no ${path}`, { reason: "unknown_route" });
     const allow = methods.join(", ");
     throw new HttpRefusal(405, "invalid", "Method not allowed", `${request.method} is not allowed here; use ${allow}`, { allow });
   });
@@ -341,7 +341,7 @@ function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, syst
 function withStaleHint(error: unknown, request: FastifyRequest): unknown {
   if (!(error instanceof PawlError) || error.code !== "no_quorum" || request.method !== "GET") return error;
   if (!("consistency" in (routeOf(request)?.query.properties ?? {}))) return error;
-  return new PawlError(error.code, `${error.message}, or read with ?consistency=stale`, { cause: error });
+  return new PawlError(error.code, `${error.message}, or read with ?consistency=stale`, { cause: error, reason: error.reason });
 }
 
 /** In a turn of its own, so that nothing on the way can hold it up (A17). */

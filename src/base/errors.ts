@@ -36,12 +36,19 @@ export type ErrorCode =
   | "quarantined" // stored data failed its checks
   | "io"; // a disk or socket failed
 
+/** Tells apart errors with the same code. Reasons are as stable as codes, and docs/errors.md explains them. */
+export type ErrorReason =
+  | "job_exists" | "no_such_job" | "nothing_to_redrive" | "needs_steps" | "needs_fresh" | "needs_retry" | "needs_force" | "needs_restart"
+  | "needs_adoption" | "needs_deletion" | "empty_update" | "malformed_execution_id" | "unknown_field" | "unknown_route" | "bodies_missing"
+  | "read_unconfirmed";
+
 /** What is known of a change that was not acknowledged: nothing happened and never will, or nobody can tell. */
 export type Outcome = "rejected" | "unknown";
 
 export type ErrorDetails = {
   readonly field?: string | undefined;
   readonly outcome?: Outcome | undefined;
+  readonly reason?: string | undefined;
   readonly cause?: unknown;
 };
 
@@ -49,6 +56,8 @@ export class PawlError extends Error {
   readonly code: ErrorCode;
   readonly field: string | undefined;
   readonly outcome: Outcome;
+  /** An `ErrorReason`, or one of a newer server. Most errors have none. */
+  declare readonly reason?: string | undefined;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
@@ -56,7 +65,17 @@ export class PawlError extends Error {
     this.code = code;
     this.field = details.field;
     this.outcome = details.outcome ?? "rejected";
+    if (details.reason !== undefined) this.reason = details.reason;
   }
+}
+
+export function noSuchJob(jobId: string): PawlError {
+  return new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id", reason: "no_such_job" });
+}
+
+/** Servers up to 0.5.0 send no reasons. */
+export function isUnknownField({ reason, message }: PawlError): boolean {
+  return reason === undefined ? message.includes("unknown") : reason === "unknown_field";
 }
 
 export class BugError extends Error {

@@ -69,10 +69,17 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     // Commander has told its own refusals already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     complain(connection === undefined ? error : whoseToken(error, connection));
+    if (invocation && clients[0] && !isJson(context.argv)) await hintAtKey(thrown, invocation.command, clients[0], io);
     return exitCodeOf(error);
   } finally {
     await Promise.all(clients.map((client) => client.close()));
   }
+}
+
+async function hintAtKey(error: unknown, command: Command, client: Client, io: Io): Promise<void> {
+  const { isAboutUnknownId, namedJob, suggestIds } = await import("./format/key-hints.ts");
+  const typed = namedJob(command);
+  if (typed !== undefined && isAboutUnknownId(error, typed)) await suggestIds(typed, client, io);
 }
 
 function clientFor(connection: Connection, io: Io, stale: StaleAnswers): Client {
@@ -93,7 +100,8 @@ function isJson(argv: readonly string[]): boolean {
 function complaint(error: unknown, asJson: boolean, { stderr, env }: Io): string {
   const known = error instanceof PawlError ? error : undefined;
   const message = messageOf(error).replaceAll("\n", " ");
-  if (asJson) return JSON.stringify({ error: { code: known?.code ?? "internal", message, ...(known ? { outcome: known.outcome } : {}) } });
+  const { code = "internal", outcome, reason } = known ?? {};
+  if (asJson) return JSON.stringify({ error: { code, message, outcome, reason } });
   if (!known) return `pawl: bug: ${error instanceof Error ? (error.stack ?? message) : message}`;
   const shown = withTimes(plain(message), timesFor(stderr.isTTY === true, env));
   return `pawl: ${shown}${known.outcome === "unknown" ? " (the outcome is unknown)" : ""}`;

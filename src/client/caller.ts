@@ -186,7 +186,7 @@ function weightOf({ code, cause }: PawlError): number {
 }
 
 export function asUnknown(error: PawlError): PawlError {
-  return new PawlError(error.code, error.message, { field: error.field, outcome: "unknown", cause: error });
+  return new PawlError(error.code, error.message, { field: error.field, reason: error.reason, outcome: "unknown", cause: error });
 }
 
 /** The whole body as text. Throws a TransportError when it breaks off. */

@@ -35,6 +35,7 @@ export function failureOf(status: number, body: string, isChange: boolean): Pawl
   const silent: Outcome = isChange && status >= 500 ? "unknown" : "rejected";
   return new PawlError(known, textOf(problem["detail"]) ?? `the server responded with status ${status}`, {
     field: textOf(problem["field"]),
+    reason: textOf(problem["reason"]),
     outcome: said === "rejected" || said === "unknown" ? said : silent,
   });
 }

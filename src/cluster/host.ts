@@ -448,7 +448,7 @@ export class Host {
 
   private readPoint(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const refusal = new PawlError("no_quorum", "no majority confirmed the leader in time; try again");
+      const refusal = new PawlError("no_quorum", "no majority confirmed the leader in time; try again", { reason: "read_unconfirmed" });
       const timer = this.system.after(limits.noQuorumPatienceMs, () => reject(refusal));
       this.core.replica.readPoint((index) => {
         timer.cancel();

@@ -22,14 +22,15 @@ export type SentError = {
   readonly message: string;
   readonly outcome: Outcome;
   readonly field?: string | undefined;
+  readonly reason?: string | undefined;
 };
 
-export function sendable(error: PawlError): SentError {
-  return { code: error.code, message: error.message, outcome: error.outcome, field: error.field };
+export function sendable({ code, message, outcome, field, reason }: PawlError): SentError {
+  return { code, message, outcome, field, ...(reason && { reason }) };
 }
 
 export function received(error: SentError): PawlError {
-  return new PawlError(error.code, error.message, { outcome: error.outcome, field: error.field });
+  return new PawlError(error.code, error.message, { outcome: error.outcome, field: error.field, reason: error.reason });
 }
 
 /** `text` is the JSON of the Change: one text is carried at a fraction of what its objects would cost, and its length is known. */

@@ -15,7 +15,13 @@ import type { WireFields } from "./fields.ts";
 
 export type CreateReply = Pick<JobHandle, "status" | "receipt">;
 
-type Problem = { readonly code: ErrorCode; readonly message: string; readonly field?: string; readonly outcome?: Outcome };
+type Problem = {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly field?: string;
+  readonly reason?: string;
+  readonly outcome?: Outcome;
+};
 type Line = CreateReply & { readonly line?: number; readonly error?: Problem };
 type Entry = { readonly text: string; resolve(reply: CreateReply): void; reject(error: unknown): void };
 type Batch = {
@@ -147,6 +153,6 @@ async function readReplies(
   return errorOf(last.error, replies.length > 0);
 }
 
-function errorOf({ code, message, field, outcome }: Problem, maybeDone: boolean): PawlError {
-  return new PawlError(code, message, { field, outcome: maybeDone ? "unknown" : outcome });
+function errorOf({ code, message, field, reason, outcome }: Problem, maybeDone: boolean): PawlError {
+  return new PawlError(code, message, { field, reason, outcome: maybeDone ? "unknown" : outcome });
 }

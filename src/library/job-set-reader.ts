@@ -1,7 +1,7 @@
 // Counts and lists the jobs of `pawl.jobs`.
 
 import { keyIn } from "../base/derived-ids.ts";
-import { PawlError } from "../base/errors.ts";
+import { isUnknownField, PawlError } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
 import { batchIds } from "../client/find-jobs.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
@@ -120,7 +120,7 @@ function entryOf(job: Job, status: JobSetStatus, error: string | null | undefine
 
 export function explainOlderMember(error: unknown, call = "jobs"): never {
   if (!(error instanceof PawlError) || error.code !== "invalid") throw error;
-  if (error.field !== "action" && !(NEW_FIELDS.includes(error.field ?? "") && error.message.includes("unknown"))) throw error;
+  if (error.field !== "action" && !(NEW_FIELDS.includes(error.field ?? "") && isUnknownField(error))) throw error;
   const message = `${call}() needs a newer version of Pawl; upgrade every member of the cluster`;
   throw new PawlError("upgrade_pending", message, { outcome: error.outcome, cause: error });
 }

@@ -1,6 +1,6 @@
 // What all of the library's calls share: the caller, the namespace, and the fallback for older members.
 
-import { PawlError } from "../base/errors.ts";
+import { isUnknownField, PawlError } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
 import { isObject } from "../base/values.ts";
 import { Caller, asUnknown, textOf, type CallerOptions, type ClientCall } from "../client/caller.ts";
@@ -109,7 +109,7 @@ export class ClusterLink {
 /** Whether a call was refused because some member is too old for it. */
 export function isTooNew(error: unknown): error is PawlError {
   if (!(error instanceof PawlError) || NEW_SETTINGS.includes(error.field ?? "")) return false;
-  return error.code === "upgrade_pending" || (NEW_NAMES.includes(error.field ?? "") && error.message.includes("unknown"));
+  return error.code === "upgrade_pending" || (NEW_NAMES.includes(error.field ?? "") && isUnknownField(error));
 }
 
 export function jobPath(id: string): string {

@@ -13,3 +13,6 @@ export const consistency = Type.Optional(Type.Enum(["linearizable", "stale"]));
 export function input<T extends TProperties>(properties: T): TObject<T> {
   return Type.Object(properties, closed);
 }
+
+export const errorReason = Type.Optional(Type.String({ description: "Stable, and tells apart some errors with the same code" }));
+export const jobRefusal = Type.Object({ job_id: text, code: text, message: text, reason: errorReason });

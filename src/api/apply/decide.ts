@@ -48,7 +48,10 @@ export function decide(input: ItemCase): ItemDecision | undefined {
     throw new PawlError("exists", `it is managed by \`${managerText(row.set)}\`; ${verb} it there first, or rename it here`);
   }
   const isForeign = text !== undefined && !isManaged;
-  if (isForeign && !mayAdopt) throw new PawlError("exists", `this ${item.kind} exists, but no apply manages it; adopt it, or rename it`);
+  if (isForeign && !mayAdopt)
+    throw new PawlError("exists", `this ${item.kind} exists, but no apply manages it; adopt it, or rename it`, {
+      reason: "needs_adoption",
+    });
   const decision = wanted.spec === undefined ? decideSetting(input, wanted) : decideJob(input, wanted, wanted.spec);
   if (!isForeign) return decision;
   const { plan, ...rest } = decision ?? recordOnly(wanted);

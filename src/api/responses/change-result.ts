@@ -1,6 +1,6 @@
 // Sends changes to the core and formats its replies. Also builds the error for a job that is missing or has finished.
 
-import { PawlError } from "../../base/errors.ts";
+import { noSuchJob, PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Change, ChangeOrigin, ChangeReply, JobView } from "../../jobs/views.ts";
 import type { Backend } from "../backend.ts";
@@ -49,12 +49,15 @@ export function isNotFound(error: unknown): error is PawlError {
 }
 
 export function notThere(jobId: string, job: JobView | undefined): PawlError {
-  if (job?.endedAtMs === undefined) return new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
+  if (job?.endedAtMs === undefined) return noSuchJob(jobId);
   const at = formatInstant(job.endedAtMs);
+  // Submitting it again would repeat its stored steps.
+  const first = job.status === "failed" || job.status === "unknown" ? "if it is a dead letter, redrive it. Otherwise, " : "";
+  const way = `${first}to run it again, delete and resubmit it, or submit it with another id`;
   const text =
     job.status === "cancelled"
       ? `${jobId} was cancelled or deleted; to run it again, submit it again`
-      : `${jobId} already finished (${job.status}) at ${at}; to run it again, delete and resubmit it, or submit it with another id`;
+      : `${jobId} already finished (${job.status}) at ${at}; ${way}`;
   return new PawlError("not_found", text, { field: "job_id" });
 }
 

@@ -1,6 +1,8 @@
 // Rewords the stored errors of batches and bulk operations for a response. The stored text itself can't be improved, because nodes of every
 // version must store the same text.
 
+import { reasonField, type CodedError } from "../../protocol/error-reasons.ts";
+
 export const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/^(depends_on: there is no job \S+); make it first$/, "$1; create it first"],
   [/^(\S+) may see this job, but not change it so$/, "$1 can see this job, but isn't allowed to make this change"],
@@ -15,4 +17,10 @@ export const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] =
 export function shownRefusal(message: string): string {
   const [stored, shown] = REWORDINGS.find(([pattern]) => pattern.test(message)) ?? [];
   return stored === undefined || shown === undefined ? message : message.replace(stored, shown);
+}
+
+export type JobRefusal = { readonly job_id: string; readonly code: string; readonly message: string; readonly reason?: string };
+
+export function presentRefusal(jobId: string, refusal: CodedError): JobRefusal {
+  return { job_id: jobId, code: refusal.code, message: shownRefusal(refusal.message), ...reasonField(refusal) };
 }

@@ -1,7 +1,7 @@
 // Long-polling routes that wait for the results of jobs. The core does the actual waiting (cluster/answers/results/). This file limits the
 // number of open requests. It also ends a request if the caller disconnects, or if this node can no longer receive results.
 
-import { PawlError } from "../../base/errors.ts";
+import { noSuchJob, PawlError } from "../../base/errors.ts";
 import { parseOutboxReceipt } from "../../base/outbox-receipts.ts";
 import { parseDuration } from "../../base/time.ts";
 import { parseReceipt, type AwaitedJob, type IndexedOutcome, type ResultsQuery } from "../../jobs/results.ts";
@@ -42,7 +42,7 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
       if (outcome !== undefined && outcome.status !== "not_found") return { body: presentOutcome(outcome) };
       // The job of an outbox row doesn't exist until the row is sent, and the caller should keep waiting for it.
       if (outcome?.done === false && waitMsOf(call.query.wait) > 0) return { body: presentOutcome({ ...outcome, status: "scheduled" }) };
-      throw new PawlError("not_found", `there is no job ${call.param("job_id")}`, { field: "job_id" });
+      throw noSuchJob(call.param("job_id"));
     },
   });
   const many = route({

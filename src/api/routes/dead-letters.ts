@@ -25,7 +25,7 @@ import {
   type DeadLettersQuery,
   type RedrivesBody,
 } from "../schemas.ts";
-import { shownRefusal } from "../responses/stored-errors.ts";
+import { presentRefusal, type JobRefusal } from "../responses/stored-errors.ts";
 import { byJob } from "./list-filters.ts";
 
 export function deadLetterRoutes(backend: Backend): readonly Route[] {
@@ -158,13 +158,11 @@ function presentError({ error, count, newestAtMs, jobs, kind }: FailureView): Js
   return { error, count, newest_at: formatInstant(newestAtMs), jobs, ...ofType };
 }
 
-type RedriveError = { readonly job_id: string; readonly code: string; readonly message: string };
-
 /** Gives each job its own idempotency key, so the whole request is safe to retry (D1). */
 async function redriveAll(backend: Backend, body: RedrivesBody, origin: ChangeOrigin): Promise<Result> {
   const left = new Map(body.jobs.map((job) => [`${job.job_id}/${job.execution_id ?? ""}`, job]));
-  const refused: RedriveError[] = [];
-  const warnings: Omit<RedriveError, "code">[] = [];
+  const refused: JobRefusal[] = [];
+  const warnings: Omit<JobRefusal, "code">[] = [];
   let redriven = 0;
   let fatal: PawlError | undefined;
   await forEachLimited(left, limits.redrivesAtOnce, async ([name, job]) => {
@@ -173,7 +171,7 @@ async function redriveAll(backend: Backend, body: RedrivesBody, origin: ChangeOr
     const reply = backend.change(change, { ...origin, key: origin.key && `${origin.key}#${name}` });
     const error = await refusalOf(reply.then(({ warning }) => warning && warnings.push({ job_id: job.job_id, message: warning })));
     if (error === undefined) redriven++;
-    else if (perJobErrors.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
+    else if (perJobErrors.has(error.code)) refused.push(presentRefusal(job.job_id, error));
     else if (fatal === undefined || error.outcome === "unknown") fatal = error;
   });
   if (fatal !== undefined) {

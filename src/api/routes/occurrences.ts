@@ -1,7 +1,7 @@
 // Lists a job's past and upcoming due times. Manual runs are omitted, but still count toward the limit on how much history is scanned.
 
 import { hashText } from "../../base/checksum.ts";
-import { PawlError } from "../../base/errors.ts";
+import { noSuchJob } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
@@ -31,7 +31,7 @@ export function occurrenceRoutes(backend: Backend): readonly Route[] {
       handle: async ({ param, query, origin }) => {
         const jobId = param("job_id");
         const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
-        if (answer.job === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
+        if (answer.job === undefined) throw noSuchJob(jobId);
         const within = span(query.from, query.to);
         const max = query.limit ?? LIMIT_DEFAULT;
         const past = await pastTimes(backend, origin, jobId, within, max);

@@ -13,7 +13,7 @@ import { read, span, startTimeSpan, type Reader } from "../reading.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { backfill, newOperation, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
-import { shownRefusal } from "../responses/stored-errors.ts";
+import { presentRefusal } from "../responses/stored-errors.ts";
 import { searchWarning } from "./search-warning.ts";
 import { searchIn } from "./list-filters.ts";
 
@@ -202,7 +202,7 @@ export function presentOperation(operation: OperationView): Json {
     done,
     refused,
     left,
-    refusals: refusals.map(({ jobId, code, message }) => ({ job_id: jobId, code, message: shownRefusal(message) })),
+    refusals: refusals.map((refusal) => presentRefusal(refusal.jobId, refusal)),
     ...(steps && { steps }),
     ...(force && { force }),
     ...(warnings && { warnings: warnings.map(({ jobId, message }) => ({ job_id: jobId, message })) }),

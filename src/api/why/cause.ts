@@ -202,7 +202,7 @@ function withStreak(cause: Cause, { streak, jobId }: JobView): Cause {
 function ownCauseNow(facts: Facts): Cause {
   const { job, nowMs, clock } = facts;
   const ended = explainEnd(facts, Number.POSITIVE_INFINITY);
-  if (ended !== undefined) return ended.code === "ended" ? withLastRun(ended, job.execution) : ended;
+  if (ended !== undefined) return ended.code === "ended" ? withRedrive(withLastRun(ended, job.execution), job) : ended;
   const { execution, waitingFor, nextDueAtMs, jobId } = job;
   const isLive = execution !== undefined && execution.endAtMs === undefined;
   if (isLive && execution.startAtMs !== undefined) return explainRun(facts, execution, execution.scheduledAtMs);
@@ -233,6 +233,11 @@ function ownCauseNow(facts: Facts): Cause {
 function withEndedRun(paused: Cause, { spec: { schedule }, lastScheduledAtMs = 0, execution }: JobView): Cause {
   if (schedule.kind !== "at" || schedule.atMs > lastScheduledAtMs || execution === undefined) return paused;
   return { ...paused, text: `${paused.text} Its last run has already ended as ${execution.status}, and resuming won't run it again.` };
+}
+
+function withRedrive(cause: Cause, { jobId, actions, execution }: JobView): Cause {
+  if (actions?.includes("redrive") !== true || execution?.status !== "failed") return cause;
+  return { ...cause, next: `${cause.next}; \`pawl dead-letter show ${jobId}\` shows how to run it again` };
 }
 
 function withLastRun(cause: Cause, run: ExecutionView | undefined): Cause {

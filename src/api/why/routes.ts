@@ -1,7 +1,7 @@
 // The route that explains why a job did or didn't run at a given time, or isn't running now.
 // (Y1) Only callers who can read the audit log see who changed a job.
 
-import { PawlError } from "../../base/errors.ts";
+import { noSuchJob } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { ChangeHistory, Turn } from "../../jobs/past.ts";
 import { isTimed } from "../../definition/spec.ts";
@@ -45,7 +45,7 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
         const question = { ...jobQuery(jobId, system.wallMs()), withActions: true } as const;
         const { answer, headers } = await read(backend, origin, question, query.consistency);
         const { job: stored } = answer;
-        if (stored === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
+        if (stored === undefined) throw noSuchJob(jobId);
         const { job, past: changes } = await withDays(backend, stored, fullHistory(stored));
         const timezone = query.timezone ?? zoneIn(job);
         checkZone(timezone);

@@ -121,7 +121,7 @@ class ItemPlanner {
       )) {
         const item = part[at] as NamedItem;
         if (plan !== undefined) this.plans.set(item, { ...item, plan });
-        const why = error && refusalText(error).replace("; adopt it,", "; add --adopt to take it over,");
+        const why = error && refusalText(error);
         if (why !== undefined) this.refusals.set(item, problemOf(item, why));
       }
     });

@@ -15,6 +15,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { plain, type Display } from "../output.ts";
 import type { TableView } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
+import { pastInstant } from "../flags/job-filter.ts";
 
 type Book = AuditRecord["book"];
 type Listing = BookOptions & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
@@ -36,12 +37,13 @@ export function addAudit(program: Command, context: Context): void {
     .description("list changes, newest first")
     .option("--book <book>", BOOK)
     .option("--by <name>", "only changes by this user or token")
-    .option("--from <time>", "only changes at or after this time; a date alone means 00:00 UTC")
+    .option("--from <time>", "only changes at or after this time, or this long ago, like 1h; a date alone means 00:00 UTC")
     .option("--to <time>", "only changes before this time")
     .action(async (options: Listing) => {
       const limit = limitOf(options);
-      const { by: principal, from, to } = options;
-      const filter = { book: bookOf(options), principal, from: expandDate(from), to: expandDate(to), limit: pageSize(limit) };
+      const nowMs = context.io.system.wallMs();
+      const [from, to] = (["from", "to"] as const).map((name) => options[name] && pastInstant(options[name], `--${name}`, nowMs));
+      const filter = { book: bookOf(options), principal: options.by, from: expandDate(from), to: expandDate(to), limit: pageSize(limit) };
       await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));
       if (options.book === undefined && !options.json) context.io.stderr.write(OTHER_BOOK);
     });

@@ -3,28 +3,26 @@
 import type { Command } from "commander";
 import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
-import { formatInstant } from "../../base/time.ts";
 import type { Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { createBackfiller, isBackfillable, type BackfillPeriod, type BackfillResult } from "../operations/backfiller.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { labelList, numberOf } from "../flags/job-fields.ts";
-import { pairs } from "../flags/payload.ts";
+import { numberOf } from "../flags/job-fields.ts";
 import { counted, plain } from "../output.ts";
 import { BACKFILL_RESULTS, follow } from "./operation.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
+import { addSelection, filtersFor, pastInstant, refuseEmpty, selectionOf, selectsJobs, type SelectionFlags } from "../flags/job-filter.ts";
 
-type Options = GlobalOptions & {
-  readonly from: string;
-  readonly to?: string;
-  readonly rerun?: boolean;
-  readonly maxConcurrent?: string;
-  readonly dryRun?: boolean;
-  readonly select?: readonly string[];
-  readonly all?: boolean;
-};
+type Options = GlobalOptions &
+  SelectionFlags & {
+    readonly from: string;
+    readonly to?: string;
+    readonly rerun?: boolean;
+    readonly maxConcurrent?: string;
+    readonly dryRun?: boolean;
+    readonly all?: boolean;
+  };
 
 type Result = Omit<BackfillResult, "beganAt"> & { readonly job_id: string };
 
@@ -36,14 +34,12 @@ Examples:
   pawl job backfill --select team=a --from 10m                       all jobs with this label`;
 
 export function addBackfill(job: Command, context: Context): void {
-  job
-    .command("backfill")
+  addSelection(job.command("backfill"), filtersFor.definitions)
     .argument("[job]")
     .description("run a job for past scheduled times that have no completed, running or waiting run")
     .requiredOption("--from <time>", "the start: a time, or how long ago, like 7d")
     .option("--to <time>", "the end; now by default")
-    .option("--select <label=value>", "all recurring jobs with this label, unless paused; repeat it to require several", labelList)
-    .option("--all", "all recurring jobs, unless paused")
+    .option("--all", "all recurring jobs; like a filter, this leaves out paused ones")
     .option("--rerun", "include times that already ran")
     .option("--max-concurrent <n>", "how many runs of a job go at once; 1 by default")
     .option("--dry-run", "only count the runs")
@@ -52,13 +48,14 @@ export function addBackfill(job: Command, context: Context): void {
 }
 
 async function backfill(id: string | undefined, options: Options, context: Context): Promise<void> {
-  const { from, to, rerun, maxConcurrent: max, dryRun, select, all } = options;
-  const isBulk = all === true || select !== undefined;
+  const { from, to, rerun, maxConcurrent: max, dryRun, all } = options;
+  const isBulk = all === true || selectsJobs(options);
   if (isBulk === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
+  refuseEmpty(options);
   const nowMs = context.io.system.wallMs();
   const period: BackfillPeriod = {
-    from: instantOf(from, "--from", nowMs),
-    ...(to !== undefined && { to: instantOf(to, "--to", nowMs) }),
+    from: pastInstant(from, "--from", nowMs),
+    ...(to !== undefined && { to: pastInstant(to, "--to", nowMs) }),
     ...(rerun && { only: "all" }),
     ...(max !== undefined && { max_concurrent: numberOf(max, "--max-concurrent") }),
     ...(dryRun && { dry_run: true }),
@@ -72,14 +69,9 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   await follow(operation, client, options, context);
 }
 
-/** Reads a duration like "7d" as "7 days ago". Other values are left for the server to validate. */
-function instantOf(text: string, what: string, nowMs: number): string {
-  return /^\d+(\.\d+)?[a-z]/.test(text) ? formatInstant(nowMs - typedDuration(text, what)) : text;
-}
-
 async function backfillMany(period: BackfillPeriod, client: Client, options: Options, context: Context): Promise<void> {
   const { io, out } = context;
-  const ids = await selectedIds(pairs(options.select ?? [], "=", "--select"), client);
+  const ids = await selectedIds(options, client);
   context.onSignal(["SIGINT", "SIGTERM"], () => {
     const next = `repeating the command does the rest, but also reruns ${options.rerun ? "all finished" : "failed"} runs`;
     io.stderr.write(`\nthe backfills in \`pawl operation ls\` continue, but no more begin; ${next}\n`);
@@ -103,10 +95,11 @@ async function backfillMany(period: BackfillPeriod, client: Client, options: Opt
   if (!options.dryRun && count > 0) out.line(BACKFILL_RESULTS);
 }
 
-async function selectedIds(labels: Readonly<Record<string, string>>, { jobs }: Client): Promise<readonly string[]> {
+async function selectedIds(flags: SelectionFlags, { jobs }: Client): Promise<readonly string[]> {
+  const { labels = {}, ...filter } = selectionOf(flags, filtersFor.definitions);
   const wanted = Object.entries(labels);
   const ids: string[] = [];
-  for await (const job of jobs.list(wanted[0] === undefined ? {} : { label: wanted[0].join("=") })) {
+  for await (const job of jobs.list(wanted[0] === undefined ? filter : { ...filter, label: wanted[0].join("=") })) {
     if (job.job_id === BACKUP_JOB) continue;
     // Select only active jobs, because a paused job's backfill would wait forever.
     const isActive = ["scheduled", "queued", "running"].includes(job.status);

@@ -11,33 +11,24 @@ import { nothingToRedrive, refusalText } from "../format/error-messages.ts";
 import { counted, plain, shownOn } from "../output.ts";
 import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
-import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
+import { addLimit, limitOf, pageSize, showCount, showFirst, type LimitOptions } from "./paging.ts";
 import { showDone, showStarted, showWarnings } from "../format/results.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { redriveAdvice, showSteps } from "../format/steps.ts";
-import { addJobFilter, jobFilterOf, type JobFilterFlags } from "../flags/job-filter.ts";
+import { addFilters, filterOf, filtersFor, refuseEmpty, selectsJobs, type FilterFlags } from "../flags/job-filter.ts";
+import { labelList } from "../flags/job-fields.ts";
 
-type FilterOptions = GlobalOptions &
-  JobFilterFlags & {
-    readonly type?: string;
-    readonly skipPaused?: boolean;
-    readonly error?: string;
-    readonly errorLike?: string;
-    readonly errorPattern?: string;
-    readonly queue?: string;
-    readonly namespace?: string;
-    readonly prefix?: string;
-  };
-type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean; readonly byType?: boolean };
+type FilterOptions = GlobalOptions & FilterFlags & { readonly skipPaused?: boolean; readonly select?: readonly string[] };
+type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
 type TargetOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?: boolean };
 type RedriveOptions = TargetOptions & StepFlags;
 type AsideOptions = TargetOptions & { readonly reason: string };
 
 const examples = `
 Examples:
-  pawl dead-letter redrive load                        one job
-  pawl dead-letter redrive --all --error "no such host"  all jobs with this error
-  pawl dead-letter redrive --all --dry-run             only list them`;
+  pawl dead-letter redrive load                          one job
+  pawl dead-letter redrive --type mail --dry-run         list those of one type
+  pawl dead-letter redrive --all --error "no such host"  all jobs with this error`;
 
 export function addDeadLetter(program: Command, context: Context): void {
   const group = program.command("dead-letter").description("list jobs whose last run failed, and run them again");
@@ -45,65 +36,54 @@ export function addDeadLetter(program: Command, context: Context): void {
     .description("list jobs whose last run failed and has no attempts left")
     .option("--by-error", "count the jobs by error")
     .option("--by-type", "count the jobs by type and error, with addresses, URLs and ids masked")
+    .option("--count", "print only how many jobs match")
     .action(async (options: ListOptions) => {
+      if (options.count) return showCount({ total: await countLetters(options, context) }, options, context);
       if (options.byError || options.byType) return byError(options, context);
       const limit = limitOf(options);
-      const letters = context.connect(options).deadLetters.list({ ...filterOf(options), limit: pageSize(limit) });
+      const letters = context.connect(options).deadLetters.list({ ...lettersOf(options), limit: pageSize(limit) });
       await showFirst(letters, limit, options, context, (items) => deadLetterTable(items, context.out));
     });
   const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
   show.action((id: string, options: GlobalOptions) => showLetter(id, options, context));
-  addFilter(addStepFlags(group.command("redrive").argument("[job...]")))
+  addTargets(addStepFlags(group.command("redrive").argument("[job...]")))
     .description("run failed jobs again, even if they are paused")
-    .option("--all", "all dead letters, or all that match the filters")
     .option("--dry-run", "list the jobs without running them")
     .addHelpText("after", examples)
     .action((ids: string[], options: RedriveOptions) => redrive(ids, options, context));
-  addFilter(group.command("aside").argument("[job...]"))
+  addTargets(group.command("aside").argument("[job...]"))
     .description("set dead letters aside as handled; the jobs keep their schedules")
-    .option("--all", "all dead letters, or all that match the filters")
     .option("--dry-run", "list the jobs without setting them aside")
     .requiredOption("--reason <text>", "a note for others")
     .action((ids: string[], options: AsideOptions) => setAside(ids, options, context));
 }
 
 function addFilter(command: Command): Command {
-  return addJobFilter(command, "jobs")
-    .option("--type <type>", "only jobs of this type")
-    .option("--skip-paused", "leave out paused jobs")
-    .option("--error <text>", "only jobs whose error contains this")
-    .option("--error-like <text>", "only jobs with this whole error, as --by-error groups them")
-    .option("--error-pattern <text>", "only jobs with this masked error, as --by-type prints it")
-    .option("--queue <name>", "only jobs in this queue")
-    .option("--namespace <name>", "only jobs in this namespace")
-    .option("--prefix <text>", "only jobs whose id starts with this");
+  return addFilters(command, filtersFor.deadLetters).option("--skip-paused", "leave out paused jobs");
 }
 
-function filterOf({
-  error,
-  errorLike,
-  errorPattern,
-  queue,
-  namespace,
-  prefix,
-  type,
-  skipPaused,
-  ...others
-}: FilterOptions): DeadLetterFilter {
-  const ofJob = { ...jobFilterOf(others), ...(type !== undefined && { job_type: type }), ...(skipPaused && { paused: false }) };
-  return {
-    ...ofJob,
-    ...(errorLike !== undefined && { error_like: errorLike }),
-    ...(errorPattern !== undefined && { error_pattern: errorPattern }),
-    ...(queue !== undefined && { queue }),
-    ...(error && { error }),
-    ...(namespace && { namespace }),
-    ...(prefix && { prefix }),
-  };
+function addTargets(command: Command): Command {
+  return addFilter(command)
+    .option("--select <label=value>", "the same as --label", labelList)
+    .option("--all", "all dead letters, or all that match the filters");
+}
+
+function lettersOf({ error, namespace, prefix, label, select = [], skipPaused, ...others }: FilterOptions): DeadLetterFilter {
+  if (select.length > (label === undefined ? 1 : 0)) throw new PawlError("invalid", "--select: this command takes only one label");
+  // Released scripts may pass these three empty, to mean any.
+  const optional = { error: error || undefined, namespace: namespace || undefined, prefix: prefix || undefined };
+  const filter = filterOf({ ...others, ...optional, label: label ?? select[0] }, filtersFor.deadLetters);
+  return { ...filter, ...(skipPaused && { paused: false }) };
+}
+
+async function countLetters(options: ListOptions, { connect }: Context): Promise<number> {
+  const { matching } = await connect(options).deadLetters.errors(lettersOf(options));
+  if (matching === undefined) throw new PawlError("upgrade_pending", "--count: this node needs a newer Pawl to count dead letters");
+  return matching;
 }
 
 async function byError(options: ListOptions, { connect, out }: Context): Promise<void> {
-  const found = await connect(options).deadLetters.errors({ ...filterOf(options), ...(options.byType && { by: "type" }) });
+  const found = await connect(options).deadLetters.errors({ ...lettersOf(options), ...(options.byType && { by: "type" }) });
   if (options.json) return out.json(found);
   if (found.errors.length === 0) return out.line("none");
   const { head, rows } = options.byType ? patternTable(found.errors, out) : errorTable(found.errors, out);
@@ -193,24 +173,26 @@ function ignoreMissing(error: unknown): readonly Output[] {
   throw error;
 }
 
-function checkTargets(ids: readonly string[], options: TargetOptions): void {
-  const isFiltered = Object.keys(filterOf(options)).length > 0;
+function checkTargets(ids: readonly string[], options: TargetOptions, { argv }: Context): void {
+  const isFiltered = Object.keys(lettersOf(options)).length > 0;
   if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
-  if (ids.length === 0 && !options.all) throw new PawlError("invalid", "name the jobs, or use --all for all dead letters");
+  if (ids.length > 0 || options.all) return;
+  if (!selectsJobs(options)) throw new PawlError("invalid", "name the jobs, or use --all or a filter like --type");
+  // With --all, the last one wins, as it always has.
+  if (argv.filter((word) => /^--label(?:=|$)/.test(word)).length > 1) throw new PawlError("invalid", "--label: give it only once");
+  refuseEmpty(options);
 }
 
 async function setAside(ids: readonly string[], options: AsideOptions, context: Context): Promise<void> {
-  checkTargets(ids, options);
-  // An unset shell variable must not widen the selection, because setting aside can't be undone.
-  const empty = (["error", "prefix", "namespace"] as const).find((name) => options[name] === "");
-  if (empty !== undefined) throw new PawlError("invalid", `--${empty} is empty; give it a value, or leave it out`);
+  checkTargets(ids, options, context);
+  // Even with --all, because setting aside can't be undone.
+  refuseEmpty(options);
   const { deadLetters } = context.connect(options);
   const [only, second] = ids;
   if (only !== undefined && second === undefined && !options.dryRun)
     return showDone(await deadLetters.putAside(only, options.reason), options, context);
-  const found = options.all
-    ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax })
-    : lookUp([...new Set(ids)], deadLetters);
+  const found =
+    ids.length === 0 ? deadLetters.list({ ...lettersOf(options), limit: limits.redrivesMax }) : lookUp([...new Set(ids)], deadLetters);
   if (options.dryRun) return previewAside(found, options, context);
   const shown = progress(context.io, "aside", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: AllRedriven["refused"][number][] = [];
@@ -223,7 +205,7 @@ async function setAside(ids: readonly string[], options: AsideOptions, context: 
       count++;
     } catch (error) {
       if (!isAboutOneJob(error)) throwPartial(error, `at least ${count} were already set aside; it's safe to repeat the command`);
-      refused.push({ job_id, code: error.code, message: error.message });
+      refused.push({ job_id, code: error.code, message: error.message, ...(error.reason && { reason: error.reason }) });
     }
   };
   for await (const letters of inGroups<Target>(found, limits.asidesAtOnce)) {
@@ -249,15 +231,16 @@ async function previewAside(found: AsyncIterable<Target>, { json }: GlobalOption
   io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "dead letter")} would be set aside\n`);
 }
 
-async function redrive(ids: readonly string[], options: RedriveOptions, context: Context): Promise<void> {
-  checkTargets(ids, options);
+async function redrive(ids: readonly string[], given: RedriveOptions, context: Context): Promise<void> {
+  checkTargets(ids, given, context);
+  const options = { ...given, all: ids.length === 0 };
   const { deadLetters } = context.connect(options);
   const choice = stepChoice(options);
   const [only, second] = ids;
   if (only !== undefined && second === undefined && !options.dryRun)
     return showStarted(await deadLetters.redrive(only, { ...choice, force: options.force }), options, context);
   const targets = ids.map((id) => ({ job_id: id }));
-  const found = options.all ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax }) : targets;
+  const found = options.all ? deadLetters.list({ ...lettersOf(options), limit: limits.redrivesMax }) : targets;
   if (options.dryRun) return printDryRun(options.all ? found : lookUp(ids, deadLetters), options, context);
   await redriveAll(found, deadLetters, options, context);
 }

@@ -8,29 +8,19 @@ import type { Client } from "../../client/index.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
+import { addFilters, filterOf, filterOption, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 
-type EraseOptions = GlobalOptions & {
-  readonly label?: string;
-  readonly prefix?: string;
-  readonly namespace?: string;
-  readonly type?: string;
-  readonly now?: boolean;
-  readonly thorough?: boolean;
-  readonly dryRun?: boolean;
-};
+type EraseOptions = GlobalOptions & FilterFlags & { readonly now?: boolean; readonly thorough?: boolean; readonly dryRun?: boolean };
 
 const REMAINS =
   "what remains: ids, which contain keys; audit records; what other jobs were given; older backups; damaged-* and replaced-* folders";
 
 export function addErase(job: Command, context: Context): void {
-  job
-    .command("erase")
+  addFilters(job.command("erase"), ["namespace", "type"])
     .argument("[job]")
     .description("erase the payloads, results, errors and output of finished jobs permanently")
-    .option("--label <name=value>", "all jobs with this label", once("--label"))
-    .option("--prefix <text>", "all jobs whose ids begin with this", once("--prefix"))
-    .option("--namespace <name>", "only in this namespace")
-    .option("--type <type>", "only of this job type")
+    .addOption(filterOption("label", "jobs", "with this label").argParser(once("--label")))
+    .addOption(filterOption("prefix").argParser(once("--prefix")))
     .option("--thorough", "also erase their relatives, and jobs that had the label until their keep passed")
     .option("--dry-run", "list what would be erased and left, and change nothing")
     .option("--now", "wipe the members' disks now instead of within a day, and wait for that")
@@ -51,10 +41,10 @@ function once(flag: string): (value: string, before: string | undefined) => stri
 
 async function erase(id: string | undefined, options: EraseOptions, context: Context): Promise<void> {
   const { out, io } = context;
-  const { label, prefix, namespace, type, now, thorough, dryRun } = options;
+  const { label, prefix, now, thorough, dryRun } = options;
   if ((id ?? label ?? prefix) === undefined) throw new PawlError("invalid", "name a job, or give --label or --prefix");
   const client = context.connect(options);
-  const outcome = await client.erasures.start({ job_id: id, label, prefix, namespace, job_type: type, now, thorough, dry_run: dryRun });
+  const outcome = await client.erasures.start({ job_id: id, ...filterOf(options, filtersFor.erasures), now, thorough, dry_run: dryRun });
   const { erased, refused, erasure_id: erasureId, wipe_id: wipeId } = outcome;
   if (!options.json) out.line(`${dryRun ? "would erase" : "erased"} ${jobCount(erased.length)}`);
   if (!options.json && dryRun) for (const jobId of erased) out.line(`  ${plain(jobId)}`);

@@ -10,32 +10,30 @@ import { showDone, showOne } from "../format/results.ts";
 import { addLimit, limitOf, pageSize, showCount, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
-import { addJobFilter, jobFilterOf, type JobFilterFlags } from "../flags/job-filter.ts";
+import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addSignal } from "./signal.ts";
 
-type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & JobFilterFlags & {
+type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & FilterFlags & {
   readonly job?: string;
   readonly node?: string;
   readonly ranOn?: string;
-  readonly namespace?: string;
   readonly count?: boolean;
 };
 
 export function addExecution(program: Command, context: Context): void {
   const execution = program.command("execution").description("list, inspect, cancel and wake runs; also `pawl runs`");
-  addJobFilter(addExecutionFilter(addLimit(execution.command("ls"))), "runs of jobs")
+  addFilters(addExecutionFilter(addLimit(execution.command("ls"))), filtersFor.runs, "runs of jobs")
     .description("list runs, newest first")
     .option("--job <job>", "only runs of this job")
     .option("--node <node>", "only runs in progress on this node")
     .option("--ran-on <node>", "only runs that are in progress or ended on this node")
-    .option("--namespace <name>", "only runs in this namespace")
     .option("--count", "print only how many runs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       const limit = limitOf(options);
-      const { job, node, ranOn, namespace } = options;
+      const { job, node, ranOn } = options;
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
-      const filter = { ...executionFilterOf(options), ...named, ...jobFilterOf(options), ...(namespace !== undefined && { namespace }) };
+      const filter = { ...executionFilterOf(options, context.io.system.wallMs()), ...named, ...filterOf(options, filtersFor.runs) };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const executions = context.connect(options).executions.list({ ...filter, limit: pageSize(limit) });
       await showFirst(executions, limit, options, context, (items) => executionTable(items, context.out));

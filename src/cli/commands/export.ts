@@ -6,17 +6,16 @@ import type { Client, JobFilter, NewJob } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { writePrivately } from "../auth/private-file.ts";
 import { progress } from "../progress.ts";
+import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 
-type Flags = GlobalOptions & { readonly out?: string; readonly type?: string };
+type Flags = GlobalOptions & FilterFlags & { readonly out?: string };
 
 export function addExport(job: Command, context: Context): void {
-  job
-    .command("export")
+  addFilters(job.command("export"), filtersFor.definitions)
     .description("export all active jobs, in the format that `pawl job import` reads")
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
-    .option("--type <type>", "only jobs of this type")
     .action(async (flags: Flags) => {
-      const jobs = definitions(context.connect(flags), flags.type === undefined ? {} : { job_type: flags.type });
+      const jobs = definitions(context.connect(flags), filterOf(flags, filtersFor.definitions));
       if (flags.out !== undefined && flags.out !== "-") return toFile(jobs, flags.out, flags, context);
       for await (const each of jobs) context.out.line(JSON.stringify(each));
     });

@@ -6,7 +6,12 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { showStarted } from "../format/results.ts";
 import { counted, plain } from "../output.ts";
 
-type Options = GlobalOptions & { readonly namespace?: string; readonly summaryType?: string; readonly running?: boolean };
+type Options = GlobalOptions & {
+  readonly namespace?: string;
+  readonly summaryType?: string;
+  readonly running?: boolean;
+  readonly dryRun?: boolean;
+};
 type GroupAction = (group: JobGroupName, options: Options, context: Context) => Promise<void>;
 
 export function addGroup(program: Command, context: Context): void {
@@ -23,7 +28,9 @@ export function addGroup(program: Command, context: Context): void {
         act({ job_type: type, key, namespace: options.namespace, summary_type: options.summaryType }, options, context),
       );
   add("get", "show a group's items and summary", show);
-  add("cancel", "cancel a group's unfinished items and summary", cancel).option("--running", "also stop running attempts");
+  add("cancel", "cancel a group's unfinished items and summary", cancel)
+    .option("--running", "also stop running attempts")
+    .option("--dry-run", "list the jobs without cancelling them");
   add("summarize", "run a group's summary again, once its items have finished", summarize);
 }
 
@@ -37,7 +44,19 @@ async function show(group: JobGroupName, options: Options, { connect, out }: Con
   out.line(`${parts.join(", ")}; summary: ${summary?.status ?? "none found"}`);
 }
 
-async function cancel(group: JobGroupName, options: Options, { connect, out }: Context): Promise<void> {
+const ENDED: readonly string[] = ["completed", "warned", "failed", "unknown", "cancelled", "missed", "skipped"];
+
+async function previewCancel(group: JobGroupName, options: Options, { connect, out, io }: Context): Promise<void> {
+  const { items, summary } = await connect(options).jobGroups.get(group);
+  const jobs = [...items, summary].flatMap((job) => (job === null || ENDED.includes(job.status) ? [] : job.job_id));
+  if (options.json) return out.json({ would_cancel: jobs.length, jobs });
+  for (const id of jobs) out.line(plain(id));
+  io.stderr.write(`${counted(jobs.length, "job")} would be cancelled\n`);
+}
+
+async function cancel(group: JobGroupName, options: Options, context: Context): Promise<void> {
+  if (options.dryRun) return previewCancel(group, options, context);
+  const { connect, out } = context;
   const done = await connect(options).jobGroups.cancel(group, { running: options.running ? "cancel" : "leave" });
   if (options.json) out.json(done);
   else out.line(`cancelled ${counted(done.cancelled, "job")}`);

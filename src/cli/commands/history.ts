@@ -26,7 +26,7 @@ async function history(id: string, options: Options, context: Context): Promise<
   if (options.changes === true) return showRevisions(id, options, context);
   const limit = limitOf(options);
   const { executions, jobs } = context.connect(options);
-  const filter = executionFilterOf(options);
+  const filter = executionFilterOf(options, context.io.system.wallMs());
   const own = executions.list({ ...filter, job_id: id, limit: pageSize(limit) });
   const pages = options.earlier === true ? Number.POSITIVE_INFINITY : options.json === true ? 0 : limits.historyLooksMax;
   const search = { isWhole: true, hasOwn: false };

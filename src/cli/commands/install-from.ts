@@ -6,7 +6,7 @@ import { pathFrom } from "../../config/paths.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { hasSameIds } from "../install/file-changes.ts";
-import { currentMembers, waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
+import { NOT_JOINED, currentMembers, waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
 import { places } from "../install/service.ts";
 import { formFor, planCertificates, planFrom, readFolder, type FolderPlan, type MachineFolder } from "../install/from-folder.ts";
 import type { Machine } from "../install/machine.ts";
@@ -103,7 +103,7 @@ function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, mac
   const reason = lastLoggedError(kind, machine);
   const hint = reason === undefined ? `Check that the machines can reach each other on port ${peer.port}` : `Its last warning: ${reason}`;
   const log = managers[kind].log.join(" ");
-  return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster. ${hint}. To read its log: ${log}`);
+  return new PawlError("unavailable", `${node.id} ${NOT_JOINED} the cluster. ${hint}. To read its log: ${log}`);
 }
 
 function changesOf({ start: how, hasNewCertificates, hasNewMembers, isFirst }: FolderPlan, { config, jobsUser }: MachineFolder): string[] {

@@ -14,6 +14,7 @@ import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { addSignal } from "./signal.ts";
+import { isAboutUnknownId, suggestIds } from "../format/key-hints.ts";
 
 type Done = Pick<Triggered, "job_id" | "repeats"> & { readonly status: string; readonly execution_id?: string };
 type JobAction = (typeof actions)[number][1];
@@ -30,6 +31,8 @@ const actions = [
   ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
 ] as const;
 
+/** Each hint costs a search. */
+const HINTS_MAX = 5;
 const perJobErrors: readonly string[] = ["not_found", "conflict", "forbidden", "has_dependants", "superseded", "invalid", "unprocessable"];
 
 export function addSwitches(job: Command, context: Context): void {
@@ -68,7 +71,7 @@ function examplesOf(name: string): string {
   return `
 Examples:
   pawl job ${name} report backup                 two jobs
-  pawl job ${name} --select team=a --dry-run     count the jobs with this label
+  pawl job ${name} --label team=a --dry-run      count the jobs with this label
   pawl job ${name} --all --rate 1000             all jobs, 1,000 per second`;
 }
 
@@ -95,9 +98,10 @@ async function changeNamed(action: JobAction, named: readonly string[], options:
       if (!options.json && action !== "pause" && action !== "cancel") tellBlockers(await blockersOf(id, client), context);
     } catch (error) {
       if (named.length === 1 || !(error instanceof PawlError)) throw error;
-      results.push({ job_id: id, error: { code: error.code, message: refusalText(error), outcome: error.outcome } });
+      results.push({ job_id: id, error: { code: error.code, message: refusalText(error), outcome: error.outcome, reason: error.reason } });
       failures.push({ id, error });
       context.complain(error);
+      if (!options.json && failures.length <= HINTS_MAX && isAboutUnknownId(error, id)) await suggestIds(id, client, context.io);
       if (error.outcome === "unknown" || !perJobErrors.includes(error.code)) break;
     }
   }

@@ -6,6 +6,8 @@ import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { JobTypeSummary } from "../../client/types.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
+import { splitAbilityType } from "../../base/abilities.ts";
+import { addFilters, filtersFor } from "../flags/job-filter.ts";
 
 type TypeOptions = GlobalOptions & { readonly namespace?: string; readonly queue?: string; readonly wide?: boolean };
 
@@ -13,11 +15,8 @@ const HEAD = ["TYPE", "WAITING", "RUNNING", "RETRYING", "SLEEPING", "FAILED", "W
 const WIDE_HEAD = [...HEAD, "SCHEDULED", "PAUSED", "COMPLETED 1H", "OLDEST WAITING"];
 
 export function addJobTypes(job: Command, context: Context): void {
-  job
-    .command("types")
+  addFilters(job.command("types"), filtersFor.types)
     .description("count the jobs and runs of each type, and list its workers")
-    .option("--namespace <name>", "only jobs in this namespace")
-    .option("--queue <name>", "only jobs in this queue")
     .option("--wide", "add scheduled, paused and completed jobs, and the oldest waiting run")
     .action(async (options: TypeOptions) => {
       const { out } = context;
@@ -26,13 +25,22 @@ export function addJobTypes(job: Command, context: Context): void {
       if (types === undefined) throw new PawlError("upgrade_pending", "this node needs a newer Pawl to list job types");
       if (options.json) return out.json(types);
       const head = wide ? WIDE_HEAD : HEAD;
-      const rows = types.map((type) => cellsOf(type, out.time).slice(0, head.length));
+      const rows = shownTypes(types, wide).map((type) => cellsOf(type, out.time).slice(0, head.length));
       out.table(head, rows);
       for (const { job_type: type, retrying_since: since, last_retry: last } of types) {
         if (since && last?.error)
           context.io.stderr.write(`${plain(type)} has been retrying since ${out.time(since)}: ${plain(last.error)}\n`);
       }
     });
+}
+
+/** Workers declare abilities as types. A hook gets a row, below its job's type, only if it has something to count. */
+function shownTypes(types: readonly JobTypeSummary[], isWide: boolean): JobTypeSummary[] {
+  const shown = types.filter((type) => {
+    const counts = [type.due, type.queued, type.running, type.retrying, type.sleeping, type.failed, isWide && type.completed_last_hour];
+    return splitAbilityType(type.job_type) === undefined || counts.some(Boolean);
+  });
+  return [...Map.groupBy(shown, ({ job_type: name }) => splitAbilityType(name)?.jobType ?? name).values()].flat();
 }
 
 function cellsOf(type: JobTypeSummary, time: Context["out"]["time"]): string[] {

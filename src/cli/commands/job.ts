@@ -22,18 +22,10 @@ import { addSwitches } from "./job-actions.ts";
 import { addWhy } from "./why.ts";
 import { addSkip } from "./skip.ts";
 import { addWait } from "./wait.ts";
-import { COUNTED_AS } from "../flags/job-filter.ts";
+import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addErase } from "./erase.ts";
 
-type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; readonly lastStatus?: string; readonly type?: string } & {
-  readonly prefix?: string;
-  readonly queue?: string;
-  readonly namespace?: string;
-  readonly label?: string;
-  readonly owner?: string;
-  readonly search?: string;
-  readonly match?: string;
-  readonly countedAs?: string;
+type ListOptions = GlobalOptions & LimitOptions & FilterFlags & {
   readonly sort?: JobFilter["sort"];
   readonly count?: boolean;
 };
@@ -68,26 +60,16 @@ export function addJob(program: Command, context: Context): void {
 }
 
 function addList(job: Command, context: Context): void {
-  addLimit(job.command("ls"))
+  addFilters(addLimit(job.command("ls")), filtersFor.jobs)
     .description("list jobs with their next run and last result")
-    .option("--search <text>", "only jobs with this in their id, description, owner, labels, URL or command")
-    .option("--match <text>", "like --search, but also in their type, key, namespace and error")
-    .option("--status <status>", "only jobs with this status")
-    .option("--counted-as <count>", COUNTED_AS)
-    .option("--last-status <status>", "only active jobs with this last result, like failed or missed")
-    .option("--type <type>", "only jobs of this type")
-    .option("--queue <name>", "only jobs in this queue")
-    .option("--namespace <name>", "only jobs in this namespace")
-    .option("--prefix <text>", "only jobs whose id starts with this")
-    .option("--label <key=value>", "only jobs with this label; a key alone matches any value")
-    .option("--owner <text>", "only jobs with exactly this owner")
     .option("--sort <order>", "name or next_run; -name or -next_run for the reverse")
     .option("--count", "print only how many jobs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
-      if (options.count) return showCount(await context.connect(options).counts.jobs(filterOf(options)), options, context);
+      const selected: JobFilter = filterOf({ ...options, type: options.type || undefined }, filtersFor.jobs);
+      if (options.count) return showCount(await context.connect(options).counts.jobs(selected), options, context);
       const limit = limitOf(options);
-      const filter = { ...filterOf(options), ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };
+      const filter = { ...selected, ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };
       const { jobs } = context.connect(options);
       // Whole for programs: what is shown can be imported.
       const found = listWith(options.json ? { payload: true } : { recent: limits.listedRunsMax }, jobs, filter);
@@ -105,12 +87,4 @@ async function* listWith(extra: JobFilter, jobs: Client["jobs"], filter: JobFilt
     if (!(error instanceof PawlError) || !Object.hasOwn(extra, error.field ?? "")) throw error;
     yield* jobs.list(filter);
   }
-}
-
-/** What to filter by. Which words there are is known to the server, which refuses others by name. */
-function filterOf(options: ListOptions): JobFilter {
-  const { status, countedAs, lastStatus, type, queue, namespace, prefix, label, owner, search, match } = options;
-  const states = { status, counted_as: countedAs, last_status: lastStatus };
-  const given = { ...states, job_type: type || undefined, queue, namespace, prefix, label, owner, search, match };
-  return Object.fromEntries(Object.entries(given).filter(([, text]) => text !== undefined)) as JobFilter;
 }

@@ -5,40 +5,29 @@ import type { Command } from "commander";
 import { backoffMs } from "../../base/backoff.ts";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
-import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "../../client/index.ts";
+import type { BulkAction, Client, NewOperation, Operation } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { labelList, numberOf } from "../flags/job-fields.ts";
-import { pairs } from "../flags/payload.ts";
+import { numberOf } from "../flags/job-fields.ts";
 import { refusalText } from "../format/error-messages.ts";
 import { counted, plain } from "../output.ts";
 import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
 import { showOne, showWarnings } from "../format/results.ts";
 import { bulkStepChoice, type StepFlags } from "../flags/redrive.ts";
-import { COUNTED_AS } from "../flags/job-filter.ts";
+import { addSelection, filterOption, filtersFor, selectionOf, selectsJobs, type SelectionFlags } from "../flags/job-filter.ts";
+import { howToHold } from "../format/queue-hints.ts";
 
-export type BulkFlags = GlobalOptions & {
-  readonly select?: readonly string[];
-  readonly namespace?: string;
-  readonly prefix?: string;
-  readonly search?: string;
-  readonly match?: string;
-  readonly countedAs?: JobSelection["counted_as"];
-  readonly lastStatus?: string;
-  readonly owner?: string;
-  readonly nextRun?: string;
-  readonly status?: string;
-  readonly queue?: string;
-  readonly type?: string;
-  readonly all?: boolean;
-  readonly skipPaused?: boolean;
-  readonly dryRun?: boolean;
-  readonly rate?: string;
-  readonly running?: boolean;
-  readonly dependants?: boolean;
-};
+export type BulkFlags = GlobalOptions &
+  SelectionFlags & {
+    readonly all?: boolean;
+    readonly skipPaused?: boolean;
+    readonly dryRun?: boolean;
+    readonly rate?: string;
+    readonly running?: boolean;
+    readonly dependants?: boolean;
+  };
 
 /** Tells the user to check the results. A backfill ends once it has created all its runs, without waiting for them to finish. */
 export const BACKFILL_RESULTS =
@@ -57,52 +46,31 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
 
 const startsRuns = (action: string): boolean => action === "trigger" || action === "redrive" || action === "wake";
 
+const BULK_FILTERS = [...filtersFor.jobs, "error"] as const;
+/** A redrive selects dead letters, and a deletion searches more narrowly. */
+const LEFT_OUT: Readonly<Record<string, readonly string[]>> = { redrive: ["countedAs"], rm: ["error", "match", "search"] };
+
 export function addBulkFlags(command: Command): Command {
-  const found = command.name() === "rm" ? "contain this as one text; check with --dry-run" : "`pawl job ls --search` finds";
+  const names = BULK_FILTERS.filter((name) => !(LEFT_OUT[command.name()] ?? ["error"]).includes(name));
+  addSelection(command, names);
+  if (command.name() === "rm") command.addOption(filterOption("search", "jobs", "that contain this as one text; check with --dry-run"));
   if (startsRuns(command.name())) command.option("--skip-paused", "with a filter or --all: leave out paused jobs");
-  if (command.name() !== "rm") command.option("--match <text>", "all jobs that `pawl job ls --match` finds");
-  if (command.name() !== "redrive") command.option("--counted-as <count>", `all ${COUNTED_AS}`);
   return command
-    .option("--select <label=value>", "all jobs with this label; repeat it to require several", labelList)
-    .option("--namespace <name>", "all jobs in this namespace")
-    .option("--prefix <text>", "all jobs whose id starts with this")
-    .option("--search <text>", `all jobs that ${found}`)
-    .option("--status <status>", "all jobs with this status")
-    .option("--last-status <status>", "all jobs with this last result, like failed")
-    .option("--owner <name>", "all jobs with this owner")
-    .option("--next-run <from/to>", "all jobs whose next run is between these two times")
-    .option("--queue <name>", "all jobs in this queue")
-    .option("--type <type>", "all jobs of this type")
     .option("--all", "all jobs")
     .option("--dry-run", "with a filter or --all: only count the jobs, and name some")
     .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
-function selectionOf(flags: BulkFlags): JobSelection {
-  const { select, namespace, prefix, search, match, status, countedAs, queue, type, lastStatus, owner, nextRun } = flags;
-  const labels = select && pairs(select, "=", "--select");
-  const given = {
-    labels,
-    namespace,
-    prefix,
-    search,
-    match,
-    status,
-    queue,
-    job_type: type,
-    last_status: lastStatus,
-    owner,
-    start_time: nextRun,
-    counted_as: countedAs,
-  };
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-}
-
 /** Returns true if the command selects jobs by filter. Throws if it has both a filter and job names, or neither. */
 export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
-  const isSelected = options.all === true || Object.keys(selectionOf(options)).length > 0;
+  const isSelected = options.all === true || selectsJobs(options);
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
-  const given = { "a filter": isSelected, "--dry-run": options.dryRun, "--rate": options.rate, "--skip-paused": options.skipPaused };
+  const given = {
+    "a filter": isSelected || options.error,
+    "--dry-run": options.dryRun,
+    "--rate": options.rate,
+    "--skip-paused": options.skipPaused,
+  };
   const [extra] = Object.entries(given).find(([, value]) => value !== undefined && value !== false) ?? [];
   if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `give either job names or ${extra}, not both`);
   return jobId === undefined;
@@ -112,7 +80,7 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
   const { all, dryRun, rate, running, dependants, skipPaused } = options;
   const request: NewOperation = {
     action,
-    select: { ...selectionOf(options), ...(skipPaused && { paused: false }) },
+    select: { ...selectionOf(options, BULK_FILTERS), ...(skipPaused && { paused: false }) },
     ...(all && { all }),
     ...(dryRun && { dry_run: true }),
     ...(rate !== undefined && { rate: numberOf(rate, "--rate") }),
@@ -138,6 +106,7 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
   if (started.warning !== undefined) context.io.stderr.write(`warning: ${plain(started.warning)}\n`);
   if (mayRunPaused && hasPreview && preview === undefined) context.io.stderr.write("this includes paused jobs, if any match\n");
   await follow(started, client, options, context);
+  if (action === "pause" && !options.json) await tellWhatStillRuns(options, client, context);
   if (action === "cancel" && !options.json && (options.status === "failed" || options.status === "unknown")) {
     context.io.stderr.write("a filter doesn't delete finished jobs; to clear dead letters, use `pawl dead-letter aside --all`\n");
   }
@@ -146,6 +115,14 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
   if (total > 0)
     context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);
   if (total > 0 && dependants) context.io.stderr.write("any other jobs that run after these would be deleted too\n");
+}
+
+/** Somebody who pauses a whole type, queue or namespace usually wants all of its work to stop. */
+async function tellWhatStillRuns({ type, queue, namespace }: BulkFlags, client: Client, { io }: Context): Promise<void> {
+  if ((type ?? queue ?? namespace) === undefined) return;
+  const ofType = type === undefined || queue !== undefined ? undefined : await howToHold(type, namespace, client);
+  const way = ofType ?? `\`pawl queue pause ${plain(queue ?? "QUEUE")}\` holds everything in that queue`;
+  io.stderr.write(`note: new jobs still run, and so do runs that are queued, retrying or sleeping. ${way}\n`);
 }
 
 export async function follow(started: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {

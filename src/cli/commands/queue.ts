@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { Queue, QueueChange } from "../../client/index.ts";
+import type { Client, Queue, QueueChange } from "../../client/index.ts";
 import { ownerOf } from "../../definition/queues.ts";
 import { plain } from "../output.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -10,6 +10,7 @@ import { isoOfTyped } from "../durations.ts";
 import { numberOf } from "../flags/job-fields.ts";
 import { queueTable } from "../views.ts";
 import { showDone, showOne } from "../format/results.ts";
+import { howToHold } from "../format/queue-hints.ts";
 
 type ChangeOptions = GlobalOptions & { readonly asOwner?: boolean };
 type SetOptions = ChangeOptions & {
@@ -74,7 +75,9 @@ function addChanges(queue: Command, context: Context): void {
     .option("--reason <text>", "a note for others")
     .option(...AS_OWNER)
     .action(async (name: string, options: ChangeOptions & { readonly reason?: string }) => {
-      showDone(await context.connect(options).queues.pause(name, options.reason, actingAs(name, options)), options, context);
+      const client = context.connect(options);
+      const paused = client.queues.pause(name, options.reason, actingAs(name, options));
+      showDone(await paused.catch((error: unknown) => explainIfType(error, name, client)), options, context);
     });
   const others = [
     ["resume", "resume", "let a paused queue start runs again"],
@@ -93,6 +96,12 @@ function addChanges(queue: Command, context: Context): void {
         context.io.stderr.write(`note: ${plain(done.still_paused_by)} has paused it too; resume again to end that\n`);
       });
   }
+}
+
+async function explainIfType(error: unknown, name: string, client: Client): Promise<never> {
+  const way = error instanceof PawlError && error.code === "not_found" ? await howToHold(name, undefined, client) : undefined;
+  if (way === undefined) throw error;
+  throw new PawlError("not_found", `there is no queue ${name}, but there is a job type. ${way}`, { field: "queue", cause: error });
 }
 
 function showQueue(queue: Queue, options: GlobalOptions, context: Context): void {

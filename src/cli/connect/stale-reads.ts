@@ -7,6 +7,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { StaleAnswer, StaleReads } from "../../client/index.ts";
 import { roughDuration } from "../durations.ts";
 import { plain, type Io } from "../output.ts";
+import { reasonOf } from "../../protocol/error-reasons.ts";
 
 const STATUS = "cluster status";
 // oxfmt-ignore
@@ -89,10 +90,14 @@ export class StaleAnswers implements StaleReads {
       if (!this.hasNoMajority) return new PawlError(error.code, hedged, { cause: error });
       return new PawlError("no_quorum", `${NO_MAJORITY}; ${hedged}`, { cause: error });
     }
-    if (error.code !== "no_quorum" || !error.message.startsWith("no majority confirmed")) return error;
+    if (reasonOf(error) !== "read_unconfirmed") return error;
     const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
     // Keep any progress note that the command appended to the message.
-    const added = error.message.replace(/^no majority confirmed[^;]*(?:; (?:try|ask) again)?/, "");
-    return new PawlError(error.code, `${NO_MAJORITY}${added}; ${STATUS_HINT}${flag}`, { cause: error, outcome: error.outcome });
+    const added = error.message.replace(/^[^;]*(?:; (?:try|ask) again)?/, "");
+    return new PawlError(error.code, `${NO_MAJORITY}${added}; ${STATUS_HINT}${flag}`, {
+      cause: error,
+      outcome: error.outcome,
+      reason: error.reason,
+    });
   }
 }

@@ -25,6 +25,7 @@ import { DRAIN_REASON, observe } from "./observe.ts";
 import { nextStep } from "./planner.ts";
 import { folderAccess, type NodeAccess, type Remote } from "./remote.ts";
 import { LEADER_TOKEN, RESYNCED_FILE, scriptOf, uploads } from "./scripts.ts";
+import { NOT_JOINED } from "../install/join-check.ts";
 
 export const BACKUP_FILE = "before-upgrade.pawl";
 
@@ -156,7 +157,7 @@ export class Deployment {
     }
     // As one command, so that the machine finishes the step even if this process is killed.
     return shell.run(scriptOf(step).join(" && ")).catch(async (error: unknown) => {
-      if (!(error instanceof PawlError && error.message.includes("is installed, but hasn't joined"))) throw error;
+      if (!(error instanceof PawlError && error.message.includes(NOT_JOINED))) throw error;
       // `install` waits only briefly. If the leader is sending the node its data, the planner waits for that.
       const state = (await this.look()).cluster?.members.find((member) => member.id === id)?.state;
       if (state !== "snapshot" && state !== "catching_up" && state !== "up") throw error;

@@ -2,26 +2,45 @@
 
 import type { Command } from "commander";
 import { typeable } from "../../base/values.ts";
-import { PawlError, type ErrorCode } from "../../base/errors.ts";
+import { PawlError, type ErrorCode, type ErrorReason } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
+import { reasonOf, type CodedError } from "../../protocol/error-reasons.ts";
 
 export type Invocation = { readonly command: Command; readonly argv: readonly string[] };
 
-type Rewrite = readonly [code: ErrorCode, said: RegExp, meant: string | ((found: string, id: string) => string)];
+type Reword = (message: string) => string;
 
-const rewrites: readonly Rewrite[] = [
-  ["exists", /^job (.+) exists; update it with PUT.*/, (_, id) => `${id} already exists. To change it: ${line("job", "update", id)}`],
-  ["conflict", /^the newest execution of (.+) did not fail, or somebody has decided.*/, (_, id) => nothingToRedrive(id)],
-  ["not_found", /^there is no execution_id "(.+)"$/, (_, id) => `there is no run ${id}. To list a job's runs: ${line("job", "history")}`],
-  ["conflict", /say whether to resume or to start fresh$/, "redrive it with --resume to continue, or with --fresh to start over"],
-  ["conflict", /, or start fresh$/, ", or start over with --fresh"],
-  ["conflict", /with retry: .+$/, (advice) => withRetryFlags(advice)],
-  ["has_dependants", /dependants=cancel/, "--dependants"],
-  ["history_incomplete", /leave bodies out of the backup$/, "back up the rest with `pawl backup --without-bodies FILE`"],
-  ["no_quorum", /, or read with \?consistency=stale/, ""],
-  ["invalid", /^the body names nothing to change/, "specify what to change, for example with --cron, --timeout or a command after --"],
-  ["invalid", /DELETE ends the job/, `to delete the job, use ${line("job", "rm")}`],
-];
+/** Puts the command line's advice in place of the API's, or after the message if a server words it differently. */
+function advise(ofApi: RegExp, advice: string, rewrite = (_subject: string): string => advice): Reword {
+  return (message) => (ofApi.test(message) ? message.replace(ofApi, (_, subject: string) => rewrite(subject)) : `${message}; ${advice}`);
+}
+
+const byReason: Readonly<Record<string, Reword>> = {
+  job_exists: advise(
+    /^job (\S+) exists;.*/,
+    `to change it, use ${line("job", "update")}`,
+    (id) => `${id} already exists. To change it: ${line("job", "update", id)}`,
+  ),
+  no_such_job: (message) => message.replace("no job_id ", "no job "),
+  nothing_to_redrive: (message) => message.replace(/^the newest execution of (\S+) .*/, (_, id: string) => nothingToRedrive(id)),
+  malformed_execution_id: (message) =>
+    `${message.replace(/execution_id "(.+)"$/, "run $1")}. To list a job's runs: ${line("job", "history")}`,
+  needs_steps: advise(/say whether to resume or to start fresh$/, "redrive it with --resume to continue, or with --fresh to start over"),
+  needs_fresh: advise(/start fresh$/, "start over with --fresh"),
+  needs_retry: advise(/(with retry: .+)$/, "name the step or child with --retry", withRetryFlags),
+  needs_force: advise(/(redrive it with|use) force$/, "--force redrives it anyway", (verb) => `${verb} --force`),
+  needs_restart: advise(/use restart to run every step again$/, "use --restart to run every step again"),
+  needs_adoption: advise(/adopt it(?=,)/, "add --adopt to take it over"),
+  needs_deletion: advise(/DELETE ends the job/, `to delete the job, use ${line("job", "rm")}`),
+  bodies_missing: advise(/leave bodies out of the backup$/, "back up the rest with `pawl backup --without-bodies FILE`"),
+  empty_update: () => "specify what to change, for example with --cron, --timeout or a command after --",
+} satisfies Partial<Record<ErrorReason, Reword>>;
+
+/** These name a parameter of the API, which is stable. */
+const byCode: Readonly<Record<string, Reword>> = {
+  has_dependants: (message) => message.replace("dependants=cancel", "--dependants"),
+  no_quorum: (message) => message.replace(/,[^,]*\?consistency=stale/, ""),
+} satisfies Partial<Record<ErrorCode, Reword>>;
 
 function line(...words: readonly string[]): string {
   return `\`${typeable(["pawl", ...words])}\``;
@@ -48,7 +67,8 @@ const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
     "depends_on": ["--after"], "misfire": ["--misfire"], "headers": ["--header"], "node_id": ["--node"], "principal": ["--by"],
     "at_most_every": ["--every"], "alert.match.job_id": ["--match"], "alert.match.labels": ["--label"], "payload.to": ["--email"],
     "rate_limit.count": ["--rate"], "rate_limit.per": ["--rate"], "grants": ["--grant"], "expires_in": ["--expires"],
-    "select.labels": ["--select"], "inputs": ["--input", "--set"], "schedule.at_boot": ["--at-boot"],
+    "select.labels": ["--select", "--label"], "label": ["--label", "--select"], "start_time": ["--next-run"],
+    "inputs": ["--input", "--set"], "schedule.at_boot": ["--at-boot"],
   }),
 ]);
 
@@ -86,26 +106,26 @@ function withFlags(message: string, { command, argv }: Invocation): string {
   });
 }
 
-export function refusalText({ code, message }: { readonly code: string; readonly message: string }): string {
-  return rewrites.reduce((text, [own, pattern, replacement]) => {
-    return own === code ? text.replace(pattern, typeof replacement === "string" ? () => replacement : replacement) : text;
-  }, message);
+export function refusalText(refusal: CodedError): string {
+  return (byReason[reasonOf(refusal) ?? ""] ?? byCode[refusal.code])?.(refusal.message) ?? refusal.message;
 }
 
-/** These commands send only filters that this version knows, so a server that doesn't know one is older. */
-function olderServerText({ message, field }: PawlError, invocation: Invocation): string | undefined {
-  if (!["ls", "redrive"].includes(invocation.command.name()) && field !== "select.paused") return undefined;
+/** Commands that select jobs send only fields that this version knows, so a server that doesn't know one is older. */
+function olderServerText(error: PawlError, invocation: Invocation): string | undefined {
+  const { command } = invocation;
+  if (command.name() !== "ls" && !["--prefix", "--type"].every((flag) => command.options.some(({ long }) => long === flag)))
+    return undefined;
   const text = "the server runs an older version, which doesn't support this; upgrade it, or choose another with --server";
-  if (message.startsWith("there is no /api/v1/counts/")) return `--count: ${text}`;
-  if (!message.startsWith(`${field}: unknown field`)) return undefined;
-  return withFlags(`${field?.endsWith("paused") ? "skip_paused" : field}: ${text}`, invocation);
+  if (reasonOf(error) === "unknown_route" && command.opts()["count"] === true) return `--count: ${text}`;
+  if (reasonOf(error) !== "unknown_field" || error.field === undefined) return undefined;
+  return withFlags(`${error.field.endsWith("paused") ? "skip_paused" : error.field}: ${text}`, invocation);
 }
 
 export function inOwnWords(error: unknown, invocation: Invocation | undefined): unknown {
   if (!(error instanceof PawlError)) return error;
-  const { code, field, outcome } = error;
+  const { code, field, outcome, reason } = error;
   const text = refusalText(error);
   const isAboutInput = field !== undefined && ["invalid", "unprocessable", "too_large"].includes(code);
   const message = isAboutInput && invocation !== undefined ? withFlags(text, invocation) : text;
-  return new PawlError(code, (invocation && olderServerText(error, invocation)) ?? message, { field, outcome, cause: error });
+  return new PawlError(code, (invocation && olderServerText(error, invocation)) ?? message, { field, outcome, reason, cause: error });
 }

@@ -108,3 +108,6 @@ async function tryGet(
     throw error;
   }
 }
+
+/** `pawl cluster deploy` finds these words in a remote installer's output, which may be of any release. So they can never change. */
+export const NOT_JOINED = "is installed, but hasn't joined";

@@ -120,7 +120,8 @@ export class Backups {
 }
 
 function lacking(why: string): PawlError {
-  return new PawlError("history_incomplete", `${why}; see \`pawl cluster bodies\`, or leave bodies out of the backup`);
+  const message = `${why}; see \`pawl cluster bodies\`, or leave bodies out of the backup`;
+  return new PawlError("history_incomplete", message, { reason: "bodies_missing" });
 }
 
 function givenUp(): PawlError {

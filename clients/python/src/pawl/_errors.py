@@ -19,6 +19,8 @@ class PawlError(Exception):
     """A call failed. `code` is stable, `status` is None if no response came, and `field` names the field at fault, if any."""
 
     outcome: ClassVar[Literal["rejected", "unknown"]] = "rejected"
+    #: Stable like `code`. It tells apart some errors with the same code.
+    reason: str | None = None
     #: The `time.monotonic()` until which the server asked not to be called again.
     _not_before = 0.0
 
@@ -82,7 +84,10 @@ def failure_of(status: int, body: bytes, is_change: bool, headers: Message | Non
 def _own_failure(status: int, problem: dict[str, str], is_change: bool) -> PawlError:
     outcome = problem.get("outcome", "unknown" if is_change and status >= 500 else "rejected")
     kind = OutcomeUnknown if outcome == "unknown" else Rejected
-    return kind(problem["code"], problem.get("detail", f"the server responded with status {status}"), status, problem.get("field"))
+    failure = kind(problem["code"], problem.get("detail", f"the server responded with status {status}"), status, problem.get("field"))
+    if "reason" in problem:
+        failure.reason = problem["reason"]
+    return failure
 
 
 def _gateway_failure(status: int, problem: dict[str, str], is_change: bool) -> PawlError:

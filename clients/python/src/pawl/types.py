@@ -1055,6 +1055,7 @@ class _ProblemRequired(TypedDict):
 
 
 class _ProblemOptional(TypedDict, total=False):
+    reason: str
     field: str
     errors: list[ProblemErrorsItem]
     outcome: Literal["rejected", "unknown"]
@@ -1642,6 +1643,7 @@ class _JobsSubmitManyLine2ErrorRequired(TypedDict):
 
 
 class _JobsSubmitManyLine2ErrorOptional(TypedDict, total=False):
+    reason: str
     field: str
 
 
@@ -1809,10 +1811,18 @@ class JobsDiffResponse(_JobsDiffResponseRequired, _JobsDiffResponseOptional):
     pass
 
 
-class JobsBackfillResponseRefusalsItem(TypedDict):
+class _JobsBackfillResponseRefusalsItemRequired(TypedDict):
     job_id: str
     code: str
     message: str
+
+
+class _JobsBackfillResponseRefusalsItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class JobsBackfillResponseRefusalsItem(_JobsBackfillResponseRefusalsItemRequired, _JobsBackfillResponseRefusalsItemOptional):
+    pass
 
 
 class JobsBackfillResponseWarningsItem(TypedDict):
@@ -1943,6 +1953,12 @@ class ExecutionsRedriveResponse(_ExecutionsRedriveResponseRequired, _ExecutionsR
     pass
 
 
+class ErasuresStartResponseRefusedItem(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
 class ErasuresStartResponseLeftItem(TypedDict):
     job_id: str
     reason: Literal["child", "parent", "item", "summary", "past_keep"]
@@ -1951,7 +1967,7 @@ class ErasuresStartResponseLeftItem(TypedDict):
 class _ErasuresStartResponseRequired(TypedDict):
     status: Literal["erased"]
     erased: list[str]
-    refused: list[JobsBackfillResponseRefusalsItem]
+    refused: list[ErasuresStartResponseRefusedItem]
     erasure_id: Optional[int]
     cursor: Optional[str]
 

@@ -117,7 +117,7 @@ function withoutSearches(operations: readonly OperationView[], reader: number): 
 }
 
 export function noJob(jobId: string): PawlError {
-  return new PawlError("not_found", `there is no job ${jobId}`);
+  return new PawlError("not_found", `there is no job ${jobId}`, { reason: "no_such_job" });
 }
 
 class VisibilityFilter {

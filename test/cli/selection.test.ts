@@ -1,0 +1,71 @@
+// Every command selects jobs with the same flags, and no spelling or older server widens a change.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { refusalText } from "../../src/cli/format/error-messages.ts";
+import { fakeServer, NOW_MS, ranWith } from "./helpers.ts";
+
+const operations = ["pause", "resume", "trigger", "wake", "redrive", "rm"].map((name) => `job ${name}`);
+const letters = ["dead-letter redrive", "dead-letter aside --reason r"];
+const changes = [...operations, ...letters, "job backfill --from 1h"];
+
+test("each common filter reaches the server in every request of every command", async (t) => {
+  const { env, asked } = await fakeServer(t, {});
+  const filters = { "--type ": "job_type", "--queue ": "queue", "--namespace ": "namespace", "--prefix ": "prefix", "--search ": "search" };
+  for (const command of [...changes, "job ls", "job export", "dead-letter ls", "dead-letter ls --count"]) {
+    for (const [flag, name] of Object.entries({ ...filters, "--label k=": "label", "--select k=": "label" })) {
+      const line = `${command} ${flag}wanted`;
+      await ranWith(line.split(" "), { env });
+      assert.ok(asked.length > 0, line);
+      for (const each of asked.splice(0)) assert.match(JSON.stringify(each), new RegExp(`${name}[^,&]*wanted`), line);
+    }
+  }
+});
+
+test("a selection that could be wider than was meant sends nothing", async (t) => {
+  const { env, asked } = await fakeServer(t, {});
+  const lines = [
+    ...letters.flatMap((command) =>
+      [
+        "--prefix=",
+        "--namespace=",
+        "--type a --error=",
+        "--skip-paused",
+        "--error a",
+        "--select a=1,b=2",
+        "--select a=1 --label b=2",
+        "--label a=1 --label b=2",
+      ].map((flags) => `${command} ${flags}`),
+    ),
+    ...changes.map((command) => `${command} named --label a=1`),
+    ...["--label a", "--label=", "--label a=1 --label a=2", "--match a"].map((flags) => `job rm ${flags}`),
+    "job redrive --error a",
+    "job redrive named --error a",
+    "job backfill --from 1h --type=",
+  ];
+  for (const line of lines) assert.deepEqual([(await ranWith(line.split(" "), { env })).code, asked], [2, []], line);
+});
+
+test("a dry run that an older server refuses isn't sent again", async (t) => {
+  const body = { code: "invalid", field: "dry_run", detail: "dry_run: unknown field" };
+  const { env, asked } = await fakeServer(t, { "POST /api/v1/erasures": { status: 400, body } });
+  const { code, stderr } = await ranWith("job erase --prefix a --dry-run".split(" "), { env });
+  assert.deepEqual([code, asked.length], [2, 1]);
+  assert.match(stderr, /^pawl: --dry-run: the server runs an older version/);
+});
+
+test("--from takes how long ago", async (t) => {
+  const { env, asked } = await fakeServer(t, {});
+  for (const command of ["execution ls", "job history a", "audit ls"]) {
+    await ranWith(`${command} --from 1h`.split(" "), { env });
+    assert.ok(decodeURIComponent(asked.pop()?.url ?? "").includes(`from=${new Date(NOW_MS - 3_600_000).toISOString()}`), command);
+  }
+});
+
+test("advice follows an error's reason, whatever its wording", () => {
+  for (const flag of ["force", "fresh", "restart", "retry"])
+    assert.match(refusalText({ code: "conflict", reason: `needs_${flag}`, message: "no" }), new RegExp(`^no; .*--${flag}`));
+  const message = "a is a workflow; say whether to resume or to start fresh";
+  assert.match(refusalText({ code: "conflict", message }), /--resume/);
+  assert.equal(refusalText({ code: "conflict", message, reason: "newer" }), message);
+});
