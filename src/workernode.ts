@@ -284,7 +284,7 @@ class RemoteWorker implements RunningWorker {
       saveCheckpoint: (...sent) => this.save(...sent),
       storeSteps: async (writes) => (this.hasEnded ? allRefused(writes) : (await this.ask("steps", { writes }))?.refused),
       writePod: (write) => this.ask("pod", { write }).then((reply) => reply && isWritten(reply.error)),
-      reportProgress: (report) => this.post({ kind: "progress", ...report }),
+      reportProgress: (report) => this.post("step" in report ? { kind: "currentStep", ...report } : { kind: "progress", ...report }),
       investigate: (executionId, withinMs) => this.investigate(executionId, withinMs),
     });
     openExecutors(executors, {

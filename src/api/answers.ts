@@ -224,6 +224,7 @@ export const execution = Type.Object({
   checkpoint: Type.Optional(Type.Unknown({ description: "Saved progress, which the next attempt starts from" })),
   checkpoint_at: Type.Optional(instant),
   progress: Type.Optional(Type.Unknown({ description: "What the running attempt last reported" })),
+  current_step: Type.Optional(Type.Object({ name: text, started_at: instant }, { description: "The oldest step that has run a second" })),
   inputs: Type.Optional(Type.Record(text, text, { description: "Its inputs, defaults included, if its trigger set any" })),
   put_aside: Type.Optional(Type.Object({ by: text, at: instant, reason: text })),
   hook: Type.Optional(Type.Object(

@@ -122,6 +122,7 @@ function presentSchedule(spec: WhenSpec): ScheduleBody | null {
 }
 
 export function presentExecution(view: ExecutionView): Json {
+  const { currentStep: step } = view;
   return {
     execution_id: textOrNull(view.executionId),
     job_id: view.jobId,
@@ -141,6 +142,7 @@ export function presentExecution(view: ExecutionView): Json {
     ...(view.kind === "scheduled" ? {} : { kind: view.kind }),
     ...present("waiting_for", view.waitingFor),
     ...present("sleep", view.sleep),
+    ...present("current_step", step && { name: step.name, started_at: formatInstant(step.startedAtMs) }),
     ...present("failed_attempts", view.failedAttempts),
     ...present("pod", view.pod),
     ...(view.nextAttemptAtMs === undefined ? {} : { next_attempt_at: formatInstant(view.nextAttemptAtMs) }),

@@ -119,6 +119,8 @@ export const introducedIn = {
   ratesByValue: 6,
   /** Finished jobs are counted by status, namespace, queue and type, and completion reads them in the order of their files. */
   endedCounts: 6,
+  /** Workers report the step in progress, and members pass it on. */
+  currentSteps: 6,
   /** A checkpoint lists only the files of bodies that changed. */
   markPages: 6,
   /** `keep` and expiry reach blocks and the details of runs, labels leave traces, and a wipe needs no erased job. */

@@ -61,6 +61,7 @@ const FEATURES = [
   ["hooks", "abilities"],
   ["light_types", "lightTypes"],
   ["large_values", "largeValues"],
+  ["current_step", "currentSteps"],
 ] as const;
 const INSTALLING = rejection("unavailable", "this member is installing a snapshot; retry, or try another member");
 

@@ -13,7 +13,7 @@ import type { Answered, CertificateEnd, ChangeReply, Consistency, MembershipRequ
 import type { PackedReplies } from "./call-replies.ts";
 import type { FromWorker, ToWorker } from "../worker/remote/messages.ts";
 import type { OutputErasure, OutputLeft, ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
-import type { ProgressReport } from "../jobs/results.ts";
+import type { LiveReport } from "../jobs/results.ts";
 import type { NodeSettings } from "../jobs/health/facts.ts";
 import type { BackupOptions } from "../base/backup-address.ts";
 
@@ -69,7 +69,7 @@ export type FaceToCore =
   /** Put another key in the place of the cluster's, or drop those before it. */
   | { readonly kind: "renew_key"; readonly id: number; readonly step: "replace" | "drop_earlier" }
   | { readonly kind: "results"; readonly batch: ResultBatch }
-  | { readonly kind: "progress"; readonly report: ProgressReport }
+  | { readonly kind: "progress"; readonly report: LiveReport }
   | { readonly kind: "metrics"; readonly id: number }
   /** Of workers that are attached to this node. */
   | { readonly kind: "workers"; readonly messages: readonly FromWorker[] }

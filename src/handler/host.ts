@@ -14,12 +14,18 @@ export type StepRefusal = { readonly code: string; readonly message: string };
 
 export type StoreVerdict = StepRefusal | WorkflowNews | undefined;
 
+/** `sinceMs` is on the monotonic clock. */
+export type RunningStep = { readonly name: string; readonly sinceMs: number };
+/** Shows the step in progress. That is no heartbeat, because the step may hang. */
+export type StepDisplay = { readonly system: System; readonly show: (step: RunningStep | undefined) => void };
+
 /** How an attempt's steps reach the cluster. */
 export type StepHost = {
   readonly system: Pick<System, "monotonicMs">;
   readonly atStart: StepsAtStart | undefined;
   /** Whether every member supports workflows, and with them faults and warnings. */
   readonly hasWorkflows?: boolean | undefined;
+  readonly display?: StepDisplay | undefined;
   /** Resolves once the step is stored, or with a refusal, which aborts the attempt's signal. Without arguments, it asks for room. */
   store(step: StepRecord | undefined, sync?: WorkflowSync): Promise<StoreVerdict>;
 };

@@ -100,6 +100,7 @@ export class JobSteps extends StepRuntime {
     const startMs = system.monotonicMs();
     const elapsedMs = (): number => Math.round(system.monotonicMs() - startMs);
     let result: unknown;
+    const running = this.current?.begin(name);
     try {
       result = await this.runInside(name, run, { key: this.keyOf(name) });
     } catch (error) {
@@ -109,6 +110,8 @@ export class JobSteps extends StepRuntime {
       else this.faults.set(error, { name, durationMs: elapsedMs() });
       this.needRunning();
       return { name, error, durationMs: elapsedMs() };
+    } finally {
+      this.current?.end(running);
     }
     const step = this.finishedStep(name, result, elapsedMs());
     await this.store(step);

@@ -50,6 +50,8 @@ export async function runHandler(
     return warnings.length === 0 ? outcome : { ...outcome, warning: warnings.join("; ") };
   } catch (error) {
     return steps.failure(error);
+  } finally {
+    steps.close();
   }
 }
 

@@ -8,6 +8,7 @@ import { durationMsOf } from "../base/duration-option.ts";
 import { orElse } from "../base/values.ts";
 import { stepLabel, stepNameProblem, stepSizeProblem, type FinishedStep, type Snooze, type StoredStep } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
+import { CurrentStep } from "./current-step.ts";
 import { GiveUp } from "./errors.ts";
 import type { OutputSink, RunOutcome, StepHost } from "./host.ts";
 import { stepErrorOf } from "./step-errors.ts";
@@ -68,6 +69,7 @@ export abstract class StepRuntime {
   refusal: Unfinished | undefined;
   /** Marks the run if it completes. */
   warning: string | undefined;
+  readonly current: CurrentStep | undefined;
   protected readonly options: StepOptions;
   protected readonly settle: (ending: HandlerEnd) => void;
   /** All keyed by `stepLabel`: what the log holds, what the handler has called and awaited, and the calls that were rejected. */
@@ -92,6 +94,7 @@ export abstract class StepRuntime {
     this.options = options;
     this.settle = settle;
     this.hasEnded = hasEnded;
+    this.current = options.host?.display && new CurrentStep(options.host.display);
     for (const step of options.host?.atStart?.stored ?? []) {
       this.stored.set(stepLabel(step.kind, step.name), { ...step, position: this.count++ });
       if (step.kind === "step" || step.kind === "failure") this.bytes += Buffer.byteLength(step.value);

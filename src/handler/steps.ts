@@ -68,6 +68,10 @@ export class AttemptSteps {
     return this.runtime?.suspension;
   }
 
+  close(): void {
+    this.runtime?.current?.close();
+  }
+
   /** The warning of a handler that has completed. `stored` is what the attempt began with. */
   warning(stored: readonly StoredStep[] = []): string | undefined {
     const skipped = this.unreached(stored);

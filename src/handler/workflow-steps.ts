@@ -309,7 +309,9 @@ export class WorkflowSteps extends StepRuntime {
     this.renewDeadline();
     if (own.timeoutAtMs > this.coveredUntilMs + limits.workflowDeadlineSlackMs / 2) this.poll();
     this.schedulePoll();
+    const running = this.current?.begin(name);
     const ending = await own.run(this.keyOf(name), (context) => this.runInside(name, run, context));
+    this.current?.end(running);
     this.tries.delete(label);
     this.renewDeadline();
     if ("value" in ending) return this.sync(this.finishedStep(name, ending.value, own.durationMs));

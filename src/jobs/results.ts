@@ -63,6 +63,10 @@ export type ResultAnswer = { readonly kind: "results"; readonly outcomes: readon
 
 /** An attempt's newest progress. `token` is the counter of its fencing token, and `text` is JSON. */
 export type ProgressReport = { readonly executionId: string; readonly token: number; readonly text: string };
+export type StepInProgress = { readonly name: string; readonly startedAtMs: number };
+/** The oldest step in flight. It is null once that has ended, and no other has taken long. Since state version 6. */
+export type StepReport = { readonly executionId: string; readonly token: number; readonly step: StepInProgress | null };
+export type LiveReport = ProgressReport | StepReport;
 
 export function receiptText({ afterMs, ordinal, index, branch }: Receipt): string {
   return `${afterMs}-${ordinal}-${index}${branch ? `-${branch}` : ""}`;

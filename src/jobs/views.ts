@@ -28,7 +28,7 @@ import type { JobTypeView } from "./views/job-types.ts";
 import type { NodeView } from "./views/nodes.ts";
 import type { SkipChange, Skipping, TriggerChange } from "./onerun.ts";
 import type { CopiesView } from "./views/copyviews.ts";
-import type { ResultAnswer, ResultQuestion } from "./results.ts";
+import type { ResultAnswer, ResultQuestion, StepInProgress } from "./results.ts";
 import type { AttemptView, StepLogView, Usage } from "./views/attemptviews.ts";
 import type { BackupStatus } from "./backups.ts";
 import type { HealthReport, NodeSettings } from "./health/facts.ts";
@@ -375,6 +375,7 @@ export type ExecutionView = StepLogView & {
   readonly removal?: Removal | undefined;
   readonly aside?: Aside | undefined;
   readonly hook?: HookView | undefined;
+  readonly currentStep?: StepInProgress;
   /** What its newest attempt, or one before, has saved. */
   readonly checkpoint?: Checkpoint | undefined;
 };

@@ -23,4 +23,6 @@ export const resultLimits = {
   progressShareMaxChars: 65_536,
   /** A member remembers the progress of up to this many attempts. Beyond that, it evicts the least recently updated attempt. */
   progressKeptMax: 10_000,
+  /** A step is reported as the one in progress once it has run this long. */
+  stepShownAfterMs: 1_000,
 } as const;

@@ -47,7 +47,7 @@ import type { CallReply } from "../worker/remote/calls.ts";
 import type { WorkerDoor } from "../worker/remote/backend.ts";
 import type { ToWorker } from "../worker/remote/messages.ts";
 import { NONCE_BYTES, Vault } from "../worker/secrets/vault.ts";
-import type { ProgressReport } from "../jobs/results.ts";
+import type { LiveReport } from "../jobs/results.ts";
 import { withChild } from "../api/workers/children.ts";
 
 type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (error: PawlError) => void };
@@ -147,7 +147,7 @@ export class CoreLink {
     this.post({ kind: "results", batch });
   }
 
-  progress(report: ProgressReport): void {
+  progress(report: LiveReport): void {
     this.post({ kind: "progress", report });
   }
 

@@ -1,5 +1,7 @@
-// Limits how often a handler's progress is passed on.
+// Passes on a handler's progress, at a limited rate, and its current step.
 
+import type { StepDisplay } from "../handler/host.ts";
+import type { StepInProgress } from "../jobs/results.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 
@@ -20,4 +22,9 @@ export function throttledProgress(system: System, send: (text: string) => void):
     if (waitMs <= 0) flush();
     else timer ??= system.after(waitMs, flush);
   };
+}
+
+export function stepDisplay(system: System, send: (step: StepInProgress | null) => void): StepDisplay {
+  const wallMs = (sinceMs: number): number => Math.round(system.wallMs() - (system.monotonicMs() - sinceMs));
+  return { system, show: (step) => send(step === undefined ? null : { name: step.name, startedAtMs: wallMs(step.sinceMs) }) };
 }

@@ -37,8 +37,8 @@ import { limits } from "../limits.ts";
 import { failedWith } from "./executor.ts";
 import { ResultColumns, snoozeText } from "./results.ts";
 import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
-import type { ProgressReport } from "../jobs/results.ts";
-import { throttledProgress } from "./progress.ts";
+import type { LiveReport } from "../jobs/results.ts";
+import { stepDisplay, throttledProgress } from "./progress.ts";
 import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
 import type { WorkflowHost } from "../handler/host.ts";
 import { nodeStops, type StopStyle } from "../handler/stops.ts";
@@ -56,7 +56,7 @@ export type RunnerOptions = {
   /** Schedules the batches of steps, if `system` stands still while a handler runs. */
   readonly stepSystem?: System;
   readonly stops?: StopStyle | undefined;
-  readonly reportProgress?: ((report: ProgressReport) => void) | undefined;
+  readonly reportProgress?: ((report: LiveReport) => void) | undefined;
   readonly outputs: Pick<OutputStore, "open">;
   readonly vault: Pick<Vault, "isOpen" | "decrypt">;
   /** Without it, alerts go out with their news alone. */
@@ -363,7 +363,8 @@ export class Runner {
       if (verdict !== undefined && "code" in verdict && attempt) this.abort(attempt, "cancelled", `stopped: ${verdict.message}`);
       return verdict;
     };
-    if (atStart?.workflow === undefined) return { system, atStart, hasWorkflows, store };
+    const display = stepDisplay(system, (step) => this.options.reportProgress?.({ executionId, token, step }));
+    if (atStart?.workflow === undefined) return { system, atStart, hasWorkflows, store, display };
     const renew = (timeoutMs: number, attempt = own()): void => {
       if (attempt === undefined || attempt.verdict !== undefined) return;
       attempt.deadlineMs = system.monotonicMs() + timeoutMs;
@@ -372,7 +373,7 @@ export class Runner {
     };
     // A first step may begin before the attempt is held.
     const renewSoon = (timeoutMs: number): void => queueMicrotask(() => renew(timeoutMs));
-    const host: WorkflowHost = { system, atStart, hasWorkflows, store, renew: renewSoon, isLeaving: () => this.refusing };
+    const host: WorkflowHost = { system, atStart, hasWorkflows, store, display, renew: renewSoon, isLeaving: () => this.refusing };
     return host;
   }
 

@@ -207,6 +207,28 @@ test("progress goes only to a member that takes it, and again to the next member
   assert.deepEqual(servers, ["b", "c"]);
 });
 
+test("only a slow step is named, without a heartbeat, to members that take it, and again after a lost call", async () => {
+  const handler = async ({ step }: JobContext, { system }: Scripted): Promise<void> => {
+    for (const [name, forMs] of Object.entries({ quick: 900, slow: 3_000 }))
+      await step(name, () => new Promise<void>((resolve) => void system.after(forMs, resolve)));
+    await new Promise(() => undefined);
+  };
+  for (const isOffered of [true, false]) {
+    const features = ["progress", "steps", ...(isOffered ? ["current_step"] : [])];
+    const { cluster } = await working([handler], features);
+    const names: string[] = [];
+    for (let round = 0; round < 35; round++) {
+      for (const { body, lose, reply } of await cluster.sent(200)) {
+        assert.doesNotMatch(String(body), /heartbeat/);
+        names.push(...(/"current_step":(?:\{"name":")?(\w+)/.exec(String(body))?.slice(1) ?? []));
+        if (round === 16) lose();
+        else reply({ ...QUIET, features, steps: [{ stored: true }] });
+      }
+    }
+    assert.deepEqual(names, isOffered ? ["slow", "slow", "null"] : []);
+  }
+});
+
 test("a revoked token aborts the handlers and rejects work()", async () => {
   let isAborted = false;
   const { cluster, done } = await working([({ signal }) => once(signal, "abort").then(() => (isAborted = true))]);

@@ -204,6 +204,21 @@ class WorkerTest(unittest.TestCase):
         self.assertEqual((sum(counts), max(counts), max(sizes) < 2**20, len(calls) < 10), (2000, 1000, True, True))
         self.assertNotIn("features", self.polls[0])
 
+    def test_a_slow_step_is_named_without_a_heartbeat(self):
+        reports = []
+
+        def handler(each):
+            each.step("slow", lambda: until(lambda: len(reports) == 1))
+            until(lambda: len(reports) == 2)
+
+        def note(body):
+            reports.extend(each for each in body.get("running", []) if "current_step" in each)
+
+        self.start(handler, {"attempts": [attempt(1)], "features": ["steps", "current_step"]}, refuse=note)
+        self.outcomes(1)
+        self.assertGreaterEqual(reports[0]["current_step"].pop("running_ms"), 1000)
+        self.assertEqual(reports, [{"token": "1", "current_step": {"name": "slow"}}, {"token": "1", "current_step": None}])
+
     def test_a_step_that_a_proxy_refuses_fails_only_its_run(self):
         self.start(
             lambda each: each.step(f"s{each.fencing_token}", int), {"attempts": [attempt(1), attempt(2)], "features": ["steps"]},

@@ -56,9 +56,10 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
       const { spec, nextDueAtMs } = facts.job;
       const runsAgain = spec.schedule.kind === "at" && nextDueAtMs !== undefined && run.kind === "scheduled";
       const again = runsAgain ? ` Another run is scheduled for ${facts.clock.seenFrom(facts.nowMs, nextDueAtMs)}.` : "";
+      const place = run.pod ? ` as the pod ${run.pod.namespace}/${run.pod.name}` : where;
       return {
         code: "running",
-        text: `It has been running${run.pod ? ` as the pod ${run.pod.namespace}/${run.pod.name}` : where} since ${since}${ending}.${again}`,
+        text: `It has been running${place} since ${since}${ending}.${stepText(facts, run)}${again}`,
         next,
       };
     }
@@ -247,6 +248,10 @@ export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, du
 /** Rewrites a wait reason so it can follow the word "waiting". */
 export function afterWaiting(text: string): string {
   return text.startsWith("waits ") ? text.slice("waits".length) : `: ${text}`;
+}
+
+function stepText({ clock, nowMs }: Facts, { currentStep: step }: ExecutionView): string {
+  return step === undefined ? "" : ` It has been in step "${step.name}" since ${clock.seenFrom(nowMs, step.startedAtMs)}.`;
 }
 
 function ownStep({ jobId, waitingFor }: Facts["job"]): string {

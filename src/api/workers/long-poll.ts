@@ -11,7 +11,7 @@ import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import type { Call } from "../registry.ts";
-import { validReport, type ValidReport } from "./reports.ts";
+import { isValidStep, validReport, type ValidReport } from "./reports.ts";
 import type { TakeBody } from "./take-schemas.ts";
 import { screenSteps } from "./take-steps.ts";
 import { callFrom, counterOf, replyFrom, replyJson, showsProgress } from "./take-wire.ts";
@@ -142,11 +142,17 @@ export class TakeCalls {
 
   private async storeProgress(request: Request, call: TakeCall, { running = [], results = [] }: TakeBody): Promise<void> {
     const sent = [...running.filter(showsProgress), ...results.filter((one, at) => showsProgress(one) || call.results[at]?.omission)];
-    if (sent.length === 0) return;
-    const tokens = sent.map(({ token }) => counterOf(token));
+    const inSteps = running.filter(({ current_step: step }) => step !== undefined && isValidStep(step));
+    if (sent.length + inSteps.length === 0) return;
+    const tokens = [...sent, ...inSteps].map(({ token }) => counterOf(token));
     const verdict = await this.ask(request, { kind: "describe", id: request.id, worker: call.worker, tokens });
     assert(verdict.kind === "described", "attempts are described or refused");
     const own = new Map(verdict.attempts.map((attempt) => [attempt.token, attempt]));
+    for (const { token, current_step: current } of inSteps) {
+      const attempt = own.get(counterOf(token));
+      const step = current ? { name: current.name, startedAtMs: this.parts.system.wallMs() - current.running_ms } : null;
+      if (attempt !== undefined) this.door.progress({ executionId: attempt.executionId, token: attempt.token, step });
+    }
     await Promise.all(
       sent.map(async (report, at) => {
         const attempt = own.get(tokens[at] as number);

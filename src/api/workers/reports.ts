@@ -67,3 +67,8 @@ function refusalOf(kind: "step" | "sleep", name: string, value: string): PawlErr
 export function shownName(name: string): string {
   return (name.length > SHOWN_CHARS ? `${name.slice(0, SHOWN_CHARS)}...` : name).replaceAll(/[\p{Cc}\p{Cs}\uFEFF]/gu, "?");
 }
+
+/** A step in progress with a bad name is only left unshown. Storing it fails the attempt. */
+export function isValidStep(step: { readonly name: string } | null): boolean {
+  return step === null || stepNameProblem(step.name) === undefined;
+}

@@ -12,7 +12,7 @@ import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { ReplyFields, RequestFields, RequestKind } from "../../worker/remote/requests.ts";
 import type { ResultBatch } from "../../worker/types.ts";
 import { closed, name, number, parser, texts } from "./hello.ts";
-import { validReport } from "./reports.ts";
+import { isValidStep, validReport } from "./reports.ts";
 import { withChild } from "./children.ts";
 import { stoppedCalls } from "../../protocol/waits.ts";
 
@@ -42,6 +42,8 @@ const sync = { seen: count, timeoutMs: count, stopsOnFailure: Type.Optional(Type
 const kind = Type.Enum(["step", "failure", "fault", "stray", ...waitKinds]);
 const step = Type.Object({ name: text, kind, value: text, durationMs: number, warning, after: count, ...wait }, closed);
 const stepWrite = Type.Object({ sequence: number, token: number, step: Type.Optional(step), ...sync }, closed);
+const inProgress = Type.Object({ name: text, startedAtMs: Type.Integer({ minimum: 0, maximum: Date.UTC(9999, 0) }) }, closed);
+const stepReport = { executionId: text, token: number, step: Type.Union([inProgress, Type.Null()]) };
 const pod = Type.Optional(Type.Object({ namespace: name, name, uid: name }, closed));
 const waiting = Type.String({ maxLength: limits.errorTextMaxBytes });
 const podWrite = Type.Object({ sequence: number, token: number, adoptions: number, serial: number, pod, waiting }, closed);
@@ -54,6 +56,9 @@ export const serveRequest: { readonly [Kind in RequestKind]: Serve<Kind, unknown
       return door.save(executionId, token, { text: checkpoint, serial: serial && serial >>> 0 });
     }),
   ),
+  currentStep: serving<"currentStep">(stepReport, ({ executionId, token, step: current }, door, tokenOf) => {
+    if (isValidStep(current) && tokenOf(executionId) === token) door.progress({ executionId, token, step: current });
+  }),
   progress: serving<"progress">(value, ({ executionId, token, ...sent }, door, tokenOf) => {
     const { progress } = validReport({ progress: jsonOrText(sent.text) });
     if (progress !== undefined && tokenOf(executionId) === token) door.progress({ executionId, token, text: progress });

@@ -27,6 +27,11 @@ const running = input({
   token,
   ...progress,
   progress: optional(Type.Unknown({ description: "Shown to callers and in the dashboard. Needs `progress` in `features`" })),
+  current_step: optional(
+    Type.Union([input({ name: text, running_ms: Type.Integer({ minimum: 0 }) }), Type.Null()], {
+      description: "The oldest step in flight, or null once it has ended. Needs `current_step` in `features`",
+    }),
+  ),
   heartbeat: optional(Type.Boolean({ description: "The work has made progress since the last call" })),
 });
 

@@ -165,7 +165,7 @@ export class Queries {
       case "execution":
         return { kind: "execution", execution: await this.execution(read, query) };
       case "executions":
-        return { kind: "executions", page: await this.executionsBy(read, query.filter, query.limit, query.cursor) };
+        return { kind: "executions", page: this.inSteps(await this.executionsBy(read, query.filter, query.limit, query.cursor)) };
       case "results":
         return { kind: "results", outcomes: await this.results.wait(query, query.reader) };
       case "stop_waiting":
@@ -252,13 +252,13 @@ export class Queries {
       job = this.jobs.one(jobId);
       return true;
     });
-    return job;
+    return job?.execution === undefined ? job : { ...job, execution: this.progress.withStep(job.execution) };
   }
 
   private async execution(read: Read, query: Extract<Query, { kind: "execution" }>): Promise<ExecutionView | undefined> {
     const { state } = this;
     const { executionId, withAttempts = false, withSteps = false, reader = 0 } = query;
-    const execution = await this.executions.one(read, executionId);
+    const execution = await this.executions.one(read, executionId).then((run) => run && this.progress.withStep(run));
     if (execution === undefined || !withAttempts) return execution;
     const { progress } = this.progress.of(executionId) ?? {};
     const rights = reader === 0 ? everything : rightsOf(state, reader);
@@ -308,6 +308,10 @@ export class Queries {
     const page = { ...found, items: found.items.flatMap((job) => this.withCount(this.withActions(job, query), filter)) };
     if (query.withActions && filter.jobIds !== undefined) page.items = await this.withFamilies(read, page.items);
     return query.recent === undefined ? page : { ...page, items: await this.recent.add(read, page.items, query.recent) };
+  }
+
+  private inSteps(page: Page<ExecutionView>): Page<ExecutionView> {
+    return { ...page, items: page.items.map((run) => this.progress.withStep(run)) };
   }
 
   private async executionsBy(

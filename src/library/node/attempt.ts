@@ -2,7 +2,7 @@
 
 import type { TakeResult, TakenAttempt } from "../../client/take.ts";
 import type { StepRecord } from "../../definition/steps.ts";
-import type { RunOutcome, StepHost, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
+import type { RunningStep, RunOutcome, StepHost, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
 import { runHandler, type HostedAttempt } from "../../handler/run.ts";
 import type { StepBatches } from "../../handler/step-batches.ts";
 import { asksForWait, workStops } from "../../handler/stops.ts";
@@ -15,13 +15,14 @@ import type { System } from "../../system.ts";
 import type { HostHandler } from "../handlers.ts";
 import type { LightTypes } from "./light-types.ts";
 
-export type AttemptReport = TakeResult & { heartbeat?: true };
+export type AttemptReport = TakeResult & { heartbeat?: true; current_step?: { name: string; running_ms: number } | null };
 type Ending = Omit<TakeResult, "token">;
 export type TakenStep = { readonly attempt: TakenRun; readonly step: StepRecord | undefined; readonly sync: WorkflowSync | undefined };
 type Owner = {
   readonly system: System;
   readonly offersSteps: boolean;
   readonly hasWorkflows: boolean;
+  readonly takesCurrentStep: boolean;
   readonly isLeaving: boolean;
   readonly mayOverrun: boolean;
   readonly steps: StepBatches<TakenStep>;
@@ -51,6 +52,9 @@ export class TakenRun {
   private checkpoint: string | undefined;
   private progress: string | undefined;
   private hasNewProgress = false;
+  /** Null once a step that was shown has ended. */
+  private currentStep: RunningStep | null | undefined;
+  private hasNewStep = false;
   private hasHeartbeat = false;
   private reportedAtMs = Number.NEGATIVE_INFINITY;
   private savedAtMs = Number.NEGATIVE_INFINITY;
@@ -91,10 +95,21 @@ export class TakenRun {
       hasWorkflows: owner.hasWorkflows,
       atStart: takenStart(taken),
       store: (step, sync) => this.store(step, sync),
+      display: { system: owner.system, show: (step) => this.showStep(step ?? null) },
       renew: (timeoutMs) => void (this.deadlineMs = owner.system.monotonicMs() + timeoutMs),
       isLeaving: () => owner.isLeaving,
     };
     return host;
+  }
+
+  /** Without an argument, it repeats the last report. */
+  showStep(step = this.currentStep): void {
+    this.currentStep = step;
+    this.hasNewStep = step !== undefined;
+  }
+
+  private get isStepDue(): boolean {
+    return this.hasNewStep && this.owner.takesCurrentStep && !this.hasEnded;
   }
 
   private async store(step: StepRecord | undefined, sync: WorkflowSync | undefined): Promise<StoreVerdict> {
@@ -218,7 +233,8 @@ export class TakenRun {
       this.owner.warn(`the handler of ${taken.job_id} ignores ctx.signal, and is no longer waited for`);
       this.end(stopped.ending);
     }
-    return (this.hasHeartbeat && nowMs - this.reportedAtMs >= libraryLimits.progressEveryMs) || this.isCheckpointDue(nowMs);
+    const hasNews = this.hasHeartbeat || this.isStepDue;
+    return (hasNews && nowMs - this.reportedAtMs >= libraryLimits.progressEveryMs) || this.isCheckpointDue(nowMs);
   }
 
   private isCheckpointDue(nowMs: number): boolean {
@@ -231,6 +247,12 @@ export class TakenRun {
     if (this.unconfirmed !== undefined) return this.unconfirmed;
     const { token, ending } = this;
     const report: AttemptReport = ending ? Object.assign({ token, duration_ms: this.durationMs }, ending) : { token, heartbeat: true };
+    if (this.isStepDue) {
+      const step = this.currentStep;
+      report.current_step = step ? { name: step.name, running_ms: Math.round(nowMs - step.sinceMs) } : null;
+      if (!this.hasHeartbeat) delete report.heartbeat;
+      this.hasNewStep = false;
+    }
     if (this.output !== "") report.output = this.output.toWellFormed();
     if (this.isCheckpointDue(nowMs)) {
       report.checkpoint = JSON.parse(this.checkpoint as string);
@@ -257,7 +279,7 @@ export class TakenRun {
   /** Drops one of the handler's values from a refused report, preferably the one that `field` names. Returns the value's name. */
   simplify(field = ""): string | undefined {
     const report = this.unconfirmed as AttemptReport;
-    const present = (["output", "checkpoint", "progress", "result"] as const).filter((each) => each in report);
+    const present = (["current_step", "output", "checkpoint", "progress", "result"] as const).filter((each) => each in report);
     const name = present.find((each) => each === field.split(".")[2]) ?? present[0];
     if (name !== undefined) delete report[name];
     if (name === "result") report.warning = "result omitted: the cluster refused it; see the worker's log";

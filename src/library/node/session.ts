@@ -51,6 +51,7 @@ export class TakeSession {
   /** Whether the cluster supports durable steps. Once one member advertises the feature, all members support it. */
   offersSteps = false;
   hasWorkflows = false;
+  takesCurrentStep = false;
   /** Whether the cluster waits for a handler that is still executing after its timeout. */
   mayOverrun = false;
   hasWarnedOfUpgrade = false;
@@ -312,7 +313,11 @@ export class TakeSession {
     this.reportsMax = Math.min(limits.takeBatchMax, 2 * this.reportsMax);
     const takesProgress = answer.features?.includes("progress") === true;
     // Progress isn't replicated, so resend it whenever the worker may have switched to a different member.
-    if (takesProgress && !this.sendsProgress) for (const attempt of this.attempts.values()) attempt.resendProgress();
+    for (const attempt of takesProgress && !this.sendsProgress ? this.attempts.values() : []) {
+      attempt.resendProgress();
+      attempt.showStep();
+    }
+    this.takesCurrentStep = answer.features?.includes("current_step") === true;
     this.sendsProgress = takesProgress;
     this.offersSteps ||= answer.features?.includes("steps") === true;
     this.offersLargeValues ||= answer.features?.includes("large_values") === true;
@@ -376,8 +381,8 @@ export class TakeSession {
   }
 }
 
-function isBare({ output, checkpoint, result, error, warning, sleep, seen }: AttemptReport): boolean {
-  return checkpoint === undefined && result === undefined && (output ?? error ?? warning ?? sleep ?? seen) === undefined;
+function isBare({ output, checkpoint, result, error, warning, sleep, seen, current_step: step }: AttemptReport): boolean {
+  return checkpoint === undefined && result === undefined && (output ?? error ?? warning ?? sleep ?? seen ?? step) === undefined;
 }
 
 /** Compares decimal tokens, which can be too large for a number. */

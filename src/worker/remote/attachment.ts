@@ -47,6 +47,7 @@ export class Attachment {
   private readonly ended = new Map<number, PendingResult>();
   /** Each attempt's latest progress, keyed by token. Progress isn't replicated, so it is resent whenever the worker switches members. */
   private readonly newestProgress = new Map<number, RequestFrame>();
+  private readonly currentSteps = new Map<number, RequestFrame>();
   private flags: WelcomeFlags = {};
   private cluster: string | undefined;
   private turn = 0;
@@ -114,7 +115,7 @@ export class Attachment {
         this.heardAtMs = this.system.monotonicMs();
         this.belongsTo(frame.clusterId);
         this.flags = frame;
-        for (const each of this.newestProgress.values()) this.ask(each);
+        for (const each of [...this.newestProgress.values(), ...this.currentSteps.values()]) this.ask(each);
         return this.io.welcomed(frame.clusterId, frame.servers);
       case "refused":
         if (frame.refusal.code === "conflict" || frame.refusal.code === "invalid") this.letGo();
@@ -168,6 +169,7 @@ export class Attachment {
     const { needs } = requests[request.kind];
     const frame = this.withoutAbandoned(request);
     if (frame?.kind === "progress") this.newestProgress.set(frame.token, frame);
+    if (frame?.kind === "currentStep") this.currentSteps.set(frame.token, frame);
     if (frame === undefined || (needs !== undefined && !(this.isWelcome && this.flags[needs]))) return false;
     this.io.send(frame);
     return true;
@@ -178,7 +180,7 @@ export class Attachment {
     const runs = ({ sequence, token }: HeldAttempt): boolean => this.running.get(sequence) === token;
     if (frame.kind === "steps") return { ...frame, writes: frame.writes.map((write) => (runs(write) ? write : unowned(write))) };
     if (frame.kind === "pod") return runs(frame.write) ? frame : undefined;
-    if (frame.kind !== "progress") return frame;
+    if (frame.kind !== "progress" && frame.kind !== "currentStep") return frame;
     const { executionId, token } = frame;
     return runs({ sequence: parseExecutionId(executionId.split("-")[0] ?? "", executionId) ?? 0, token }) ? frame : undefined;
   }
@@ -188,6 +190,7 @@ export class Attachment {
     for (let i = 0; i < batch.count; i++) {
       const [sequence, token] = [batch.sequences[i] as number, batch.tokens[i] as number];
       this.newestProgress.delete(token);
+      this.currentSteps.delete(token);
       // The attempt was abandoned (T5), or a newer one has started here.
       if (this.running.get(sequence) !== token) continue;
       this.running.delete(sequence);

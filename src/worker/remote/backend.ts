@@ -6,7 +6,7 @@ import type { Investigate } from "../alerts/context.ts";
 import type { OutputSink } from "../executor.ts";
 import type { SendSteps } from "../../handler/step-batches.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
-import type { ProgressReport } from "../../jobs/results.ts";
+import type { LiveReport } from "../../jobs/results.ts";
 
 export interface WorkerDoor {
   /** Throws if this node can't serve workers because it is stopping or lacks the cluster key. */
@@ -20,7 +20,7 @@ export interface WorkerDoor {
   readonly storeSteps: SendSteps;
   writePod(write: PodWrite): Promise<unknown>;
   endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined>;
-  progress(report: ProgressReport): void;
+  progress(report: LiveReport): void;
   output(executionId: string, attempt: number, keepMs?: number): OutputSink;
   readonly investigate: Investigate;
 }

@@ -6,7 +6,7 @@ import type { StepWrite } from "../../definition/steps.ts";
 import type { StoreVerdicts } from "../../handler/step-batches.ts";
 import type { SavedProgress } from "../../jobs/about.ts";
 import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
-import type { ProgressReport } from "../../jobs/results.ts";
+import type { ProgressReport, StepReport } from "../../jobs/results.ts";
 import type { AlertFindings } from "../alerts/context.ts";
 
 const saved = { kind: "saved", code: 23, fields: {} as { error?: { code: ErrorCode; message: string } | undefined } } as const;
@@ -26,6 +26,7 @@ export const requests = {
   steps: { code: 10, needs: "takesSteps", reply: stored, fields: {} as { writes: readonly StepWrite[] } },
   pod: { code: 11, needs: "takesPods", reply: saved, fields: {} as { write: PodWrite } },
   tokens: { code: 12, needs: "takesPods", reply: ended, fields: {} as { tokens: readonly string[] } },
+  currentStep: { code: 13, needs: "takesCurrentStep", reply: undefined, fields: {} as StepReport },
 } as const;
 
 export type RequestKind = keyof typeof requests;

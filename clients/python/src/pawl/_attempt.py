@@ -28,6 +28,7 @@ ERROR_MAX_CHARS = 512
 INNER_ERRORS_MAX = 5
 OUTPUT_MAX_CHARS = 64 * 1024
 PROGRESS_SECONDS = 1.0
+STEP_SHOWN_AFTER_SECONDS = 1.0
 VALUE_MAX_DEPTH = 256
 # Far above the hour that Pawl waits at most, and short enough for every version to parse.
 RETRY_AFTER_MAX_SECONDS = 86_400
@@ -170,6 +171,8 @@ class Attempt:
         self._lock = threading.Lock()
         self._unsent: dict[str, Any] = {}
         self._last_progress: dict[str, Any] = {}
+        self._shown_step: tuple[str, float] | None = None
+        self._must_repeat_step = False
         self._warning: str | None = None
         self._progress_at = self._checkpoint_at = float("-inf")
         self._is_at_most_once: bool = sent.get("at_most_once", False)
@@ -396,6 +399,17 @@ class Attempt:
     def _repeat_progress(self) -> None:
         with self._lock:
             self._unsent.update(self._last_progress)
+        self._must_repeat_step = self._shown_step is not None
+
+    def _step_report(self, now: float) -> Report | None:
+        """Names the oldest step in flight, once it has taken a while. That is no heartbeat, because the step may hang."""
+        oldest = next(iter(self._steps.running.copy().values()), None) if self._steps is not None else None
+        slow = oldest if oldest is not None and now - oldest[1] >= STEP_SHOWN_AFTER_SECONDS else None
+        if slow == self._shown_step and not self._must_repeat_step:
+            return None
+        self._shown_step, self._must_repeat_step = slow, False
+        step = None if slow is None else {"name": slow[0], "running_ms": round((now - slow[1]) * 1000)}
+        return Report(self._token, "running", to_json({"token": self._token, "current_step": step}), {"token": self._token})
 
     def _progress(self, now: float, is_progress_accepted: bool = False) -> Report | None:
         if self._started_at is None and self._heartbeat_seconds < float("inf"):

@@ -51,7 +51,7 @@ class Ledger:
         # Each attempt has at most one progress report in the queue, which bounds it while the cluster is away.
         self._reporting: set[str] = set()
         self._is_closed = False
-        self._is_progress_accepted = self._takes_groups = False
+        self._is_progress_accepted = self._takes_current_step = self._takes_groups = False
         self._light = LightTypes()
 
     @property
@@ -103,6 +103,7 @@ class Ledger:
                 for attempt in self._running.values():
                     attempt._repeat_progress()
             self._is_progress_accepted = "progress" in features
+            self._takes_current_step = "current_step" in features
             self.offers_steps = self.offers_steps or "steps" in features
             self.offers_large_values = self.offers_large_values or "large_values" in features
             self.has_workflows = "workflows" in features if features else self.has_workflows
@@ -144,10 +145,13 @@ class Ledger:
                     self._report(attempt._ended(attempt._stopped_outcome(), {}, {}))
                 elif now >= attempt.deadline + attempt._overrun or (is_late and token in self._waiting):
                     self._stop(token, "timeout")
-                elif token not in self._reporting and (report := attempt._progress(now, self._is_progress_accepted)) is not None:
+                elif token not in self._reporting and (report := self._news_of(attempt, now)) is not None:
                     self._reporting.add(token)
                     self._report(report)
             self._shed()
+
+    def _news_of(self, attempt: Attempt, now: float) -> Report | None:
+        return attempt._progress(now, self._is_progress_accepted) or (attempt._step_report(now) if self._takes_current_step else None)
 
     def next_reports(self, most: int) -> list[Report]:
         """Waits for the oldest reports that fit into one request. Returns none once the ledger is closed."""

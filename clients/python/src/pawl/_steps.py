@@ -139,6 +139,8 @@ class Steps:
         self._faults: dict[int, tuple[BaseException, dict[str, Any], bool]] = {}
         self._lock = threading.RLock()
         self._used: set[tuple[str, str]] = set()
+        #: The name and start of each step whose function is running, oldest first.
+        self.running: dict[Flight, tuple[str, float]] = {}
         self._flights: set[Flight] = set()
         self._failures: dict[Failure, dict[str, Any]] = {}
         self._unanswered: set[_Signal] = set()
@@ -358,6 +360,7 @@ class Steps:
         if not callable(run):
             self._fail(f"{flight.what} needs a function, such as a lambda; got {type(run).__name__}")
         started_at, outside = time.monotonic(), enclosing.set(flight)
+        self.running[flight] = name, started_at
         try:
             value = run(self._key_of(name)) if takes_key(run) else run()
             if not blocks and inspect.isawaitable(value):
@@ -374,6 +377,7 @@ class Steps:
                 self._faults[id(error)] = (error, {**entry(""), "warning": warning}, False)
             raise
         finally:
+            del self.running[flight]
             enclosing.reset(outside)
         if flight.has_nested:
             self._raise_if_over()

@@ -364,6 +364,7 @@ class WorkflowSteps(Steps):
         if own.timeout_at > self._covered_until + SLACK_SECONDS:
             self._send(self._sync_fields())
         outside, error = enclosing.set(own), None
+        self.running[own] = own.name, time.monotonic()
         try:
             value = run(self._key_of(own.name)) if takes_key(run) else run()
             if not blocks and inspect.isawaitable(value):
@@ -371,6 +372,7 @@ class WorkflowSteps(Steps):
         except Exception as raised:
             error = raised
         finally:
+            del self.running[own]
             enclosing.reset(outside)
             with self._lock:
                 was_abandoned, own.is_running = not own.is_running, False
