@@ -2,7 +2,7 @@
 
 import Type from "typebox";
 import type { TSchema } from "typebox";
-import { newsKinds } from "../jobs/about.ts";
+import { news } from "./responses/news-schema.ts";
 import { alertEvents, countingEnds } from "../definition/spec.ts";
 import { bulkActions } from "../jobs/tables/operations.ts";
 import { waitReasons } from "../jobs/views.ts";
@@ -14,6 +14,7 @@ import { copyShapes } from "./responses/every-node-schemas.ts";
 import { openWaits, unreadSignals } from "../protocol/waits.ts";
 import { jobStepKinds } from "../definition/steps.ts";
 import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
+import { currentStep, itemCursor, jobDetails } from "../protocol/job-details.ts";
 import { countedStatuses } from "../jobs/places.ts";
 import { hookNames } from "../base/abilities.ts";
 import { ancestors, cancelEffects, changeWarning, children, jobWarnings, operationAdvice, redriveAdvice } from "../protocol/families.ts";
@@ -162,16 +163,6 @@ const step = Type.Object({
   value: Type.Optional(Type.String({ description: "As JSON text. Requires jobs:payload, and an unfinished run or a dead letter" })),
 });
 
-const newsEvent = Type.Object({
-  event: Type.Enum([...newsKinds]), at: instant, job_id: Type.Optional(text), execution_id: Type.Optional(text),
-  scheduled_at: Type.Optional(instant), attempts: Type.Optional(count), text, owner: Type.Optional(text),
-});
-const undeliveredBefore = Type.Object(
-  { count, error: text }, { description: "How many of these events an earlier message failed to deliver, and why" },
-);
-const news = Type.Object(
-  { events: Type.Array(newsEvent), more: count, undelivered: Type.Optional(undeliveredBefore) }, { description: "What an alert reports" },
-);
 const upstreamRun = Type.Object({
   job_id: text, execution_id: orNull(text), status: text, result: Type.Optional(Type.Unknown()), result_omitted: Type.Optional(text),
 });
@@ -224,7 +215,7 @@ export const execution = Type.Object({
   checkpoint: Type.Optional(Type.Unknown({ description: "Saved progress, which the next attempt starts from" })),
   checkpoint_at: Type.Optional(instant),
   progress: Type.Optional(Type.Unknown({ description: "What the running attempt last reported" })),
-  current_step: Type.Optional(Type.Object({ name: text, started_at: instant }, { description: "The oldest step that has run a second" })),
+  current_step: currentStep,
   inputs: Type.Optional(Type.Record(text, text, { description: "Its inputs, defaults included, if its trigger set any" })),
   put_aside: Type.Optional(Type.Object({ by: text, at: instant, reason: text })),
   hook: Type.Optional(Type.Object(
@@ -296,6 +287,8 @@ const jobFields = {
   cancel_effects: cancelEffects,
   reschedule_warning: Type.Optional(Type.String({ description: "With actions=true, if a new time would repeat a workflow's steps" })),
   ...copyShapes,
+  details: Type.Optional(jobDetails),
+  cursor: itemCursor,
   priority: shapeOf("priority"),
   queue: text,
   waiting_for: waitingFor,
@@ -325,7 +318,7 @@ export const graph = Type.Object({
 
 const deadLetter = Type.Object({
   job_id: text, execution_id: orNull(text), job_type: text, namespace: text, status: Type.Enum(["failed", "unknown"]), error: text,
-  attempts: count, scheduled_at: instant, ended_at: instant,
+  attempts: count, scheduled_at: instant, ended_at: instant, cursor: itemCursor,
   failures: Type.Integer({ minimum: 0, description: "Consecutive failed executions since one was last handled" }), failing_since: instant,
   queue: Type.Optional(text),
   expires_at: Type.Optional(Type.String({ format: "date-time", description: "From when it is deleted, if its job has finished" })),

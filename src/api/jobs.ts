@@ -80,7 +80,7 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
       query: jobQuery, answers: { 200: answers.job },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const question = { kind: "job", jobId, ...(query.actions && { withActions: query.actions }) } as const;
+        const question = { kind: "job", jobId, ...extrasIn(query) } as const;
         const { answer, headers } = await read(backend, origin, question, query.consistency);
         if (answer.job === undefined) throw noSuchJob(jobId);
         return { body: presentFor(caller)(answer.job), headers: { ...headers, etag: etagOf(answer.job) } };
@@ -138,6 +138,10 @@ function aroundRoutes(backend: Backend): readonly Route[] {
       },
     }),
   ];
+}
+
+function extrasIn({ actions, details }: Pick<JobsQuery, "actions" | "details">): { withActions?: true; withDetails?: true } {
+  return { ...(actions && { withActions: actions }), ...(details && { withDetails: details }) };
 }
 
 /** A payload may hold what its maker would not tell everybody. */
@@ -208,7 +212,8 @@ function nextRun(jobId: string, { schedule, paused }: JobSpec, nowMs: number): R
 async function list(backend: Backend, system: System, { query, url, origin, caller }: Call<unknown, JobsQuery>): Promise<Result> {
   const { sort } = query;
   if (sort && query.job_ids) throw new PawlError("invalid", "sort: can't be combined with job_ids", { field: "sort" });
-  const most = [query.payload === true ? limits.payloadPageMax : Infinity, query.recent === undefined ? Infinity : limits.recentPageMax];
+  const hasPayloads = query.payload === true || query.details === true;
+  const most = [hasPayloads ? limits.payloadPageMax : Infinity, query.recent === undefined ? Infinity : limits.recentPageMax];
   const { answer, headers } = await read(
     backend,
     origin,
@@ -219,7 +224,7 @@ async function list(backend: Backend, system: System, { query, url, origin, call
       limit: Math.min(pageLimit(query.limit), ...most, query.actions ? limits.pageDefault : Infinity),
       cursor: query.cursor,
       recent: query.recent,
-      ...(query.actions && { withActions: query.actions }),
+      ...extrasIn(query),
     },
     query.consistency,
   );

@@ -9,16 +9,17 @@ import type { JobSpec, ResourcesSpec, WhenSpec } from "../definition/spec.ts";
 import type { StoredHalt } from "../jobs/tables/groups.ts";
 import type {
   AttemptView, CertificateEnd, ClusterView, EventPosition, EventView, ExecutionView, ExecutionViewStatus, JobView, JobViewStatus, NodeView,
-  RecentRun, HookView } from "../jobs/views.ts";
+  HookView } from "../jobs/views.ts";
 import { presentUpstreamRun } from "../worker/upstream.ts";
 import type { AwaitedRunView, GraphView, UpstreamView } from "../jobs/views/chainviews.ts";
-import { runsOf } from "../jobs/views/runrows.ts";
+import { runsOf, type RecentRun } from "../jobs/views/runrows.ts";
 import { presentFollowing } from "./job-input/dependencies.ts";
 import { limits } from "../limits.ts";
 import type { Mergeable } from "./job-input/merge-patch.ts";
 import type { ScheduleBody } from "./schemas.ts";
 import { changedWhenSaved } from "../schedule/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
+import { presentCurrentStep, presentDetails } from "./responses/details-json.ts";
 import { presentTimes } from "./job-input/schedule.ts";
 import { newsForm } from "../worker/alerts/message.ts";
 import type { SkipView } from "../jobs/onerun.ts";
@@ -61,6 +62,8 @@ export function presentListedJob(view: JobView): Json {
     running: view.runningCount,
     revision: view.revision,
     ...showFields(spec),
+    ...present("details", view.details && presentDetails(view.details)),
+    ...present("cursor", view.cursor),
     ...present("counted_as", view.countedAs),
     ...present("managed_by", view.managedBy),
     ...present("kept_until", view.keptUntilMs && formatInstant(view.keptUntilMs)),
@@ -122,7 +125,6 @@ function presentSchedule(spec: WhenSpec): ScheduleBody | null {
 }
 
 export function presentExecution(view: ExecutionView): Json {
-  const { currentStep: step } = view;
   return {
     execution_id: textOrNull(view.executionId),
     job_id: view.jobId,
@@ -142,7 +144,7 @@ export function presentExecution(view: ExecutionView): Json {
     ...(view.kind === "scheduled" ? {} : { kind: view.kind }),
     ...present("waiting_for", view.waitingFor),
     ...present("sleep", view.sleep),
-    ...present("current_step", step && { name: step.name, started_at: formatInstant(step.startedAtMs) }),
+    ...present("current_step", presentCurrentStep(view.currentStep)),
     ...present("failed_attempts", view.failedAttempts),
     ...present("pod", view.pod),
     ...(view.nextAttemptAtMs === undefined ? {} : { next_attempt_at: formatInstant(view.nextAttemptAtMs) }),

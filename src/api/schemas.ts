@@ -291,7 +291,8 @@ const match = optional(Type.String({ ...searchText, description: MATCH }));
 const orSystem = (name: "queue" | "namespace", pattern: string): TUnsafe<string> =>
   Type.Unsafe<string>({ ...shapeOf(name), pattern: `${pattern}|^${SYSTEM_NAMESPACE}$` });
 const ACTIONS = "Include the actions that the job offers in its current state";
-export const jobQuery = input({ consistency, actions: optional(Type.Boolean({ description: ACTIONS })) });
+const details = optional(Type.Boolean({ description: `Include \`details\`. Limits a page to ${limits.payloadPageMax} jobs` }));
+export const jobQuery = input({ consistency, details, actions: optional(Type.Boolean({ description: ACTIONS })) });
 export const wakeJobQuery = input({ status: optional(Type.Enum([...waitKinds], { description: "End only this kind of wait" })) });
 const COUNT = `(${countedStatuses.join("|")})`;
 const COUNTED_AS = "The jobs behind counts of /job-types, separated by commas";
@@ -314,6 +315,7 @@ export const jobsQuery = input({
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
   payload: optional(Type.Boolean({ description: `Include payloads. Limits a page to ${limits.payloadPageMax} jobs` })),
   actions: optional(Type.Boolean({ description: `${ACTIONS}. Limits a page to ${limits.pageDefault} jobs` })),
+  details,
   sort: optional(Type.Enum([...jobSorts], { description: SORT })),
 });
 const byJob = { namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, search, match };
@@ -385,7 +387,8 @@ const ofDeadLetters = {
   error_pattern: optional(Type.String({ description: "The pattern of a group in /dead-letters/errors?by=type" })),
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
 };
-export const deadLettersQuery = input({ ...page, ...ofDeadLetters });
+const byFailure = optional(Type.Enum(["time", "-time"], { description: "By the time of the failure. A minus puts the newest first" }));
+export const deadLettersQuery = input({ ...page, ...ofDeadLetters, sort: byFailure });
 const BY_TYPE = "Group by job type first, and also mask URLs, addresses and times";
 export const errorsQuery = input({ consistency, ...ofDeadLetters, by: optional(Type.Enum(["type"], { description: BY_TYPE })) });
 export const jobTypesQuery = input({ consistency, namespace: byJob.namespace, job_type: optional(jobType), queue: ofDeadLetters.queue });

@@ -13,7 +13,15 @@ import type { Change, ChangeReply } from "../jobs/views.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
-import type { CallingWorker, CallMessage, CallReply, CallVerdict, StepVerdict, TakeCall } from "../worker/remote/calls.ts";
+import {
+  callFeatures,
+  type CallingWorker,
+  type CallMessage,
+  type CallReply,
+  type CallVerdict,
+  type StepVerdict,
+  type TakeCall,
+} from "../worker/remote/calls.ts";
 import { Assignments, type CallClocks } from "./assignments.ts";
 import { scopeRefusal } from "../dispatch/attaching.ts";
 import type { Answering } from "./leading/proposals.ts";
@@ -52,17 +60,6 @@ type OpenCall = Omit<TakeCall, "newest" | "running" | "results"> & {
 };
 
 const NEVER = Number.NEGATIVE_INFINITY;
-const FEATURES = [
-  ["progress", "progress"],
-  ["steps", "steps"],
-  ["overrun", "overrunningHandlers"],
-  ["workflows", "workflows"],
-  ["keep_open", "callsKeptOpen"],
-  ["hooks", "abilities"],
-  ["light_types", "lightTypes"],
-  ["large_values", "largeValues"],
-  ["current_step", "currentSteps"],
-] as const;
 const INSTALLING = rejection("unavailable", "this member is installing a snapshot; retry, or try another member");
 
 /** One instance of a worker. */
@@ -191,7 +188,7 @@ export class HttpWorkers {
     this.close(id);
     const state = this.io.state() ?? 0;
     if (verdict.kind !== "taken" || !supports(state, "progress")) return this.io.reply({ id, ...verdict });
-    this.io.reply({ id, ...verdict, features: FEATURES.filter(([, needed]) => supports(state, needed)).map(([name]) => name) });
+    this.io.reply({ id, ...verdict, features: callFeatures.filter(([, needed]) => supports(state, needed)).map(([name]) => name) });
   }
 
   private assignmentsOf(caller: Caller, state: State): Assignments | undefined {

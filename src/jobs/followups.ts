@@ -54,6 +54,8 @@ export type DeadLetterView = {
   readonly sinceMs: number;
   /** Undefined while its job is unfinished. */
   readonly expiresAtMs?: number | undefined;
+  /** In a list by time: continues it after this one. */
+  readonly cursor?: string;
 };
 
 /** Dead letters whose errors are alike. `error` is one of them, and `jobs` is a sample. */

@@ -23,6 +23,7 @@ import type { NamespaceView, QueueSettings, StoredHalt } from "./tables/groups.t
 import type { Book, StoredAuditRecord } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";
 import type { DemandView, Wanted, WorkerNeed } from "./views/demand.ts";
+import type { DetailsView } from "./views/details.ts";
 import type { HeldBackView } from "./views/heldbackview.ts";
 import type { JobTypeView } from "./views/job-types.ts";
 import type { NodeView } from "./views/nodes.ts";
@@ -162,7 +163,8 @@ export type Query = Question & { readonly reader?: number | undefined };
 
 type Question =
   /** If a run has been due since before `overdueBeforeMs`, the leader is asked whether its nodes are reachable. */
-  | { readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number; readonly withActions?: true }
+  | ({ readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number; readonly withActions?: true } &
+      { readonly withDetails?: true })
   | {
       readonly kind: "jobs";
       readonly filter: JobFilter;
@@ -172,6 +174,7 @@ type Question =
       /** How many of the newest executions to show of each. */
       readonly recent?: number | undefined;
       readonly withActions?: true;
+      readonly withDetails?: true;
     }
   | SurveyQuestion
   | { readonly kind: "execution"; readonly executionId: string; readonly withAttempts?: boolean; readonly withSteps?: boolean }
@@ -181,7 +184,7 @@ type Question =
   /** The job, and those before and after it, as far as there is room for them. */
   | { readonly kind: "graph"; readonly jobId: string }
   | ({ readonly kind: "dead_letters"; readonly filter: DeadLetterQuery; readonly limit: number } & Within &
-      { readonly cursor?: string | undefined })
+      { readonly cursor?: string | undefined; readonly sort?: "time" | "-time" | undefined })
   /** The same, by error. */
   | ({ readonly kind: "failures"; readonly filter: DeadLetterQuery; readonly isByType?: boolean } & Within)
   | { readonly kind: "alerts" } | { readonly kind: "backups" }
@@ -270,6 +273,9 @@ export type QueueView = QueueControls & {
 };
 
 export type JobView = Remembered & Partial<OfferedActions> & {
+  readonly details?: DetailsView;
+  /** In a list by time: continues it after this job. */
+  readonly cursor?: string | undefined;
   /** Only in a list that selects by count. */
   readonly countedAs?: CountedStatus;
   /** The job was deleted, but that didn't cancel its last run. */
@@ -315,15 +321,6 @@ export type JobView = Remembered & Partial<OfferedActions> & {
 
 /** Executions in few words, newest first, as numbers: views/runrows.ts makes them and turns them back. Their ids begin with `idSpace`. */
 export type RunRows = { readonly idSpace: string; readonly numbers: Float64Array };
-
-/** An execution in few words; of due times that became none the id is "". `tookMs`: of those that have started and ended. */
-export type RecentRun = {
-  readonly executionId: string;
-  readonly scheduledAtMs: number;
-  readonly status: ExecutionViewStatus;
-  readonly tookMs?: number | undefined;
-  readonly isWarned?: true;
-};
 
 export type ExecutionView = StepLogView & {
   readonly executionId: string;

@@ -14,7 +14,7 @@ import type { ClusterLink } from "./link.ts";
 import { EnqueueTurns, orderingKey } from "./enqueue-turns.ts";
 import { OrderedCalls } from "./ordering.ts";
 import { OutboxSender, outboxOn } from "./outbox.ts";
-import { readOutcome, snapshotOf, waitForResult, type OutcomeSource } from "./outcomes.ts";
+import { readStatus, waitForResult, type OutcomeSource } from "./outcomes.ts";
 import { ResultPolls } from "./polls.ts";
 import { idOf, isFinal, prepareJob, prepareSet, stopsRunning, type PreparedSet } from "./prepare.ts";
 import type { CancelOptions, EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
@@ -87,7 +87,7 @@ export function createConnection(
     jobs: (...given: readonly JobDefinition[]) => jobsHandle(link, scopeOf(given), life),
     queue: (name) => queueInOrder(link, life, ordered, name),
     result,
-    status: (job) => life.call(async () => snapshotOf(await readOutcome(link, referenceOf(job)))),
+    status: (job, options) => life.call(async () => readStatus(link, referenceOf(job), options)),
     idOf: (job, key) => life.call(() => idOf(link, job, key)),
     work: (jobs, options = {}) => life.work(options?.signal, (stop, isAwaited) => work(jobs, options, stop, isAwaited)),
     outbox: (transaction) => outboxOn(link, transaction),

@@ -5,30 +5,37 @@ import { isUnknownField, PawlError } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
 import { batchIds } from "../client/find-jobs.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
-import type { JobSetCounts, JobSetEntry, JobSetFilter, JobSetStatus } from "./job-set-types.ts";
+import { detailsFrom } from "./details.ts";
+import type { JobSetCounts, JobSetEntry, JobSetFilter, JobSetListOptions, JobSetStatus } from "./job-set-types.ts";
 import type { Lifetime } from "./lifetime.ts";
-import { API, type ClusterLink } from "./link.ts";
+import { API, readJson, type ClusterLink } from "./link.ts";
 import { queueIn } from "./queue-names.ts";
 
 export const unfinishedStatuses = ["scheduled", "waiting", "running", "retrying", "sleeping", "paused"] as const;
-const PAGE_JOBS = "100";
+const PAGE_JOBS = 100;
+const SORTS = { newest: "-time", oldest: "time" } as const;
+const LETTER_CURSOR = "t:";
 /** What members of earlier versions refuse in these requests. */
 const NEW_FILTERS = ["counted_as", "error", "alerts", "recurring", "deleted"];
 const NEW_FIELDS = ["namespace", "queue", "counted_as", "reason", "fair", ...NEW_FILTERS.map((name) => `select.${name}`)];
+const NEW_OPTIONS = new Map<unknown, string>(Object.entries({ details: "`details`", sort: "`order`" }));
 
 /** Whatever is left out matches everything. */
 export type SetScope = { readonly type?: string; readonly queue?: string };
-export type SetFilter = JobSetFilter<JobSetStatus> & { readonly error?: string; readonly id?: string };
+export type SetFilter = JobSetFilter<JobSetStatus> & JobSetListOptions & { readonly error?: string; readonly id?: string };
 
 type Query = Readonly<Record<string, string | undefined>>;
 type Page<Item> = { readonly items: readonly Item[]; readonly cursor: string | undefined };
-type Letter = { readonly job_id: string; readonly error: string };
+type Letter = { readonly job_id: string; readonly error: string; readonly cursor?: string };
+type Count = { readonly total: number; readonly complete: boolean; readonly cursor?: string };
 type Job = {
   readonly job_id: string;
   readonly job_type: string;
   readonly namespace: string;
   readonly counted_as?: JobSetStatus;
   readonly payload?: unknown;
+  readonly details?: { readonly payload?: unknown };
+  readonly cursor?: string;
   readonly error: string | null;
   readonly labels: Readonly<Record<string, string>>;
 };
@@ -49,54 +56,72 @@ export class JobSetReader {
     return { namespace, job_type: this.scope.type, queue: queueIn(namespace, this.scope.queue) };
   }
 
-  async counts(): Promise<JobSetCounts> {
-    const { items } = await this.page<JobSetCounts>("job-types", {});
+  async counts(withCompleted: boolean): Promise<JobSetCounts> {
+    const { items } = await this.get("job-types", {}, readPage<JobSetCounts>);
     const sum = (name: keyof JobSetCounts): number => items.reduce((total, type) => total + type[name], 0);
-    return Object.fromEntries([...unfinishedStatuses, "failed" as const].map((name) => [name, sum(name)])) as JobSetCounts;
+    const counts = Object.fromEntries([...unfinishedStatuses, "failed" as const].map((name) => [name, sum(name)])) as JobSetCounts;
+    return withCompleted ? Object.assign(counts, { completed: await this.countCompleted() }) : counts;
   }
 
-  async *list({ status, labels = {}, error, id }: SetFilter): AsyncGenerator<JobSetEntry<never>> {
-    // The API filters by one label, so the others are checked here.
-    const label = Object.entries(labels)[0]?.join("=");
-    const hasLabels = (job: Job): boolean => Object.entries(labels).every(([name, value]) => job.labels[name] === value);
-    if (status !== "failed") {
+  private async countCompleted(): Promise<number> {
+    let count: Count | undefined;
+    do count = await this.get("counts/jobs", { status: "completed", cursor: count?.cursor }, readJson<Count>);
+    while (!count.complete);
+    return count.total;
+  }
+
+  async *list(filter: SetFilter): AsyncGenerator<JobSetEntry<never>> {
+    let left = filter.limit ?? Number.POSITIVE_INFINITY;
+    for await (const entry of this.entries(filter)) {
+      // The API filters by one label, so the others are checked here.
+      if (Object.entries(filter.labels ?? {}).some(([name, value]) => entry.labels[name] !== value)) continue;
+      yield entry;
+      if (--left === 0) return;
+    }
+  }
+
+  private async *entries({ status, labels = {}, error, id, details, order, limit, after }: SetFilter): AsyncGenerator<JobSetEntry<never>> {
+    const [label, otherLabel] = Object.entries(labels).map((pair) => pair.join("="));
+    const sort = order && id === undefined ? SORTS[order] : undefined;
+    const paging = { label, sort, limit: String(otherLabel === undefined ? Math.min(limit ?? PAGE_JOBS, PAGE_JOBS) : PAGE_JOBS) };
+    const content = details === true ? { details: "true" } : { payload: "true" };
+    const beginsAtLetters = status === "failed" || (status === undefined && after?.startsWith(LETTER_CURSOR) === true);
+    if (!beginsAtLetters) {
       const which = status === "completed" || status === "cancelled" ? { status } : { counted_as: status ?? unfinishedStatuses.join() };
-      for await (const jobs of this.pages<Job>("jobs", { ...which, label, job_ids: id, payload: "true" })) {
-        for (const job of jobs.filter(hasLabels)) yield entryOf(job, status ?? (job.counted_as as JobSetStatus), job.error);
+      for await (const jobs of this.pages<Job>("jobs", { ...which, ...paging, ...content, job_ids: id }, after)) {
+        for (const job of jobs) yield entryOf(job, status ?? (job.counted_as as JobSetStatus), job);
       }
     }
     if (status !== "failed" && status !== undefined) return;
-    for await (const letters of this.pages<Letter>("dead-letters", { label, error, prefix: id })) {
-      const errors = new Map(
-        letters.filter((letter) => letter.job_id === (id ?? letter.job_id)).map((letter) => [letter.job_id, letter.error]),
-      );
-      for (const ids of batchIds(errors.keys())) {
+    for await (const page of this.pages<Letter>("dead-letters", { ...paging, error, prefix: id }, beginsAtLetters ? after : undefined)) {
+      const letters = new Map(page.filter((letter) => letter.job_id === (id ?? letter.job_id)).map((letter) => [letter.job_id, letter]));
+      for (const ids of batchIds(letters.keys())) {
         // A dead letter keeps the type that failed, and its job may have another by now.
-        for await (const jobs of this.pages<Job>("jobs", { job_ids: ids.join(), job_type: undefined, payload: "true" })) {
-          for (const job of jobs.filter(hasLabels)) yield entryOf(job, "failed", errors.get(job.job_id));
+        for await (const jobs of this.pages<Job>("jobs", { job_ids: ids.join(), job_type: undefined, ...content, limit: paging.limit })) {
+          for (const job of jobs) yield entryOf(job, "failed", letters.get(job.job_id) as Letter);
         }
       }
       // An id sorts before all others that begin with it.
-      if (id !== undefined && letters.length > 0) return;
+      if (id !== undefined && page.length > 0) return;
     }
   }
 
-  private async *pages<Item>(route: string, query: Query): AsyncGenerator<readonly Item[]> {
-    let cursor: string | undefined;
+  private async *pages<Item>(route: string, query: Query, after?: string): AsyncGenerator<readonly Item[]> {
+    let cursor = after;
     do {
-      const page: Page<Item> = await this.page(route, { ...query, limit: PAGE_JOBS, cursor });
+      const page: Page<Item> = await this.get(route, { ...query, cursor }, readPage<Item>);
       yield page.items;
       ({ cursor } = page);
     } while (cursor !== undefined);
   }
 
-  private page<Item>(route: string, query: Query): Promise<Page<Item>> {
+  private get<Body>(route: string, query: Query, read: (response: TransportResponse) => Promise<Body>): Promise<Body> {
     return this.life.call(async () => {
       const given = Object.entries({ ...(await this.scopeFields()), ...query }).filter(
         (pair): pair is [string, string] => pair[1] !== undefined,
       );
       const path = `${API}/${route}?${new URLSearchParams(given).toString()}`;
-      return this.link.caller.run({ method: "GET", path }, readPage<Item>).catch(explainOlderMember);
+      return this.link.caller.run({ method: "GET", path }, read).catch(explainOlderMember);
     });
   }
 }
@@ -113,14 +138,17 @@ async function readPage<Item>(response: TransportResponse): Promise<Page<Item>> 
   }
 }
 
-function entryOf(job: Job, status: JobSetStatus, error: string | null | undefined): JobSetEntry<never> {
-  const { job_id: id, job_type: type, namespace, payload, labels } = job;
-  return { id, type, key: keyIn(id, namespace, type), status, payload: payload as never, error: error ?? undefined, labels };
+function entryOf(job: Job, status: JobSetStatus, { error, cursor }: Job | Letter): JobSetEntry<never> {
+  const { job_id: id, job_type: type, namespace, labels, details } = job;
+  const payload = (details ?? job).payload as never;
+  const asked = { ...(details && { details: detailsFrom(details) }), ...(cursor && { cursor }) };
+  return { id, type, key: keyIn(id, namespace, type), status, payload, error: error ?? undefined, labels, ...asked };
 }
 
 export function explainOlderMember(error: unknown, call = "jobs"): never {
   if (!(error instanceof PawlError) || error.code !== "invalid") throw error;
-  if (error.field !== "action" && !(NEW_FIELDS.includes(error.field ?? "") && isUnknownField(error))) throw error;
-  const message = `${call}() needs a newer version of Pawl; upgrade every member of the cluster`;
+  const option = NEW_OPTIONS.get(error.field);
+  if (!option && error.field !== "action" && !(NEW_FIELDS.includes(error.field ?? "") && isUnknownField(error))) throw error;
+  const message = `${option ?? `${call}()`} needs a newer version of Pawl; upgrade every member of the cluster`;
   throw new PawlError("upgrade_pending", message, { outcome: error.outcome, cause: error });
 }

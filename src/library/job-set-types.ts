@@ -19,6 +19,67 @@ export type JobSetCounts = {
 /** A status that `counts()` counts, or that of a finished job. */
 export type JobSetStatus = keyof JobSetCounts | "completed" | "cancelled";
 
+/** How a run ended. It is "unknown" if the worker of an at-most-once run was lost. */
+export type JobOutcome = "completed" | "failed" | "cancelled" | "unknown" | "missed" | "skipped";
+
+/** A job and its current run. Of a recurring job, that is the newest run. A job that was set again has none until it is due. */
+export type JobDetails<Payload = unknown, Result = unknown> = {
+  /** As in `list()`. A job that was set again after it failed is "scheduled", and a cancelled one is "running" until its attempt ends. */
+  readonly status: JobSetStatus | JobOutcome;
+  /** As it is stored. It is null once a finished job's data is removed. */
+  readonly payload: Payload;
+  readonly createdAt: Date;
+  readonly dueAt?: Date;
+  /** When the running or last attempt began. It is missing between attempts. */
+  readonly startedAt?: Date;
+  readonly finishedAt?: Date;
+  /** The next attempt, the end of a sleep, or else the next scheduled time. */
+  readonly nextRunAt?: Date;
+  /** How often the run's handler has started, which includes waking from a sleep. */
+  readonly attempts: number;
+  readonly progress?: unknown;
+  /** The oldest step in flight, once it has run for a second. */
+  readonly currentStep?: { readonly name: string; readonly startedAt: Date };
+  /** What holds the job back, in words. */
+  readonly waitingFor?: string;
+  /** How the run really ended. It is "completed" for a job that was cancelled too late. */
+  readonly outcome?: JobOutcome;
+  readonly result?: Result;
+  readonly resultOmitted?: string;
+  /** Why the run didn't complete, or why its last attempt failed. */
+  readonly error?: string;
+  /** With `superseded`, the job was set again or changed since, so `payload` may not be the one that failed. */
+  readonly deadLetter?: { readonly error: string; readonly failedAt: Date; readonly superseded: boolean };
+  /** The hook that holds this job back, or else that of its run or dead letter. It is a job of its own. */
+  readonly hook?: {
+    readonly name: "onFailure" | "onCancel";
+    readonly id: string;
+    readonly status: JobSetStatus | JobOutcome;
+    readonly error?: string;
+    readonly waitingFor?: string;
+  };
+  /** The workflow that called this job, or the job whose hook it is. */
+  readonly parentId?: string;
+};
+
+/** `details` adds the payload, times, attempts, hook and parent. A number is ignored, so that `ids.map(pawl.status)` works. */
+export type JobStatusOptions = { readonly details?: boolean | undefined } | number;
+
+/** Whatever a function gets when it is passed as a callback. */
+type Ignored = NonNullable<unknown> | null | void;
+
+/** What `list()` takes besides a filter. */
+export type JobSetListOptions = {
+  /** Gives each job its `details`. */
+  readonly details?: boolean | undefined;
+  /** Finished jobs go by when they finished, dead letters by when they failed, and others by when they were created. */
+  readonly order?: "newest" | "oldest" | undefined;
+  /** Ends the list after this many jobs. */
+  readonly limit?: number | undefined;
+  /** The `cursor` of the previous page's last job. It needs the same `order` and filter. */
+  readonly after?: string | undefined;
+};
+
 /** A job, as `list()` yields it. */
 export type JobSetEntry<Payload = unknown> = {
   /** For `pawl.cancel`, `pawl.wake`, `pawl.status` and `pawl.result`. */
@@ -32,6 +93,10 @@ export type JobSetEntry<Payload = unknown> = {
   /** Why its last attempt failed. */
   readonly error: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
+  /** With `details: true`. */
+  readonly details?: JobDetails<Payload>;
+  /** With `order`. Pass it as `after` to continue behind this job, from any process. */
+  readonly cursor?: string;
 };
 
 /** Selects some jobs of the set. Without a filter, a call applies to all that it can. */
@@ -73,10 +138,12 @@ type RedriveSettings = {
 
 /** What `pawl.jobs` returns. A change goes through the jobs that exist when it begins, and goes on even if your process exits. */
 export type JobSet<Payload = unknown> = {
-  /** Exact, and cheap enough to call every second. */
-  counts(): Promise<JobSetCounts>;
+  /** Exact, and cheap enough to call every second. `{ completed: true }` adds the completed jobs that haven't expired. */
+  counts(options?: { readonly completed?: boolean | undefined } | Ignored): Promise<JobSetCounts & { readonly completed?: number }>;
   /** Fetches pages as you iterate. Without a status, it yields the unfinished jobs, and then the dead letters. */
-  list(filter?: (JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter): AsyncIterable<JobSetEntry<Payload>>;
+  list(
+    filter?: ((JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter) & JobSetListOptions,
+  ): AsyncIterable<JobSetEntry<Payload>>;
   /** Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them. */
   redrive(options?: DeadLetterSetFilter & RedriveSettings): Promise<JobSetChange>;
   /** Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status. */

@@ -50,9 +50,14 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
     return logged(link, await asChange(found.value.id, request));
   };
   return {
-    counts: () => reader.counts(),
+    counts: (options: unknown) => reader.counts(isObject(options) && options["completed"] === true),
     list(filter = {}) {
-      checkFilter(filter, [...unfinishedStatuses, "failed", "completed", "cancelled"], ["error", "id"]);
+      checkFilter(
+        filter,
+        [...unfinishedStatuses, "failed", "completed", "cancelled"],
+        ["error", "id", "details", "order", "limit", "after"],
+      );
+      checkListOptions(filter);
       if ("error" in filter && filter.status !== "failed") throw invalid("error", 'only applies with status: "failed"');
       return reader.list(filter);
     },
@@ -109,6 +114,15 @@ function checkFilter(filter: SetFilter, statuses: readonly JobSetStatus[], more:
   if ("labels" in filter && !(isObject(filter.labels) && Object.values(filter.labels).every((value) => typeof value === "string"))) {
     throw invalid("labels", "expected an object whose values are texts");
   }
+}
+
+function checkListOptions({ details = false, order, limit = 1, after, id }: SetFilter): void {
+  if (typeof details !== "boolean") throw invalid("details", "expected true or false");
+  if (![undefined, "newest", "oldest"].includes(order)) throw invalid("order", 'expected "newest" or "oldest"');
+  if (!Number.isSafeInteger(limit) || limit < 1) throw invalid("limit", "expected a whole number from 1");
+  if (after === undefined) return;
+  if (typeof after !== "string" || !/^[st]:/.test(after)) throw invalid("after", "expected the `cursor` of a listed job");
+  if (order === undefined || id !== undefined) throw invalid("after", "needs an `order`, and no `id`");
 }
 
 /** Once the operation has begun, a failure to follow it says nothing about what it changed. */

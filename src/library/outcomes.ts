@@ -3,7 +3,10 @@
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
 import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
+import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
+import { detailsFrom } from "./details.ts";
+import { explainOlderMember } from "./job-set-reader.ts";
 import { JobFailed, checkNames, hasCode } from "./errors.ts";
 import { API, hasFinished, jobPath, type ClusterLink } from "./link.ts";
 import type { JobReference, JobResultOptions, JobSnapshot } from "./types.ts";
@@ -78,7 +81,15 @@ function failureOf(id: string, { status, error, execution_id, result_omitted: om
   return omitted === undefined ? undefined : new PawlError("gone", `${id} completed, but its result was omitted: ${omitted}`);
 }
 
-export function snapshotOf(outcome: WireOutcome): JobSnapshot {
+/** Details are read last, so they are never the older part. */
+export async function readStatus(link: ClusterLink, job: JobReference, options: unknown): Promise<JobSnapshot> {
+  const snapshot = snapshotOf(await readOutcome(link, job));
+  if (!isObject(options) || options["details"] !== true) return snapshot;
+  const request = link.json<{ details: object }>({ method: "GET", path: `${jobPath(job.id)}?details=true` });
+  return Object.assign(snapshot, { details: detailsFrom((await request.catch(explainOlderMember)).details) });
+}
+
+function snapshotOf(outcome: WireOutcome): JobSnapshot {
   const { done, status, progress, result, result_omitted: resultOmitted, error, last_error: lastError, waits } = outcome;
   const present = Object.entries({ progress, result, resultOmitted, error, lastError, waits }).filter(([, value]) => value !== undefined);
   return { done, status, ...Object.fromEntries(present) };

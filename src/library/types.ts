@@ -3,6 +3,7 @@
 import type { StandardSchema } from "../base/json-types.ts";
 import type { WorkflowWait } from "../handler/workflow-types.ts";
 import type { StepFunctions } from "../handler/step-types.ts";
+import type { JobDetails, JobStatusOptions } from "./job-set-types.ts";
 import type { KeepSettings } from "./retention-types.ts";
 
 /** A text such as "30s", "1h30m" or "2 days", or a number of milliseconds. */
@@ -349,6 +350,8 @@ export type JobSnapshot<Result = unknown> = {
   readonly lastError?: string;
   /** Up to 20 of a workflow's open waits, earliest deadline first. */
   readonly waits?: readonly WorkflowWait[];
+  /** With `details: true`. */
+  readonly details?: JobDetails<unknown, Result>;
 };
 
 /** Options for `work`. */
@@ -471,7 +474,7 @@ export type Pawl = {
   /** Waits for a job's result, from any process: `pawl.result<typeof exportCsv>(id)`. Rejects with `JobFailed` if the run fails. */
   result<Job extends JobDefinition>(job: string | JobReference, options?: JobResultOptions): Promise<ResultOf<Job>>;
   /** Returns a job's status, progress and result without waiting. Rejects with the code "not_found" if there is no such job. */
-  status<Job extends JobDefinition>(job: string | JobReference): Promise<JobSnapshot<ResultOf<Job>>>;
+  status<Job extends JobDefinition>(job: string | JobReference, options?: JobStatusOptions): Promise<JobSnapshot<ResultOf<Job>>>;
   /** Returns the id of the job with this key, whether or not it exists. */
   idOf(job: JobDefinition, key: JobKey): Promise<string>;
   /**

@@ -21,6 +21,7 @@ import { queueRoutes } from "../api/routes/queues.ts";
 import type { Route } from "../api/registry.ts";
 import { resultRoutes } from "../api/results/routes.ts";
 import { secretRoutes } from "../api/routes/secrets.ts";
+import { surveyRoutes } from "../api/routes/surveys.ts";
 import { whyRoutes } from "../api/why/routes.ts";
 import { createClient, type Client, type NewJob, type Transport, type Upstream } from "../client/index.ts";
 import { upstreamsFirst } from "../client/dependency-order.ts";
@@ -271,6 +272,7 @@ function routesOf(backend: Backend, system: System): readonly Route[] {
     ...progressRoutes(backend, system),
     ...deadLetterRoutes(backend),
     ...jobTypeRoutes(backend),
+    ...surveyRoutes(backend),
     ...alertRoutes(backend, system),
     ...occurrenceRoutes(backend),
     ...whyRoutes(backend, system),

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Queries } from "../../src/cluster/answers/queries.ts";
-import type { JobFilter, JobView, Query, RecentRun } from "../../src/jobs/views.ts";
-import { runsOf } from "../../src/jobs/views/runrows.ts";
+import type { JobFilter, JobView, Query } from "../../src/jobs/views.ts";
+import { runsOf, type RecentRun } from "../../src/jobs/views/runrows.ts";
 import { limits } from "../../src/limits.ts";
 import { executionId } from "../../src/base/token.ts";
 import { realSystem } from "../../src/system.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { createNode, createWorker } from "../../src/index.ts";
 import { connect, defineJob, toHandlers, type JobContext, type Pawl } from "../../src/library/index.ts";
-import { TOKEN, layOut, temporaryFolder } from "../support/processes.ts";
+import { TOKEN, layOut, temporaryFolder, until } from "../support/processes.ts";
 
 const traceparent = `00-${"a".repeat(32)}-${"b".repeat(16)}-01`;
 const timeout = "2m";
@@ -80,6 +80,14 @@ test("an embedded node runs definitions through work() and as its own handlers",
   const reader = await node.client.tokens.add({ name: "reader", grants: ["viewer@shop"] });
   await using viewer = connect({ servers: node.apiAddress, token: reader.token });
   assert.equal(await viewer.idOf(taken, "ours"), await shop.idOf(taken, "ours"));
+  const ours = await shop.idOf(taken, "ours");
+  const seen = await Promise.all([shop, viewer].map(async (each) => (await each.status(ours, { details: true })).details ?? {}));
+  assert.deepEqual(
+    seen.map((details) => "payload" in details),
+    [true, false],
+  );
+  assert.deepEqual(await Array.fromAsync(stranger.jobs().list({ status: "completed", order: "newest", details: true })), []);
+  assert.equal((await stranger.jobs().counts({ completed: true })).completed, 0);
   const keys: unknown[] = [];
   for (const each of [shop, stranger]) for await (const { key } of each.jobs().list()) keys.push(key);
   assert.deepEqual([keys, (await stranger.jobs().counts()).scheduled], [["ours"], 0]);
@@ -121,7 +129,13 @@ test("calls, waiters, steps and a group of 1,000 ride out a new token and the le
   const results = Promise.all([summary, ...items].map((job) => job.result({ timeout })));
   try {
     await Promise.all(orders.map(({ reached }) => reached));
+    const stepsAreNamed = async (): Promise<boolean> => {
+      const snapshots = await Promise.all(ordered.map((order) => pawl.status(order, { details: true })));
+      return snapshots.every(({ details }) => details?.currentStep?.name === "charge");
+    };
+    await until("both steps are named", 60_000, stepsAreNamed);
     await leaderFirst[0]?.kill("SIGKILL");
+    await until("another member names them", 60_000, stepsAreNamed);
     killed.resolve();
     const late = await Promise.all([pawl.enqueue(pad, 1), pawl.set(pad, 2, { key: 2 })]);
     assert.deepEqual((await Promise.all(late.map((job) => job.result({ timeout })))).map(Number), [1, 2]);

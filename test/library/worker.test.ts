@@ -209,7 +209,7 @@ test("progress goes only to a member that takes it, and again to the next member
 
 test("only a slow step is named, without a heartbeat, to members that take it, and again after a lost call", async () => {
   const handler = async ({ step }: JobContext, { system }: Scripted): Promise<void> => {
-    for (const [name, forMs] of Object.entries({ quick: 900, slow: 3_000 }))
+    for (const [name, forMs] of Object.entries({ quick: 700, slow: 5_000 }))
       await step(name, () => new Promise<void>((resolve) => void system.after(forMs, resolve)));
     await new Promise(() => undefined);
   };

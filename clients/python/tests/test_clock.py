@@ -150,6 +150,25 @@ class ClockTest(unittest.TestCase):
         jobs.advance("2d")
         self.assertEqual(([text for text, _ in ran], inverts.set_aside(reason="zero").changed), (["sooner"], 71))
 
+    def test_jobs_have_details_and_come_in_ordered_pages(self):
+        inverts, labels = jobs.jobs(invert), {"test": "order"}
+        before = inverts.counts(completed=True).completed
+        for key, number in zip("cabfde", (1, 2, 4, 0, 0, 0)):
+            jobs.enqueue(invert, number, key=f"order-{key}", labels=labels)
+            jobs.advance("1m")
+        self.assertEqual((inverts.counts(completed=True).completed, inverts.counts().completed), (before + 3, None))
+        for status, expected in ("completed", "bac"), ("failed", "edf"):
+            first = [*inverts.list(status=status, labels=labels, order="newest", limit=2, details=True)]
+            rest = inverts.list(status=status, labels=labels, order="newest", after=first[1].cursor)
+            self.assertEqual("".join(each.key[-1] for each in [*first, *rest]), expected)
+            details = jobs.status(first[0].id, details=True).details
+            self.assertEqual(details, first[0].details)
+            self.assertEqual((details.outcome, details.attempts, details.created_at <= details.finished_at < jobs.now()), (status, 1, True))
+        self.assertEqual((details.dead_letter.superseded, jobs.status(first[0].id).details), (False, None))
+        for wrong in {"order": "new"}, {"limit": 0}, {"after": first[0].cursor}, {"order": "newest", "after": "x"}:
+            self.assertRaises(pawl.Rejected, inverts.list, **wrong)
+        inverts.set_aside(labels=labels)
+
     def test_an_id_selects_one_job(self):
         inverts = jobs.jobs(invert)
         one, ten = (jobs.enqueue(invert, 0, key=key).id for key in ("id-1", "id-10"))

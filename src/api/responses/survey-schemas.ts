@@ -5,7 +5,16 @@ import { count, input, text } from "../../protocol/schema-parts.ts";
 import { executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
 import { cancelEffects } from "../../protocol/families.ts";
 
-const { limit, job_ids: _ids, recent: _recent, payload: _payload, sort: _sort, actions: _actions, ...ofJobs } = jobsQuery.properties;
+const {
+  limit,
+  job_ids: _ids,
+  recent: _recent,
+  payload: _payload,
+  sort: _sort,
+  actions: _actions,
+  details: _details,
+  ...ofJobs
+} = jobsQuery.properties;
 const { limit: _limit, ...ofExecutions } = executionsQuery.properties;
 const { consistency, cursor, namespace, search } = ofJobs;
 const { action, select, steps, force, dependants } = newOperation.properties;

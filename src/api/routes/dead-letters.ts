@@ -43,7 +43,7 @@ function listRoutes(backend: Backend): readonly Route[] {
       answers: { 200: answers.deadLetters },
       handle: async ({ query, url, origin }) => {
         const request = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
-        const { answer, headers } = await read(backend, origin, request, query.consistency);
+        const { answer, headers } = await read(backend, origin, { ...request, sort: query.sort }, query.consistency);
         const { items, cursor } = answer.page;
         return { body: items.map(presentLetter), headers: { ...headers, "pawl-total": String(answer.count), ...nextLink(url, cursor) } };
       },
@@ -150,6 +150,7 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.asideWarning && { aside_warning: letter.asideWarning }),
     ...(letter.isPayloadChanged === true && { payload_changed: true }),
     ...(letter.isPaused === true && { paused: true }),
+    ...(letter.cursor && { cursor: letter.cursor }),
   };
 }
 

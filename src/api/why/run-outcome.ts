@@ -57,11 +57,7 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
       const runsAgain = spec.schedule.kind === "at" && nextDueAtMs !== undefined && run.kind === "scheduled";
       const again = runsAgain ? ` Another run is scheduled for ${facts.clock.seenFrom(facts.nowMs, nextDueAtMs)}.` : "";
       const place = run.pod ? ` as the pod ${run.pod.namespace}/${run.pod.name}` : where;
-      return {
-        code: "running",
-        text: `It has been running${place} since ${since}${ending}.${stepText(facts, run)}${again}`,
-        next,
-      };
+      return { code: "running", text: `It has been running${place} since ${since}${ending}.${stepText(facts, run)}${again}`, next };
     }
     case "cancelled": {
       const unstarted = run.kind === "redrive" ? "after it had failed, so it may have done part of its work" : "before it started";

@@ -51,7 +51,7 @@ export class FamilyViews {
     return ancestors.length === 0 ? job : { ...job, ancestors };
   }
 
-  private async parentOf(id: string, namespace: string): Promise<AncestorView | undefined> {
+  async parentOf(id: string, namespace: string): Promise<AncestorView | undefined> {
     const { state } = this.sources;
     const parts = splitChildId(id);
     const root = parts && parseExecutionId(state.idSpace, parts.runId);

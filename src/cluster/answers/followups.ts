@@ -25,6 +25,9 @@ import type { Caller, Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 import { findSpec } from "./namespaces/visibility.ts";
 import { specMatcher } from "./search/jobmatch.ts";
+import { Shortlist } from "./search/shortlist.ts";
+import { byTime, timePositionIn, timePositionText, type Position } from "./search/time-order.ts";
+import { cursorOf } from "./cursor.ts";
 import type { PlaceLetters } from "./stats/dead-letter-counts.ts";
 import { errorPattern, normalizeError } from "./stats/error-patterns.ts";
 import { FailureGroups, keptFailures } from "./stats/failure-groups.ts";
@@ -96,6 +99,31 @@ export class FollowUps {
     let after = await this.each(read, filter, cursor, take);
     while (after !== undefined && items.length < limit && read.leftMs > 0) after = await this.each(read, filter, after, take);
     return after === undefined ? { items } : { items, cursor: after };
+  }
+
+  /** Each page goes through all dead letters. `sign` is -1 for the newest first. */
+  async lettersByTime(read: Read, filter: DeadLetterQuery, sign: number, limit: number, cursor?: string): Promise<Page<DeadLetterView>> {
+    const [, place] = cursorOf(cursor, "t");
+    const last = place === undefined ? undefined : timePositionIn(place);
+    if ((await this.count(placesOf(filter), read.caller)) === 0) return { items: [] };
+    const first = new Shortlist<Position & { readonly match: Match }>(limit, (a, b) => sign * byTime(a, b));
+    const offer = (match: Match): boolean => {
+      const position = { id: match.jobId, rank: match.row.endedAtMs, turn: match.row.ordinal, job: 0, match };
+      if (last === undefined || sign * byTime(position, last) > 0) first.add(position);
+      return true;
+    };
+    const whole = this.slices.begin(Number.POSITIVE_INFINITY, read.caller);
+    for (let after: string | undefined = ""; after !== undefined;) after = await this.each(whole, filter, after, offer);
+    const items: DeadLetterView[] = [];
+    let next = "";
+    await whole.run(() => {
+      const position = first.items.shift();
+      if (position === undefined) return true;
+      next = `t:${timePositionText(position)}`;
+      for (const letter of this.show(position.match)) items.push({ ...letter, cursor: next });
+      return false;
+    });
+    return first.isMore ? { items, cursor: next } : { items };
   }
 
   async failures(filter: DeadLetterQuery, isByType = false, caller?: Caller): Promise<FailureSummary> {

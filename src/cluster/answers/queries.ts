@@ -57,6 +57,7 @@ import type { Caller, Read } from "./slices.ts";
 import { SpaceCounts } from "./namespaces/counts.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import { ProgressBoard } from "./results/progress.ts";
+import { withDetails } from "./results/job-details.ts";
 import { ResultWaits } from "./results/waits.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 import { showStepLog } from "../../jobs/views/steps.ts";
@@ -134,7 +135,15 @@ export class Queries {
 
   async answer(query: StateQuery, caller?: Caller): Promise<Answer> {
     const whole = await this.whole(this.withTime(within(this.state, query)), caller);
-    return withCursorMarked(this.state, query, narrowed(this.state, query, whole));
+    const detailed = "withDetails" in query ? await this.detailed(whole, query.reader ?? 0, caller) : whole;
+    return withCursorMarked(this.state, query, narrowed(this.state, query, detailed));
+  }
+
+  private async detailed(answer: Answer, reader: number, caller?: Caller): Promise<Answer> {
+    const [lists, read] = [this.lists(), this.slices.begin(Number.POSITIVE_INFINITY, caller)];
+    const sources = { ...lists, progress: this.progress, families: new FamilyViews(lists, read), nowMs: this.system.wallMs(), reader };
+    if (answer.kind === "jobs") return { ...answer, page: { ...answer.page, items: await withDetails(sources, read, answer.page.items) } };
+    return answer.kind === "job" && answer.job ? { ...answer, job: (await withDetails(sources, read, [answer.job]))[0] } : answer;
   }
 
   private withTime<Asked extends Query>(query: Asked): Asked {
@@ -225,7 +234,10 @@ export class Queries {
     const filter = { ...query.filter, namespaces };
     const count = (): Promise<number> => followUps.lettersIn(namespaces, read.caller);
     if (kind === "failures") return { kind, ...(await followUps.failures(filter, query.isByType, read.caller)), count: await count() };
-    const page = await followUps.deadLetters(read, filter, query.limit, query.cursor);
+    const { sort, limit, cursor } = query;
+    const page = await (sort === undefined
+      ? followUps.deadLetters(read, filter, limit, cursor)
+      : followUps.lettersByTime(read, filter, sort === "time" ? 1 : -1, limit, cursor));
     return { kind, page, count: await count() };
   }
 

@@ -9,7 +9,7 @@ import type { AddedLater, Shape } from "../../protocol/derive.ts";
 export type Job = Static<typeof answers.job>;
 export type ListedJob = Static<typeof answers.jobs>[number];
 export type RecentRun = NonNullable<ListedJob["recent"]>[number];
-export type Execution = Static<typeof answers.execution> & { current_step?: { name: string; started_at: string } };
+export type Execution = Static<typeof answers.execution>;
 export type Cluster = Static<typeof answers.cluster>;
 export type Queue = Static<typeof answers.queue>;
 /** A pause, which stops new runs from starting. It records who requested it, when and why. */

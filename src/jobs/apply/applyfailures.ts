@@ -163,7 +163,7 @@ export function putAside(state: State, jobId: string, sequence: number, { by, re
  * Whether a one-off job was resubmitted with `if_exists=replace`, and the resulting run hasn't ended yet. A redrive would then run the new
  * payload too early, and the payload would run twice (H28).
  */
-function hasRunToCome(state: State, job: number): boolean {
+export function hasRunToCome(state: State, job: number): boolean {
   if (job === 0 || !supports(state, "upserts")) return false;
   const definition = definitionOf(state, job);
   const { schedule } = settingsOf(definition);

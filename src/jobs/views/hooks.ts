@@ -8,7 +8,12 @@ import type { ExecutionView, HookView } from "../views.ts";
 import type { RecordOf } from "./abouts.ts";
 import { showLive, showRecord } from "./show.ts";
 
-export function showHook(state: State, run: ExecutionView, sequence: number, recordOf: RecordOf): HookView | undefined {
+export function showHook(
+  state: State,
+  run: Pick<ExecutionView, "jobId" | "status">,
+  sequence: number,
+  recordOf: RecordOf,
+): HookView | undefined {
   const name = hookFor(run.status);
   if (name === undefined) return undefined;
   const jobId = hookId(run.jobId, name, sequence);

@@ -3,8 +3,17 @@
 import { executionId } from "../../base/token.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import { liveStateNames } from "../tables/livetable.ts";
-import type { ExecutionViewStatus, RecentRun, RunRows } from "../views.ts";
+import type { ExecutionViewStatus, RunRows } from "../views.ts";
 import { isWarned } from "../warnings.ts";
+
+/** An execution in few words; of due times that became none the id is "". `tookMs`: of those that have started and ended. */
+export type RecentRun = {
+  readonly executionId: string;
+  readonly scheduledAtMs: number;
+  readonly status: ExecutionViewStatus;
+  readonly tookMs?: number | undefined;
+  readonly isWarned?: true;
+};
 
 /** Each run is stored as four numbers: its sequence, scheduled time, status and duration (-1 if it has none). */
 export const RUN_NUMBERS = 4;

@@ -5,6 +5,7 @@ from ._attempt import Attempt, Cancelled, GiveUp, Retry
 from ._calls import WorkOutcome
 from ._client import Client
 from ._definition import JobDefinition, define_job, define_workflow
+from ._details import CurrentStep, DeadLetterDetails, HookDetails, JobDetails
 from ._erasures import ErasedJobs
 from ._errors import JobFailed, OutcomeUnknown, PawlError, Rejected
 from ._groups import GroupHandle, GroupMember, GroupSnapshot
@@ -25,6 +26,6 @@ __all__ = [
     "JobSnapshot", "OutcomeUnknown", "Pawl", "PawlError", "Rejected", "Retry", "StepError", "Worker", "connect", "define_job", "job",
     "define_workflow", "ReceivedSignal", "types", "GroupHandle", "GroupMember", "GroupSnapshot", "Schedule", "ScheduleChanges",
     "JobSet", "JobSetChange", "JobSetCounts", "JobSetEntry", "JobSetRefusal", "QueueHandle", "QueuePause", "QueueSnapshot",
-    "ReleasedSummaries",
+    "ReleasedSummaries", "CurrentStep", "DeadLetterDetails", "HookDetails", "JobDetails",
     "ErasedJobs", "WorkOutcome", "stop_work", "stop_work_async",
 ]

@@ -11,6 +11,7 @@ from typing import Any, Generic, Literal, Protocol, TypeVar, Union
 from ._caller import UNSET, Call
 from ._client import Client
 from ._definition import JobDefinition
+from ._details import JobDetails, details_from, with_extras
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
 from ._options import queue_in
@@ -25,6 +26,10 @@ UNFINISHED = ("scheduled", "waiting", "running", "retrying", "sleeping", "paused
 # What members of earlier versions refuse in these requests.
 NEW_FILTERS = ("counted_as", "error", "alerts", "recurring", "deleted")
 NEW_FIELDS = ("namespace", "queue", "counted_as", "reason", "fair", *(f"select.{name}" for name in NEW_FILTERS))
+NEW_OPTIONS = {"details": "`details`", "sort": "`order`"}
+SORTS = {None: None, "newest": "-time", "oldest": "time"}
+LETTER_CURSOR = "t:"
+PAGE_JOBS = 100
 REFUSALS = ("not_found", "conflict", "superseded", "gone", "unprocessable")
 # This many of the longest ids fit in a URL.
 IDS_PER_REQUEST = 20
@@ -44,6 +49,11 @@ class JobSetCounts:
     paused: int
     failed: int
 
+    @property
+    def completed(self) -> int | None:
+        """With `completed=True`."""
+        return vars(self).get("_completed")
+
 
 @dataclass(frozen=True)
 class JobSetEntry(Generic[P]):
@@ -59,6 +69,16 @@ class JobSetEntry(Generic[P]):
     #: Why its last attempt failed.
     error: str | None
     labels: dict[str, str]
+
+    @property
+    def details(self) -> JobDetails[P] | None:
+        """With `details=True`."""
+        return vars(self).get("_details")
+
+    @property
+    def cursor(self) -> str | None:
+        """With `order`. Pass it as `after` to continue behind this job, from any process."""
+        return vars(self).get("_cursor")
 
 
 @dataclass(frozen=True)
@@ -99,8 +119,7 @@ class JobSetChange:
     def _with(self, warnings: dict[str, str], released: object = None) -> JobSetChange:
         for message in warnings.values():
             log.warning("%s", message)
-        vars(self).update(_without_none({"_warnings": warnings or None, "_released": released}))
-        return self
+        return with_extras(self, warnings=warnings or None, released=released)
 
 
 class Connection(Protocol):
@@ -120,23 +139,39 @@ class JobSet(Generic[P]):
         self._job = job
         self._queue = queue
 
-    def counts(self) -> JobSetCounts:
-        """Exact, and cheap enough to call every second."""
+    def counts(self, *, completed: bool = False) -> JobSetCounts:
+        """Exact, and cheap enough to call every second. `completed` also counts the completed jobs that haven't expired."""
         types = [*self._read("job-types")]
-        return JobSetCounts(**{field.name: sum(each[field.name] for each in types) for field in fields(JobSetCounts)})
+        counts = JobSetCounts(**{field.name: sum(each[field.name] for each in types) for field in fields(JobSetCounts)})
+        return with_extras(counts, completed=self._count_completed()) if completed else counts
+
+    def _count_completed(self) -> int:
+        count: dict[str, Any] = {}
+        while not count.get("complete"):
+            query = {**self._scope(), "status": "completed", "cursor": count.get("cursor")}
+            count = self._pawl.client._caller.json(Call("GET", "/api/v1/counts/jobs", query))
+        return int(count["total"])
 
     def list(
-        self, *, status: JobSetStatus = UNSET, labels: Mapping[str, str] = UNSET, error: str = UNSET, id: str = UNSET
+        self, *, status: JobSetStatus = UNSET, labels: Mapping[str, str] = UNSET, error: str = UNSET, id: str = UNSET,
+        details: bool = False, order: Literal["newest", "oldest"] | None = None, limit: int | None = None, after: str | None = None,
     ) -> Iterator[JobSetEntry[P]]:
-        """Fetches pages as you iterate. Without a status, it yields the unfinished jobs, and then the dead letters."""
+        """Fetches pages as you iterate. Without a status, it yields the unfinished jobs, and then the dead letters.
+
+        With `order`, finished jobs go by when they finished, dead letters by when they failed, and others by when they were created.
+        `after` is the `cursor` of the previous page's last job.
+        """
+        _check_paging(order, limit, after, id)
         given = _filter(status, (*UNFINISHED, "failed", "completed", "cancelled"), labels, error, id)
         if "error" in given and status != "failed":
             raise invalid("error", 'only applies with status="failed"')
         wanted = given.get("labels", {})
         # The API filters by one label, so the others are checked here.
         label = next((f"{name}={value}" for name, value in wanted.items()), None)
-        found = self._entries(given.get("status"), label, given.get("error"), given.get("id"))
-        return (entry for entry in found if wanted.items() <= entry.labels.items())
+        page_jobs = min(limit, PAGE_JOBS) if limit and len(wanted) < 2 else PAGE_JOBS
+        found = self._entries(given, {"label": label, "sort": SORTS[order] if id is UNSET else None, "limit": page_jobs}, after, details)
+        matches = (entry for entry in found if wanted.items() <= entry.labels.items())
+        return matches if limit is None else islice(matches, limit)
 
     def redrive(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET,
@@ -198,31 +233,36 @@ class JobSet(Generic[P]):
         with on_new_members("jobs"):
             yield from self._pawl.client._caller.pages(Call("GET", f"/api/v1/{route}", {**self._scope(), **query}))
 
-    def _entries(self, status: Any, label: str | None, error: str | None, id: str | None) -> Iterator[JobSetEntry[P]]:
-        if status != "failed":
+    def _entries(self, given: Mapping[str, Any], paging: Mapping[str, Any], after: str | None, details: bool) -> Iterator[JobSetEntry[P]]:
+        status, id = given.get("status"), given.get("id")
+        content = {"details" if details else "payload": True}
+        if status != "failed" and not (status is None and after and after.startswith(LETTER_CURSOR)):
             which = {"status": status} if status in ("completed", "cancelled") else {"counted_as": status or ",".join(UNFINISHED)}
-            for job in self._read("jobs", **which, label=label, job_ids=id, payload=True):
-                yield self._entry(job, status or job["counted_as"], job["error"])
+            for job in self._read("jobs", **which, **paging, **content, job_ids=id, cursor=after):
+                yield self._entry(job, status or job["counted_as"], job)
+            after = None
         if status not in ("failed", None):
             return
-        letters = self._read("dead-letters", label=label, error=error, prefix=id)
+        letters = self._read("dead-letters", **paging, error=given.get("error"), prefix=id, cursor=after)
         if id is not None:
             # An id sorts before all others that begin with it.
             letters = (letter for letter in islice(letters, 1) if letter["job_id"] == id)
-        while errors := {letter["job_id"]: letter["error"] for letter in islice(letters, IDS_PER_REQUEST)}:
+        while by_id := {letter["job_id"]: letter for letter in islice(letters, min(paging["limit"], IDS_PER_REQUEST))}:
             # A dead letter keeps the type that failed, and its job may have another by now.
-            for job in self._read("jobs", job_ids=",".join(errors), job_type=None, payload=True):
-                yield self._entry(job, "failed", errors[job["job_id"]])
+            for job in self._read("jobs", job_ids=",".join(by_id), job_type=None, **content):
+                yield self._entry(job, "failed", by_id[job["job_id"]])
 
-    def _entry(self, job: Any, status: Any, error: str | None) -> JobSetEntry[P]:
-        payload = job.get("payload")
+    def _entry(self, job: Any, status: Any, listed: Any) -> JobSetEntry[P]:
+        payload = job.get("details", job).get("payload")
         try:
             payload = payload if self._job is None else decode(self._job._kinds[0], payload, "payload")
         except Mismatch:
             # Such a job may have failed for that very reason, so it must still be listed.
             pass
         key = key_in(job["job_id"], job["namespace"], job["job_type"])
-        return JobSetEntry(job["job_id"], job["job_type"], key, status, payload, error, job["labels"])
+        entry = JobSetEntry(job["job_id"], job["job_type"], key, status, payload, listed["error"], job["labels"])
+        details = details_from({**job["details"], "payload": payload}) if "details" in job else None
+        return with_extras(entry, details=details, cursor=listed.get("cursor"))
 
     def _operate(self, action: str, select: Mapping[str, Any], **options: Any) -> JobSetChange:
         client = self._pawl.client
@@ -260,6 +300,17 @@ def _filter(status: Any, statuses: tuple[str, ...], labels: Any, error: Any = UN
     return {name: value for name, value in given.items() if value is not UNSET}
 
 
+def _check_paging(order: Any, limit: Any, after: Any, id: Any) -> None:
+    if order not in tuple(SORTS):
+        raise invalid("order", 'must be "newest" or "oldest"')
+    if limit is not None and (type(limit) is not int or limit < 1):
+        raise invalid("limit", "must be a whole number from 1")
+    if after is not None and not (isinstance(after, str) and after.startswith(("s:", LETTER_CURSOR))):
+        raise invalid("after", "must be the `cursor` of a listed job")
+    if after is not None and (order is None or id is not UNSET):
+        raise invalid("after", "needs an `order`, and no `id`")
+
+
 def _without_none(values: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value is not None}
 
@@ -269,6 +320,7 @@ def on_new_members(call: str) -> Iterator[None]:
     try:
         yield
     except Rejected as error:
-        if error.code != "invalid" or not (error.field == "action" or (error.field in NEW_FIELDS and "unknown" in error.message)):
+        what = NEW_OPTIONS.get(error.field or "", f"{call}()")
+        if error.code != "invalid" or not (error.field in ("action", *NEW_OPTIONS) or (error.field in NEW_FIELDS and "unknown" in error.message)):
             raise
-        raise Rejected("upgrade_pending", f"{call}() needs a newer version of Pawl; upgrade every member of the cluster") from None
+        raise Rejected("upgrade_pending", f"{what} needs a newer version of Pawl; upgrade every member of the cluster") from None

@@ -103,7 +103,7 @@ class Ledger:
                 for attempt in self._running.values():
                     attempt._repeat_progress()
             self._is_progress_accepted = "progress" in features
-            self._takes_current_step = "current_step" in features
+            self._takes_current_step = "current_step" in features if features else self._takes_current_step
             self.offers_steps = self.offers_steps or "steps" in features
             self.offers_large_values = self.offers_large_values or "large_values" in features
             self.has_workflows = "workflows" in features if features else self.has_workflows

@@ -17,12 +17,13 @@ from ._caller import UNSET, json_body
 from ._changes import Changes, on_new_route
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
+from ._details import details_from, with_extras
 from ._erasures import ErasedJobs, erase
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._groups import GroupHandle
 from ._ids import Key, derive_id, group_label, key_text, new_id
 from ._job import Duration, to_timedelta
-from ._job_set import JobSet
+from ._job_set import JobSet, on_new_members
 from ._lanes import Lanes
 from ._lazy import LazyClient
 from ._options import (
@@ -234,10 +235,15 @@ class Pawl:
         value = result_of(job_id, self._wait(job_id, receipt, timeout, on_progress))
         return value if of is None else of.read_result(value)
 
-    def status(self, job: str | JobHandle[Any], *, receipt: str | None = None) -> JobSnapshot:
-        """Returns a job's status, progress and result without waiting."""
-        outcome = read_outcome(self.client._caller.json, *_reference(job, receipt))
-        return JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
+    def status(self, job: str | JobHandle[Any], *, receipt: str | None = None, details: bool = False) -> JobSnapshot:
+        """Returns a job's status, progress and result without waiting. `details` adds its payload, times, attempts, hook and parent."""
+        job_id, receipt = _reference(job, receipt)
+        outcome = read_outcome(self.client._caller.json, job_id, receipt)
+        snapshot = JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
+        if not details:
+            return snapshot
+        with on_new_members("status"):
+            return with_extras(snapshot, details=details_from(dict(self.client.jobs.get(job_id, details=True)["details"])))
 
     @overload
     def wake(self, job: AnyJob, key: Key) -> bool: ...

@@ -10,6 +10,7 @@ from typing import Any, Generic, Literal, TypeVar
 
 from ._caller import TRANSIENT, Call, Caller, backoff, read_json, segment
 from ._changes import FINISHED, JOBS
+from ._details import JobDetails
 from ._errors import JobFailed, PawlError, Rejected
 from ._job import Duration, to_timedelta
 
@@ -37,6 +38,11 @@ class JobSnapshot:
     last_error: str | None = None
     #: What a workflow waits for, each with a `name` and a `kind`.
     waits: list[dict[str, Any]] | None = None
+
+    @property
+    def details(self) -> JobDetails[Any] | None:
+        """With `details=True`. Its payload is plain JSON."""
+        return vars(self).get("_details")
 
 
 @dataclass(frozen=True)

@@ -37,8 +37,8 @@ class JobsRoutes:
             job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None, job_ids: Optional[str] = None,
             prefix: Optional[str] = None, label: Optional[str] = None, owner: Optional[str] = None, search: Optional[str] = None,
             match: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None, recent: Optional[int] = None,
-            payload: Optional[bool] = None, actions: Optional[bool] = None, sort: Optional[Literal["name", "-name", "next_run", "-next_run",
-            "time", "-time"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            payload: Optional[bool] = None, actions: Optional[bool] = None, details: Optional[bool] = None, sort: Optional[Literal["name",
+            "-name", "next_run", "-next_run", "time", "-time"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
@@ -46,7 +46,8 @@ class JobsRoutes:
         call = Call("GET", "/api/v1/jobs", query={"consistency": consistency, "limit": limit, "status": status, "counted_as": counted_as,
                 "last_status": last_status, "job_type": job_type, "queue": queue, "namespace": namespace, "job_ids": job_ids,
                 "prefix": prefix, "label": label, "owner": owner, "search": search, "match": match, "start_time": start_time,
-                "recent": recent, "payload": payload, "actions": actions, "sort": sort}, headers={"Cache-Control": cache_control})
+                "recent": recent, "payload": payload, "actions": actions, "details": details, "sort": sort},
+                headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def update(self, job_id: str, body: types.JobChange, *, if_match: Optional[str] = None,
@@ -70,13 +71,13 @@ class JobsRoutes:
                 "final": final, "hold": hold}, key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
+    def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, details: Optional[bool] = None,
             actions: Optional[bool] = None) -> types.Job:
         """GET /api/v1/jobs/{job_id}
 
         Returns a job. A one-off job has the status of its execution
         """
-        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency, "actions": actions})
+        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency, "details": details, "actions": actions})
         return self._caller.json(call)
 
     def graph(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
@@ -525,7 +526,8 @@ class DeadLettersRoutes:
             namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
             job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None,
             error: Optional[str] = None, error_like: Optional[str] = None, error_pattern: Optional[str] = None,
-            prefix: Optional[str] = None, cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
+            prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None,
+            cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
         Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. A page can be shorter than its limit,
@@ -533,7 +535,7 @@ class DeadLettersRoutes:
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
                 "label": label, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child,
-                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix},
+                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort},
                 headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 

@@ -432,6 +432,62 @@ class JobCopies(_JobCopiesRequired, _JobCopiesOptional):
     pass
 
 
+class JobDetailsCurrentStep(TypedDict):
+    name: str
+    started_at: str
+
+
+class _JobDetailsHookRequired(TypedDict):
+    name: Literal["onFailure", "onCancel"]
+    id: str
+    status: Literal["scheduled", "waiting", "running", "retrying", "sleeping", "paused", "completed", "failed", "cancelled", "unknown",
+            "missed", "skipped"]
+
+
+class _JobDetailsHookOptional(TypedDict, total=False):
+    error: str
+    waiting_for: str
+
+
+class JobDetailsHook(_JobDetailsHookRequired, _JobDetailsHookOptional):
+    pass
+
+
+class JobDetailsDeadLetter(TypedDict):
+    error: str
+    failed_at: str
+    superseded: bool
+
+
+class _JobDetailsRequired(TypedDict):
+    status: Literal["scheduled", "waiting", "running", "retrying", "sleeping", "paused", "completed", "failed", "cancelled", "unknown",
+            "missed", "skipped"]
+    created_at: str
+    attempts: int
+
+
+class _JobDetailsOptional(TypedDict, total=False):
+    payload: Any
+    due_at: str
+    started_at: str
+    finished_at: str
+    next_run_at: str
+    error: str
+    waiting_for: str
+    parent_id: str
+    outcome: Literal["completed", "failed", "cancelled", "unknown", "missed", "skipped"]
+    result: Any
+    result_omitted: str
+    progress: Any
+    current_step: JobDetailsCurrentStep
+    hook: JobDetailsHook
+    dead_letter: JobDetailsDeadLetter
+
+
+class JobDetails(_JobDetailsRequired, _JobDetailsOptional):
+    pass
+
+
 class JobWaitingFor(TypedDict):
     reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity", "upstream", "pod", "adoption"]
     text: str
@@ -554,6 +610,8 @@ class _JobOptional(TypedDict, total=False):
     reschedule_warning: str
     copies: JobCopies
     copy_of: str
+    details: JobDetails
+    cursor: str
     waiting_for: JobWaitingFor
     recent: list[JobRecentItem]
     upstreams: list[JobUpstreamsItem]
@@ -632,6 +690,8 @@ class _JobSummaryOptional(TypedDict, total=False):
     reschedule_warning: str
     copies: JobCopies
     copy_of: str
+    details: JobDetails
+    cursor: str
     waiting_for: JobWaitingFor
     recent: list[JobRecentItem]
 
@@ -847,6 +907,7 @@ class _ExecutionOptional(TypedDict, total=False):
     checkpoint: Any
     checkpoint_at: str
     progress: Any
+    current_step: JobDetailsCurrentStep
     inputs: dict[str, str]
     put_aside: ExecutionPutAside
     hook: ExecutionHook
@@ -1145,6 +1206,7 @@ class _DeadLetterRequired(TypedDict):
 
 
 class _DeadLetterOptional(TypedDict, total=False):
+    cursor: str
     queue: str
     expires_at: str
     steps: int
@@ -1261,6 +1323,11 @@ class TakeRequestResultsItem(_TakeRequestResultsItemRequired, _TakeRequestResult
     pass
 
 
+class TakeRequestRunningItemCurrentStep(TypedDict):
+    name: str
+    running_ms: int
+
+
 class _TakeRequestRunningItemRequired(TypedDict):
     token: str
 
@@ -1269,6 +1336,7 @@ class _TakeRequestRunningItemOptional(TypedDict, total=False):
     checkpoint: Any
     output: str
     progress: Any
+    current_step: Optional[TakeRequestRunningItemCurrentStep]
     heartbeat: bool
 
 

@@ -6,12 +6,14 @@ import { z } from "zod";
 
 const QUEUES = ["shop", "shop:scans"] as const;
 const FAILURES_SHOWN = 10;
+const PAGE_JOBS = 20;
 
 const Form = z.object({
   queue: z.enum(QUEUES),
   action: z.enum(["pause", "resume", "limit", "retry", "redrive", "dismiss", "empty"]),
   concurrency: z.string().default(""),
 });
+const Page = z.object({ queue: z.enum(QUEUES), after: z.string() }).partial();
 type Form = z.infer<typeof Form>;
 
 const actions: Record<Form["action"], (queue: QueueHandle, form: Form) => Promise<unknown>> = {
@@ -29,14 +31,26 @@ const button = (action: Form["action"], label: string) => `<button name="action"
 
 async function failures(queue: QueueHandle) {
   const items: string[] = [];
-  for await (const { type, key, id, error } of queue.jobs().list({ status: "failed" })) {
-    if (items.push(`<li>${escape(`${type} ${key ?? id}: ${error}`)}</li>`) === FAILURES_SHOWN) break;
+  for await (const { type, key, id, error } of queue.jobs().list({ status: "failed", order: "newest", limit: FAILURES_SHOWN })) {
+    items.push(`<li>${escape(`${type} ${key ?? id}: ${error}`)}</li>`);
   }
   return items.join("");
 }
 
-async function section(name: string, queue: QueueHandle) {
-  const [{ paused, concurrency }, counts, failed] = await Promise.all([queue.status(), queue.jobs().counts(), failures(queue)]);
+async function completed(name: string, queue: QueueHandle, after?: string) {
+  const rows: string[] = [];
+  let older = "";
+  const jobs = queue.jobs().list({ status: "completed", order: "newest", limit: PAGE_JOBS, after, details: true });
+  for await (const { type, key, id, details, cursor = "" } of jobs) {
+    const cells = [`${type} ${key ?? id}`, details?.finishedAt?.toISOString(), details?.attempts];
+    rows.push(`<tr>${cells.map((cell) => `<td>${escape(String(cell))}`).join("")}`);
+    older = `<a href="/admin?${escape(String(new URLSearchParams({ queue: name, after: cursor })))}">Older</a>`;
+  }
+  return `<table><tr><th>Job<th>Completed<th>Attempts${rows.join("")}</table>${rows.length === PAGE_JOBS ? older : ""}`;
+}
+
+async function section(name: string, queue: QueueHandle, after?: string) {
+  const [{ paused, concurrency }, counts] = await Promise.all([queue.status(), queue.jobs().counts({ completed: true })]);
   const totals = Object.entries(counts).map(([status, count]) => `${count} ${status}`);
   return `
     <h2>${name}</h2>
@@ -49,7 +63,8 @@ async function section(name: string, queue: QueueHandle) {
       ${button("empty", "Cancel waiting")} ${button("retry", "Retry now")}
       ${button("redrive", "Run failed again")} ${button("dismiss", "Dismiss failed")}
     </form>
-    <ul>${failed}</ul>`;
+    <ul>${await failures(queue)}</ul>
+    ${await completed(name, queue, after)}`;
 }
 
 export async function adminPage(app: FastifyInstance, { pawl }: { pawl: PawlConnection }) {
@@ -57,8 +72,9 @@ export async function adminPage(app: FastifyInstance, { pawl }: { pawl: PawlConn
     Object.fromEntries(new URLSearchParams(body)),
   );
 
-  app.get("/admin", async (_request, reply) => {
-    const sections = await Promise.all(QUEUES.map((name) => section(name, pawl.queue(name))));
+  app.get("/admin", async ({ query }, reply) => {
+    const { queue, after } = Page.parse(query);
+    const sections = await Promise.all(QUEUES.map((name) => section(name, pawl.queue(name), name === queue ? after : undefined)));
     return reply.type("text/html; charset=utf-8").send(`<!doctype html><html lang="en"><title>Queues</title><h1>Queues</h1>${sections.join("")}`);
   });
 

@@ -59,3 +59,16 @@ test("failures are shown as text, and can be retried, run again and dismissed", 
   await press(app, "dismiss");
   expect(await scansOn(app)).toContain("0 failed");
 });
+
+test("the newest 20 completed jobs come first, with a link to older ones", async () => {
+  await using pawl = await testPawl({ jobs, strict: true, namespace: "shop" });
+  const app = await buildApp(pawl);
+  for (let album = 1; album <= 21; album++) {
+    await app.inject().post(`/albums/${album}/scan`);
+    await pawl.advance("1s");
+  }
+  const page = (await scansOn(app)) ?? "";
+  expect(page).toMatch(/21 completed[^]*Attempts<tr><td>scan 21<.*scan 2<[^/]*\/table>/);
+  const older = /href="(.*)">Older/.exec(page)?.[1]?.replace("&#38;", "&") ?? "";
+  expect((await app.inject(older)).body.match(/scan \d+/g)).toEqual(["scan 1"]);
+});

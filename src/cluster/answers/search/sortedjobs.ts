@@ -16,7 +16,7 @@ import { cursorOf, invalidCursor } from "../cursor.ts";
 import { AFTER_TABLE, type JobList, type JobSink } from "../joblist.ts";
 import type { Slices } from "../slices.ts";
 import { ascending, Shortlist } from "./shortlist.ts";
-import { byTime, hasZones, TimeSearch, type Position } from "./time-order.ts";
+import { byTime, hasZones, timePositionIn, timePositionText, TimeSearch, type Position } from "./time-order.ts";
 
 /** `cursor` is undefined once `sink` has had all its jobs. `finished` then looks for those that it doesn't take. */
 type Scan = {
@@ -105,8 +105,7 @@ export class SortedJobs {
     // A job may have run since the scan saw it.
     if (isByNextRun(sort)) items.sort((a, b) => ascending(rankOf(sort, nextRunOf(a)), rankOf(sort, nextRunOf(b))));
     if (cutAt !== undefined || first.isMore || first.items.length > limit) {
-      const { id, rank, job, turn } = cutAt ?? (positions.at(-1) as Position);
-      return { items, cursor: `s:0/0/${isByTime(sort) ? [rank, turn, job, id].join("_") : id || `${rank}_${job}`}` };
+      return { items, cursor: cursorAfter(cutAt ?? (positions.at(-1) as Position)) };
     }
     if (!isByNextRun(sort)) return { items };
     // Finished jobs have no next run, so they follow in their usual order.
@@ -129,8 +128,17 @@ export class SortedJobs {
       return at === positions.length;
     });
     const { items, cursor } = await this.jobs.page(read, { ...filter, jobIds: [...ids.keys()] }, positions.length, undefined);
-    return { items: [...items], cutAt: cursor === undefined ? undefined : ids.get(items.at(-1)?.jobId ?? "") };
+    const shown = items.map((job) => {
+      const position = ids.get(job.jobId);
+      return position?.turn === undefined ? job : { ...job, cursor: cursorAfter(position) };
+    });
+    return { items: shown, cutAt: cursor === undefined ? undefined : ids.get(items.at(-1)?.jobId ?? "") };
   }
+}
+
+function cursorAfter(position: Position): string {
+  const { id, rank, job, turn } = position;
+  return `s:0/0/${turn === undefined ? id || `${rank}_${job}` : timePositionText(position)}`;
 }
 
 function isByName(sort: JobSort): boolean {
@@ -164,11 +172,7 @@ function nextRunOf({ skipping, nextDueAtMs }: JobView): number | undefined {
 function positionIn(text: string, sort: JobSort): Position | undefined {
   if (text === "") return undefined;
   if (isByName(sort)) return { id: text, rank: 0, job: 0 };
-  if (isByTime(sort)) {
-    const [, rank, turn, job, id] = /^(\d{1,16}(?:\.\d+)?)_(\d{1,16})_(\d{1,16})_(.+)$/s.exec(text) ?? [];
-    if (id === undefined) throw invalidCursor();
-    return { id, rank: Number(rank), turn: Number(turn), job: Number(job) };
-  }
+  if (isByTime(sort)) return timePositionIn(text);
   const [rank = Number.NaN, job = Number.NaN] = text.split("_").map(Number);
   if (!Number.isFinite(rank + job)) throw invalidCursor();
   return { id: "", rank, job };

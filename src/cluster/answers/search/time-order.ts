@@ -13,6 +13,7 @@ import { type Segment, type PlaceZone } from "../../../jobs/tables/segments.ts";
 import { traceTerm } from "../../../jobs/traces.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { lastUpTo } from "../../../storage/bodies/bodyindex.ts";
+import { invalidCursor } from "../cursor.ts";
 import { mayHaveEnded, type JobList } from "../joblist.ts";
 import { ascending, type Shortlist } from "./shortlist.ts";
 
@@ -34,6 +35,16 @@ const MISSES_BEFORE_INDEX = 128;
 
 export function byTime(a: Position, b: Position): number {
   return a.rank - b.rank || (a.turn ?? 0) - (b.turn ?? 0) || a.job - b.job || ascending(a.id, b.id);
+}
+
+export function timePositionText({ rank, turn, job, id }: Position): string {
+  return [rank, turn, job, id].join("_");
+}
+
+export function timePositionIn(text: string): Position {
+  const [, rank, turn, job, id] = /^(\d{1,16}(?:\.\d+)?)_(\d{1,16})_(\d{1,16})_(.+)$/s.exec(text) ?? [];
+  if (id === undefined) throw invalidCursor();
+  return { id, rank: Number(rank), turn: Number(turn), job: Number(job) };
 }
 
 /** After an upgrade, zones are incomplete and jobs change places for a while. */

@@ -1,0 +1,126 @@
+// Gathers a job's details. They describe its newest unfinished run, or else the run whose result a caller would get. So a job that was set
+// again has no run yet, and what failed before is only in its `deadLetter`.
+
+import { hookedJobId, hookNames, splitAbilityType } from "../../../base/abilities.ts";
+import { hashText } from "../../../base/checksum.ts";
+import { parseExecutionId } from "../../../base/token.ts";
+import { everything } from "../../../jobs/access.ts";
+import { hasRunToCome } from "../../../jobs/apply/applyfailures.ts";
+import { isPayloadChanged } from "../../../jobs/apply/steplife.ts";
+import { countedAs } from "../../../jobs/counted.ts";
+import { endings } from "../../../jobs/history.ts";
+import { countedStatuses } from "../../../jobs/places.ts";
+import type { State } from "../../../jobs/state.ts";
+import { findDeadLetter } from "../../../jobs/tables/deadletters.ts";
+import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import { findDeleted } from "../../../jobs/tables/deletedrows.ts";
+import { findJob } from "../../../jobs/tables/job-ids.ts";
+import type { ExecutionView, HookView, JobView } from "../../../jobs/views.ts";
+import type { DetailsStatus, DetailsView, HookDetails } from "../../../jobs/views/details.ts";
+import { showHook } from "../../../jobs/views/hooks.ts";
+import { showLive, showRecord } from "../../../jobs/views/show.ts";
+import { showWaits } from "../../../jobs/views/steps.ts";
+import { recordOfRun } from "../erasure-plans.ts";
+import type { FamilyViews } from "../family-views.ts";
+import type { JobList } from "../joblist.ts";
+import { rightsOf } from "../namespaces/visibility.ts";
+import type { Read } from "../slices.ts";
+import type { HistoryReader } from "../stores.ts";
+import { OutcomeFinder, type OutcomeSources } from "./outcome.ts";
+
+type Sources = OutcomeSources & {
+  readonly history: HistoryReader;
+  readonly jobs: JobList;
+  readonly families: FamilyViews;
+  readonly nowMs: number;
+  readonly reader: number;
+};
+
+/** Leaves out the jobs that have gone since they were listed. */
+export async function withDetails(sources: Sources, read: Read, jobs: readonly JobView[]): Promise<JobView[]> {
+  const shown: JobView[] = [];
+  for (const job of jobs) {
+    const parentId = hookedJobId(job.jobId) ?? (await sources.families.parentOf(job.jobId, job.spec.namespace))?.jobId;
+    const search = detailsOf(sources, job);
+    await read.runToEnd(() => {
+      const { done, value } = search.next();
+      if (done === true && value !== undefined) shown.push({ ...job, details: { ...value, parentId } });
+      return done === true;
+    });
+  }
+  return shown;
+}
+
+/** The first step reads the job again, together with its live run and its dead letter. */
+function* detailsOf(sources: Sources, { jobId, spec: { namespace } }: JobView): Generator<void, DetailsView | undefined> {
+  const { state, progress, reader } = sources;
+  const job = sources.jobs.one(jobId);
+  if (job?.spec.namespace !== namespace) return undefined;
+  const rights = reader === 0 ? everything : rightsOf(state, reader);
+  const row = findJob(state, jobId) || (job.runningCount > 0 ? findDeleted(state, jobId) : 0);
+  const slot = state.jobs.liveHead[row] as number;
+  const live = slot === 0 ? undefined : progress.withStep(showLive(state, slot, jobId));
+  const counted = row === 0 ? undefined : countedAs(state, row, countedStatuses, Math.max(state.clockMs, sources.nowMs));
+  const deadLetter = deadLetterOf(state, job);
+  const found = live ? undefined : yield* new OutcomeFinder(sources, { jobId }, 0).search();
+  const outcome = found?.done === true && job.copies === undefined ? found : undefined;
+  const run = live ?? endedRun(sources, job, outcome?.executionId);
+  const nextDueAtMs = job.skipping === undefined ? job.nextDueAtMs : job.skipping.nextRunAtMs;
+  const details = {
+    status: counted ?? statusOf(job.status),
+    payload: rights.may("jobs:payload", namespace) ? job.spec.payload : undefined,
+    createdAtMs: job.createdAtMs,
+    dueAtMs: run?.scheduledAtMs ?? (job.spec.schedule.kind === "at" ? job.spec.schedule.atMs : nextDueAtMs),
+    startedAtMs: run?.startAtMs,
+    finishedAtMs: live ? undefined : (job.endedAtMs ?? run?.endAtMs),
+    nextRunAtMs: live?.nextAttemptAtMs ?? nextDueAtMs,
+    attempts: run?.attempt ?? 0,
+    error: run?.error,
+    waitingFor: (live?.waitingFor ?? job.waitingFor)?.text,
+  };
+  if (!rights.may("executions:read", namespace)) return details;
+  const reported = live && { ...showWaits(state, slot), ...progress.of(live.executionId) };
+  const ofRun = { outcome, error: outcome?.error ?? details.error, progress: reported?.progress, currentStep: live?.currentStep };
+  return { ...details, ...ofRun, deadLetter, hook: hookOf(sources, job, run) };
+}
+
+function statusOf(status: JobView["status"]): DetailsStatus {
+  return status === "queued" ? "waiting" : status === "cancelling" ? "running" : status;
+}
+
+function endedRun({ state, history }: Sources, { jobId, execution }: JobView, id: string | undefined): ExecutionView | undefined {
+  if (id === undefined) return undefined;
+  if (execution?.executionId === id) return execution;
+  const record = recordOfRun(history, parseExecutionId(state.idSpace, id) ?? 0);
+  return record && showRecord(state, record, jobId);
+}
+
+function deadLetterOf(state: State, { jobId, spec }: JobView): DetailsView["deadLetter"] {
+  const letter = state.deadLetters === 0 ? undefined : findDeadLetter(state, jobId);
+  if (letter === undefined) return undefined;
+  const isSuperseded = hasRunToCome(state, findJob(state, jobId)) || isPayloadChanged(spec, letter);
+  return { error: letter.error, failedAtMs: letter.endedAtMs, isSuperseded };
+}
+
+/** A hook that holds the job back comes first, even if it belongs to an earlier job with this id. */
+function hookOf({ state, history }: Sources, job: JobView, run: ExecutionView | undefined): HookDetails | undefined {
+  const { jobId } = job;
+  const after = (status: ExecutionView["status"] | undefined, sequence = 0): HookView | undefined =>
+    status && showHook(state, { jobId, status }, sequence, (ordinal) => history.record(ordinal));
+  const letter = state.deadLetters === 0 ? undefined : findDeadLetter(state, jobId);
+  const hook =
+    blockingHook(state, job) ??
+    (run && after(run.status, parseExecutionId(state.idSpace, run.executionId))) ??
+    (letter && after(endings[letter.ending], letter.sequence));
+  return hook && { ...hook, status: statusOf(hook.status), error: hook.error, waitingFor: hook.waitingFor?.text };
+}
+
+function blockingHook(state: State, { jobId, spec }: JobView): HookView | undefined {
+  for (const [hook, blockedId] of state.hooks.blocking(hashText(jobId))) {
+    if (blockedId !== jobId || !state.hooks.has(hook) || state.spaceOf(hook).name !== spec.namespace) continue;
+    const { jobType, status, error, waitingFor } = showLive(state, state.jobs.liveHead[hook] as number, jobId);
+    const name = hookNames.find((each) => each === splitAbilityType(jobType)?.ability);
+    if (name !== undefined) return { name, jobId: definitionOf(state, hook).jobId, status, error, waitingFor };
+  }
+  return undefined;
+}

@@ -1,0 +1,169 @@
+// A job's details, and lists in the order of time, on a simulated clock.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { defineJob, defineWorkflow, type JobContext, type JobDetails, type JobSet } from "../../src/library/index.ts";
+import { testPawl, type TestPawl } from "../../src/testing/index.ts";
+
+const now = "2027-03-01T00:00:00Z";
+const minute = (count: number): Date => new Date(Date.parse(now) + count * 60_000);
+let pawl: TestPawl;
+
+const mail = defineJob("mail", {
+  retry: { attempts: 1 },
+  async run(text: string, { sleep, progress }: JobContext) {
+    progress({ sent_at: 1 });
+    if (text === "sleep") await sleep("nap", "1h");
+    if (text === "slow") await pawl.delay("2m");
+    if (text === "bad") throw new Error("bounced");
+    return text.length;
+  },
+});
+
+async function detailsOf(id: string): Promise<JobDetails> {
+  return (await pawl.status(id, { details: true })).details ?? assert.fail("no details");
+}
+
+async function assertDetails(id: string, expected: Partial<Record<keyof JobDetails, unknown>>): Promise<void> {
+  const details = await detailsOf(id);
+  assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, details[name as keyof JobDetails]])), expected);
+}
+
+test("status() and list() give the same details in every state, and only when asked", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await pawl.queue(":held").pause();
+  const add = async (text: string, options = {}): Promise<string> => (await pawl.enqueue(mail, text, options)).id;
+  const ids = {
+    completed: await add("hi"),
+    failed: await add("bad"),
+    running: await add("slow"),
+    sleeping: await add("sleep"),
+    retrying: await add("bad", { retry: { attempts: 2, delay: "1h" } }),
+    waiting: await add("hi", { queue: ":held" }),
+    scheduled: await add("hi", { in: "1h" }),
+    paused: await add("hi", { in: "1h" }),
+    cancelled: await add("hi", { in: "1h" }),
+  };
+  await Promise.all([pawl.client.jobs.pause(ids.paused), pawl.cancel(ids.cancelled)]);
+  await pawl.advance("1m");
+  for (const status of Object.keys(ids) as (keyof typeof ids)[]) {
+    const [plain] = await Array.fromAsync(pawl.jobs(mail).list({ status }));
+    const details = await detailsOf(ids[status]);
+    assert.deepEqual(await Array.fromAsync(pawl.jobs(mail).list({ status, details: true })), [{ ...plain, details }]);
+    assert.deepEqual([details.status, details.payload, plain && "details" in plain], [status, plain?.payload, false]);
+  }
+  const times = { createdAt: minute(0), dueAt: minute(0), startedAt: minute(0), finishedAt: minute(0) };
+  assert.deepEqual(await detailsOf(ids.completed), {
+    status: "completed",
+    payload: "hi",
+    ...times,
+    attempts: 1,
+    outcome: "completed",
+    result: 2,
+  });
+  await assertDetails(ids.running, { progress: { sent_at: 1 }, startedAt: minute(0), finishedAt: undefined, outcome: undefined });
+  await assertDetails(ids.sleeping, { nextRunAt: minute(60), attempts: 1 });
+  await assertDetails(ids.retrying, { error: "bounced", attempts: 1, outcome: undefined });
+  await assertDetails(ids.scheduled, { dueAt: minute(60), nextRunAt: minute(60), attempts: 0 });
+  await assertDetails(ids.failed, { deadLetter: { error: "bounced", failedAt: minute(0), superseded: false } });
+  assert.match((await detailsOf(ids.waiting)).waitingFor ?? "", /paused/);
+  await pawl.jobs(mail).setAside();
+  await assertDetails(ids.failed, { status: "failed", payload: "bad", error: "bounced", deadLetter: undefined });
+  assert.deepEqual(await Promise.all([ids.scheduled].map(pawl.status)), [{ done: false, status: "scheduled" }]);
+  assert.deepEqual(await pawl.jobs(mail).counts({ completed: true }), {
+    ...(await pawl.advance().then(pawl.jobs(mail).counts)),
+    completed: 1,
+  });
+  await pawl.erase(ids.completed);
+  await assertDetails(ids.completed, { payload: null, result: undefined, outcome: "completed", ...times });
+  await pawl.advance("2m");
+});
+
+test("details never mix a job with another of its runs", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  const [again, late] = [await pawl.set(mail, "bad", { key: "a" }), await pawl.enqueue(mail, "slow")];
+  const hourly = await pawl.set(mail, "hi", { key: "b", cron: "2 * * * *" });
+  await pawl.advance("1m");
+  await Promise.all([pawl.set(mail, "next week", { key: "a", in: "7d" }), pawl.cancel(late)]);
+  const deadLetter = { error: "bounced", failedAt: minute(0), superseded: true };
+  await assertDetails(again.id, {
+    status: "scheduled",
+    payload: "next week",
+    attempts: 0,
+    error: undefined,
+    finishedAt: undefined,
+    deadLetter,
+  });
+  await assertDetails(late.id, { status: "running", finishedAt: undefined });
+  await pawl.advance("2m");
+  await assertDetails(late.id, { status: "cancelled", outcome: "completed", result: 4, finishedAt: minute(2) });
+  await assertDetails(hourly.id, { status: "scheduled", outcome: "completed", dueAt: minute(2), nextRunAt: minute(62) });
+  await pawl.client.jobs.trigger(again.id);
+  await pawl.advance();
+  await assertDetails(again.id, { status: "scheduled", outcome: undefined });
+});
+
+test("a job shows the hook that it waits for, and the hook names its job", async () => {
+  const charge = defineJob("charge", {
+    retry: { attempts: 1 },
+    run: (card: number) => Promise.reject(new Error(`${card} declined`)),
+    onFailure: () => Promise.reject(new Error("database down")),
+  });
+  await using _ = (pawl = await testPawl({ jobs: [charge], now, strict: true }));
+  const { id } = await pawl.set(charge, 1, { key: "a" });
+  await pawl.advance("5s");
+  const { hook = assert.fail("no hook") } = await detailsOf(id);
+  assert.deepEqual([hook.name, hook.status, hook.error], ["onFailure", "retrying", "database down"]);
+  await pawl.jobs(charge).setAside();
+  await pawl.set(charge, 2, { key: "a" });
+  await pawl.advance();
+  await assertDetails(id, { payload: 2, attempts: 0, hook });
+  await assertDetails(hook.id, { parentId: id });
+  assert.equal(await pawl.wake(hook.id), true);
+});
+
+test("a workflow names its oldest step in flight, and its finished child still names it", async () => {
+  const order = defineWorkflow("order", {
+    async run(_: number, { step, call }) {
+      await call("tell", mail, "hi");
+      await Promise.all([step("render", () => pawl.delay("2m")), step("upload", () => pawl.delay("4m"))]);
+    },
+  });
+  await using _ = (pawl = await testPawl({ jobs: [mail, order], now, strict: true }));
+  const { id } = await pawl.enqueue(order, 1);
+  await pawl.advance("900ms");
+  await assertDetails(id, { status: "running", currentStep: undefined });
+  await pawl.advance("1m");
+  await assertDetails(id, { currentStep: { name: "render", startedAt: minute(0) } });
+  assert.match(JSON.stringify(await pawl.client.jobs.why(id)), /has been in step \\"render\\" since/);
+  await pawl.advance("2m");
+  assert.equal((await pawl.runs(order))[0]?.current_step?.name, "upload");
+  await pawl.advance("2m");
+  await assertDetails(id, { status: "completed", currentStep: undefined });
+  const [child] = await Array.fromAsync(pawl.jobs(mail).list({ status: "completed", details: true }));
+  assert.equal(child?.details?.parentId, id);
+});
+
+test("pages come in order, and neither skip nor repeat while jobs are added", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  for (const key of "cadbe") {
+    await pawl.enqueue(mail, "hi", { key: `done-${key}` });
+    await pawl.enqueue(mail, "bad", { key: `dead-${key}` });
+    await pawl.enqueue(mail, "hi", { key: `later-${key}`, in: "1d" });
+    await pawl.advance();
+  }
+  const paged = async (filter: Parameters<JobSet["list"]>[0], between?: () => Promise<unknown>): Promise<string> => {
+    for (let keys = "", after: string | undefined; ; await between?.()) {
+      const page = await Array.fromAsync(pawl.jobs(mail).list({ ...filter, limit: 2, after }));
+      keys += page.map(({ key }) => key?.at(-1) ?? "?").join("");
+      after = page[1]?.cursor;
+      if (after === undefined) return keys;
+    }
+  };
+  for (const status of ["completed", "failed", "scheduled"] as const) assert.equal(await paged({ status, order: "oldest" }), "cadbe");
+  assert.equal(await paged({ order: "newest" }), "ebdacebdac");
+  assert.equal(await paged({ status: "completed", order: "newest" }, async () => (await pawl.enqueue(mail, "new")).result()), "ebdac");
+  for (const wrong of [{ order: "new" }, { limit: 0 }, { details: 1 }, { after: "s:0/0/" }, { after: "x", order: "newest" }])
+    assert.throws(() => pawl.jobs().list(wrong as never), { code: "invalid", field: Object.keys(wrong)[0] });
+  await assert.rejects(Array.fromAsync(pawl.jobs().list({ order: "newest", after: "t:x" })), { code: "invalid" });
+});
