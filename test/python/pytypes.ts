@@ -27,6 +27,7 @@ const keywords = new Set(
 /** A shape is named after its first use. These have gained an earlier one, and keep the name that they were released with. */
 const releasedNames: Readonly<Record<string, string>> = {
   ClusterBodiesLost: "ClusterBodiesResponseScarce",
+  JobRecentItemWaitsItem: "ExecutionWaitsItem",
   JobsBackfillResponseReleasedSummaries: "CalendarsListResponseItemNeverDue",
 };
 

@@ -493,13 +493,13 @@ class JobWaitingFor(TypedDict):
     text: str
 
 
-class _JobRecentItemWaitsItemRequired(TypedDict):
+class _ExecutionWaitsItemRequired(TypedDict):
     name: str
     kind: Literal["sleep", "retry", "signal", "call"]
     start_time: str
 
 
-class _JobRecentItemWaitsItemOptional(TypedDict, total=False):
+class _ExecutionWaitsItemOptional(TypedDict, total=False):
     until: str
     tries: int
     topics: list[str]
@@ -507,7 +507,7 @@ class _JobRecentItemWaitsItemOptional(TypedDict, total=False):
     error: str
 
 
-class JobRecentItemWaitsItem(_JobRecentItemWaitsItemRequired, _JobRecentItemWaitsItemOptional):
+class ExecutionWaitsItem(_ExecutionWaitsItemRequired, _ExecutionWaitsItemOptional):
     pass
 
 
@@ -521,7 +521,7 @@ class _JobRecentItemRequired(TypedDict):
 class _JobRecentItemOptional(TypedDict, total=False):
     detail: Literal["retrying", "sleeping", "cancelling", "warned"]
     next_attempt_at: str
-    waits: list[JobRecentItemWaitsItem]
+    waits: list[ExecutionWaitsItem]
 
 
 class JobRecentItem(_JobRecentItemRequired, _JobRecentItemOptional):
@@ -888,7 +888,7 @@ class _ExecutionOptional(TypedDict, total=False):
     next_attempt_at: str
     failed_attempts: int
     sleep: str
-    waits: list[JobRecentItemWaitsItem]
+    waits: list[ExecutionWaitsItem]
     range_to: str
     range_count: int
     attempts: list[ExecutionAttemptsItem]
@@ -1739,7 +1739,7 @@ class _JobsResultResponseOptional(TypedDict, total=False):
     error: str
     last_error: str
     progress: Any
-    waits: list[JobRecentItemWaitsItem]
+    waits: list[ExecutionWaitsItem]
     seen: str
 
 
@@ -2280,7 +2280,7 @@ class _ResultsCreateResponseResultsItemOptional(TypedDict, total=False):
     error: str
     last_error: str
     progress: Any
-    waits: list[JobRecentItemWaitsItem]
+    waits: list[ExecutionWaitsItem]
     seen: str
 
 
