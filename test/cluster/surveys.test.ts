@@ -143,7 +143,11 @@ test("counts, sorted pages and suggestions cover all matching jobs", async () =>
     const sign = sort.startsWith("-") ? -1 : 1;
     const rank = ({ nextDueAtMs }: JobView): number => (nextDueAtMs === undefined ? 2 * NOON : sign * nextDueAtMs);
     const sorted = model.toSorted((a, b) => (sort.endsWith("name") ? (a.jobId < b.jobId ? -sign : sign) : rank(a) - rank(b)));
-    assert.deepEqual(idsOf(await cluster.list({ kind: "jobs", filter, sort, limit, reader })), idsOf(sorted));
+    const listed = await cluster.list<JobView>({ kind: "jobs", filter, sort, limit, reader });
+    if (sort.endsWith("time")) {
+      const timeOf = (job: JobView): number => sign * (job.endedAtMs ?? job.createdAtMs);
+      assert.deepEqual([idsOf(listed).sort(), listed.map(timeOf)], [idsOf(model).sort(), model.map(timeOf).sort((a, b) => a - b)]);
+    } else assert.deepEqual(idsOf(listed), idsOf(sorted));
     const labels = new Set(model.flatMap((job) => Object.entries(job.spec.labels).map((pair) => pair.join("="))));
     const expected = [...labels].filter((text) => hasWords(text, filter.search ?? "")).sort();
     const found = await queriesOf(cluster.machine).answer({ kind: "suggestions", field: "label", filter, limit: 2, reader });

@@ -62,7 +62,7 @@ export function addJob(program: Command, context: Context): void {
 function addList(job: Command, context: Context): void {
   addFilters(addLimit(job.command("ls")), filtersFor.jobs)
     .description("list jobs with their next run and last result")
-    .option("--sort <order>", "name or next_run; -name or -next_run for the reverse")
+    .option("--sort <order>", "name, next_run or time; a leading - reverses it")
     .option("--count", "print only how many jobs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
