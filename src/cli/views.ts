@@ -16,20 +16,8 @@ import type { ShowTime } from "./format/timestamps.ts";
 import type { JobCopies } from "../client/copies.ts";
 import { copyRows } from "./flags/placement.ts";
 import { nextStartOf } from "../protocol/next-start.ts";
-import { jobName } from "../definition/job-names.ts";
 
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
-
-/** Adds the names of jobs that have a key, as the last column but for the error. Ids stay where scripts expect them. */
-function withNames({ head, rows }: TableView, jobs: readonly { readonly job_id: string; readonly job_type?: string | null }[]): TableView {
-  const names = jobs.map(({ job_id: id, job_type: type }) => {
-    const name = jobName(id, type ?? "");
-    return name === id || !id.includes(":") ? "" : plain(name);
-  });
-  if (!names.some(Boolean)) return { head, rows };
-  const at = head.at(-1) === "ERROR" ? head.length - 1 : head.length;
-  return { head: head.toSpliced(at, 0, "NAME"), rows: rows.map((row, index) => row.toSpliced(at, 0, names[index] ?? "")) };
-}
 
 export function jobTable(jobs: readonly ListedJob[], { paint, time }: Display): TableView {
   const hasOwners = jobs.some(({ owner }) => owner);
@@ -39,7 +27,7 @@ export function jobTable(jobs: readonly ListedJob[], { paint, time }: Display): 
     runningText(job), ...(hasOwners ? [plain(job.owner)] : []),
   ]);
   const head = ["JOB", "TYPE", "STATUS", "SCHEDULE", "NEXT RUN", "LAST RUN", "LAST RESULT", "RUNNING", ...(hasOwners ? ["OWNER"] : [])];
-  return withNames({ head, rows }, jobs);
+  return { head, rows };
 }
 
 /** The API's `running` includes the runs that are waiting or sleeping. */
@@ -72,7 +60,7 @@ export function executionTable(executions: readonly Execution[], { paint, time }
     latenessText(mayBeLateOnPurpose(execution) ? null : execution.lateness_ms),
     plain(execution.error ?? execution.warning ?? execution.reason),
   ]);
-  return withNames({ head: ["RUN", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "ERROR"], rows }, executions);
+  return { head: ["RUN", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "ERROR"], rows };
 }
 
 /** An attempt that is neither the first nor a retry may follow a sleep. */
@@ -195,7 +183,7 @@ export function deadLetterTable(letters: readonly DeadLetter[], { time }: Displa
   const rows = letters.map(({ job_id: id, ended_at: at, failures, attempts, error, steps, paused }) => [
     plain(id), time(at), plain(failures), plain(attempts), ...(hasSteps ? [plain(steps)] : []), plain(paused ? `(paused) ${error}` : error),
   ]);
-  return withNames({ head: ["JOB", "FAILED", "FAILURES", "ATTEMPTS", ...(hasSteps ? ["STEPS"] : []), "ERROR"], rows }, letters);
+  return { head: ["JOB", "FAILED", "FAILURES", "ATTEMPTS", ...(hasSteps ? ["STEPS"] : []), "ERROR"], rows };
 }
 
 const JOBS_SHOWN = 3;

@@ -23,6 +23,15 @@ export function jobName(jobId: string, jobType: string): string {
   return name === undefined ? jobId : hook === undefined ? name : `${name} ${hook.ability}`;
 }
 
+type Typed = { readonly job_id: string; readonly job_type: string };
+type WithAncestors = Typed & { readonly ancestors?: readonly (Typed & { readonly call: string })[] | undefined };
+
+/** Like "order 1009 / parcel / label". */
+export function fullJobName({ ancestors = [], ...job }: WithAncestors): string {
+  const first = ancestors.at(-1) ?? job;
+  return [jobName(first.job_id, first.job_type), ...ancestors.map(({ call }) => call).reverse()].join(" / ");
+}
+
 /** Whether a job with this id can have another name, depending on its type. */
 export function mayHaveName(jobId: string): boolean {
   const id = hookedJobId(jobId) ?? jobId;

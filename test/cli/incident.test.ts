@@ -71,6 +71,7 @@ test("the manual's commands recover from an outage and a bad deployment, and rep
   for (const id of [1_001, 1_002]) await app.pawl.enqueue(order, id, { key: String(id) });
   await app.pawl.advance("1s");
   await follow("Find out");
+  for (const list of ["job ls", "execution ls", "dead-letter ls"]) assert.match((await pawl(list)).stdout, /:label .* order 1001 \/ label/);
   assert.doesNotMatch((await pawl("job types")).stdout, /~/);
   assert.match((await pawl("job trigger default:order:1001")).stderr, /redrive it/);
   assert.match((await pawl("job why default:order:1001")).stdout, /pawl dead-letter show/);

@@ -17,6 +17,7 @@ import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { redriveAdvice, showSteps } from "../format/steps.ts";
 import { addFilters, filterOf, filtersFor, refuseEmpty, selectsJobs, type FilterFlags } from "../flags/job-filter.ts";
 import { labelList } from "../flags/job-fields.ts";
+import { withNames } from "../format/name-column.ts";
 
 type FilterOptions = GlobalOptions & FilterFlags & { readonly skipPaused?: boolean; readonly select?: readonly string[] };
 type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
@@ -41,8 +42,9 @@ export function addDeadLetter(program: Command, context: Context): void {
       if (options.count) return showCount({ total: await countLetters(options, context) }, options, context);
       if (options.byError || options.byType) return byError(options, context);
       const limit = limitOf(options);
-      const letters = context.connect(options).deadLetters.list({ ...lettersOf(options), limit: pageSize(limit) });
-      await showFirst(letters, limit, options, context, (items) => deadLetterTable(items, context.out));
+      const client = context.connect(options);
+      const letters = client.deadLetters.list({ ...lettersOf(options), limit: pageSize(limit) });
+      await showFirst(letters, limit, options, context, (items) => withNames(deadLetterTable(items, context.out), items, client));
     });
   const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
   show.action((id: string, options: GlobalOptions) => showLetter(id, options, context));

@@ -12,6 +12,7 @@ import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
 import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addSignal } from "./signal.ts";
+import { withNames } from "../format/name-column.ts";
 
 type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & FilterFlags & {
   readonly job?: string;
@@ -35,8 +36,9 @@ export function addExecution(program: Command, context: Context): void {
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
       const filter = { ...executionFilterOf(options, context.io.system.wallMs()), ...named, ...filterOf(options, filtersFor.runs) };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
-      const executions = context.connect(options).executions.list({ ...filter, limit: pageSize(limit) });
-      await showFirst(executions, limit, options, context, (items) => executionTable(items, context.out));
+      const client = context.connect(options);
+      const executions = client.executions.list({ ...filter, limit: pageSize(limit) });
+      await showFirst(executions, limit, options, context, (items) => withNames(executionTable(items, context.out), items, client));
     });
   const get = execution.command("get").argument("<execution>").description("show a run and its steps");
   get.action(async (id: string, _: unknown, command: Command) => {

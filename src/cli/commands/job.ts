@@ -24,6 +24,7 @@ import { addSkip } from "./skip.ts";
 import { addWait } from "./wait.ts";
 import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addErase } from "./erase.ts";
+import { withNames } from "../format/name-column.ts";
 
 type ListOptions = GlobalOptions & LimitOptions & FilterFlags & {
   readonly sort?: JobFilter["sort"];
@@ -73,7 +74,7 @@ function addList(job: Command, context: Context): void {
       const { jobs } = context.connect(options);
       // Whole for programs: what is shown can be imported.
       const found = listWith(options.json ? { payload: true } : { recent: limits.listedRunsMax }, jobs, filter);
-      const shown = await showFirst(found, limit, options, context, (items) => jobTable(items, context.out));
+      const shown = await showFirst(found, limit, options, context, (items) => withNames(jobTable(items, context.out), items, { jobs }));
       const needsHint = shown === 0 && options.search !== undefined && context.io.stderr.isTTY === true;
       if (needsHint) context.io.stderr.write("--match also looks in keys, types and errors\n");
     });

@@ -28,7 +28,8 @@ export function pageSize(limit: number): number {
 
 /** The first items as a JSON array or a table; that there are more goes to stderr, so that stdout stays what was asked for. */
 export async function showFirst<T>(
-  items: AsyncIterable<T>, limit: number, options: GlobalOptions, { io, out }: Context, table: (items: readonly T[]) => TableView,
+  items: AsyncIterable<T>, limit: number, options: GlobalOptions, { io, out }: Context,
+  table: (items: readonly T[]) => TableView | Promise<TableView>,
 ): Promise<number> {
   const shown: T[] = [];
   let isMore = false;
@@ -40,7 +41,7 @@ export async function showFirst<T>(
   if (options.json) out.json(shown);
   else if (shown.length === 0) out.line("none");
   else {
-    const { head, rows } = table(shown);
+    const { head, rows } = await table(shown);
     out.table(head, rows);
   }
   if (isMore) io.stderr.write(`there are more than ${limit}; raise --limit to see more\n`);

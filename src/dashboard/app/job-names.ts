@@ -1,7 +1,7 @@
 // Gives every job one name, on every page. A name needs the job's type or its ancestors, so whatever a response lacks is looked up.
 
 import { signal } from "@preact/signals";
-import { jobName, mayHaveName, splitChildId } from "../../definition/job-names.ts";
+import { fullJobName, mayHaveName, splitChildId } from "../../definition/job-names.ts";
 import { askPages, Problem } from "./api.ts";
 import type { ListedJob } from "./types.ts";
 import { to } from "./url.ts";
@@ -25,18 +25,12 @@ export function nameOf(job: Typed | string): string {
   if (owner !== undefined) return `${nameOf(owner)} ${id.slice(id.lastIndexOf("~") + 1, id.lastIndexOf("."))}`;
   const mayBeChild = splitChildId(id) !== undefined;
   if (!mayBeChild && !mayHaveName(id)) return id;
-  if (typeof job !== "string" && (!mayBeChild || job.ancestors !== undefined)) remember(id, fullName(job));
+  if (typeof job !== "string" && (!mayBeChild || job.ancestors !== undefined)) remember(id, fullJobName(job));
   else if (!names.has(id)) request(id);
   const name = names.get(id);
   if (name) return name;
   void arrivals.value;
   return id;
-}
-
-/** Like "order 1009 / parcel / label". */
-function fullName({ ancestors = [], ...job }: Typed): string {
-  const first = ancestors.at(-1) ?? job;
-  return [jobName(first.job_id, first.job_type), ...ancestors.map(({ call }) => call).reverse()].join(" / ");
 }
 
 /** Puts names in place of the ids in a message: those of children, and that of the job which it is about. */
@@ -68,7 +62,7 @@ function request(id: string): void {
 async function lookUp(ids: readonly string[]): Promise<void> {
   for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
     try {
-      for (const job of await fetchJobs(ids.slice(from, from + IDS_PER_REQUEST))) remember(job.job_id, fullName(job));
+      for (const job of await fetchJobs(ids.slice(from, from + IDS_PER_REQUEST))) remember(job.job_id, fullJobName(job));
       arrivals.value++;
     } catch (error) {
       // After an outage, the next redraw asks again.
