@@ -12,6 +12,7 @@ import { Rig } from "./rig.ts";
 
 const MIB = 2 ** 20;
 const RETENTION_DAYS = 30;
+const SAMPLE_MS = 250;
 const COUNTS = 20;
 const FILLING = { jobsPerRequest: 250, payloadBytes: 0, hasTimeIds: true } as const;
 
@@ -73,9 +74,7 @@ async function measure(rig: Rig, sizes: Sizes, day: Load, days: number): Promise
   // The first start replays LevelDB's write-ahead file, whose size is a matter of chance.
   if (settleMs > 0) for (let starts = 0; starts < 2; starts++) await rig.restart();
   const restartMs = rig.usage().cpuMs;
-  await wait(6 * settleMs);
-  const memory = memoryOf(rig.node.pid);
-  const restMib = memory === undefined ? Number.NaN : memory.anonymousMib + memory.sharedMib;
+  const restMib = await lowestMib(rig, 20 * settleMs);
   const filterBytes = (await rig.metric("pawl_id_filter_bytes")) / jobs;
   const before = rig.usage();
   await rig.skipDays(days);
@@ -88,6 +87,17 @@ async function measure(rig: Rig, sizes: Sizes, day: Load, days: number): Promise
   const measured = { jobs, load, restartMs, restMib, filterBytes, ...perJob, ...reads };
   progress(figuresAt(measured));
   return measured;
+}
+
+/** The scrub keeps making garbage, so a single reading can be 80 MiB higher. */
+async function lowestMib(rig: Rig, forMs: number): Promise<number> {
+  let lowest = Number.POSITIVE_INFINITY;
+  for (let waitedMs = 0; waitedMs <= forMs; waitedMs += SAMPLE_MS) {
+    await wait(SAMPLE_MS);
+    const memory = memoryOf(rig.node.pid);
+    lowest = Math.min(lowest, memory === undefined ? Number.NaN : memory.anonymousMib + memory.sharedMib);
+  }
+  return lowest;
 }
 
 async function countingMs(rig: Rig, expected: number): Promise<number> {

@@ -1,7 +1,7 @@
 // The files of a key filter: a chain of checksummed frames, each naming the checkpoint that it brings the filter to. Nothing is synced,
 // because a filter that doesn't reach the newest checkpoint is simply built again.
 
-import { ByteReader, ByteWriter } from "../../base/bytes.ts";
+import { ByteReader, ByteWriter, release } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import type { Files } from "../disk.ts";
 
@@ -101,6 +101,7 @@ export class FilterJournal {
       const body = this.files.read(name, end - length, length);
       if (checksum(body, FORMAT) !== sum) return;
       yield { body, sum, end };
+      release(body);
     }
   }
 }
