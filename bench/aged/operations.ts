@@ -80,7 +80,9 @@ export async function replacementFigures(rig: Rig, load: Load): Promise<Figure[]
     (await ask<{ members: { role: string }[] }>(cluster, node, "/cluster")).members.every(({ role }) => role !== "learner");
   await until("the new member to vote", votes, PRELOAD_MS);
   const voteSeconds = secondsSince(sinceMs);
-  await until("its bodies", async () => (await scrape(cluster, member)).get("pawl_bodies_missing") === 0, PRELOAD_MS);
+  for (const name of ["pawl_bodies_missing", "pawl_history_missing"]) {
+    await until(`${name} to be 0`, async () => (await scrape(cluster, member)).get(name) === 0, PRELOAD_MS);
+  }
   const seconds = secondsSince(sinceMs);
   stop.abort();
   const sent = await sending;
@@ -92,7 +94,7 @@ export async function replacementFigures(rig: Rig, load: Load): Promise<Figure[]
   if ((await contents(cluster, member, load)) !== expected) throw new Error("the new member has other jobs");
   return reported("replacing the member under load", [
     { figure: "until the new one votes", value: voteSeconds, unit: "s" },
-    { figure: "until it has all bodies", value: seconds, unit: "s" },
+    { figure: "until it has all bodies and history", value: seconds, unit: "s" },
     { figure: "jobs accepted meanwhile", value: sent / seconds, unit: "/s" },
   ]);
 }

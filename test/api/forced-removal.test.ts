@@ -13,7 +13,7 @@ const STALL_SECONDS = limits.removalStallMs / 1_000;
 /** n1 still lacks bodies that only `id` has. The fake cluster has a link to n2, and none to n9. */
 async function copyingFrom(id: string) {
   const { api, backend, system } = await face();
-  const copy = { missing: 100, isSilent: false, isGone: false };
+  const copy = { missing: 100, records: 0, isSilent: false, isGone: false };
   const query = backend.query.bind(backend);
   backend.query = async (asked, consistency) => {
     const answered = await query(asked, consistency);
@@ -22,12 +22,13 @@ async function copyingFrom(id: string) {
     if (asked.kind !== "bodies") return answered;
     const isNeeded = copy.missing > 0;
     const members = [
-      { id: "n1", missing: copy.isSilent ? undefined : copy.missing, isNeeded: false },
+      { id: "n1", missing: copy.isSilent ? undefined : copy.missing, missingRecords: copy.records, isNeeded: false },
       { id, missing: 0, isNeeded, ...(isNeeded && { sole: { jobs: copy.missing, fromMs: 0, toMs: DAY_MS } }) },
     ];
     return { ...answered, answer: { kind: "bodies", holders: { members, scarce: undefined, lost: undefined, givenUp: undefined } } };
   };
-  const force = async (more = "") => (await ask(api, "DELETE", `/api/v1/cluster/members/${id}?force=true${more}`)).json();
+  const force = async (more = "", isForced = true) =>
+    (await ask(api, "DELETE", `/api/v1/cluster/members/${id}?force=${isForced}${more}`)).json();
   const nextTurn = (): Promise<void> => new Promise((resolve) => system.soon(resolve));
   const pass = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second++) {
@@ -36,9 +37,9 @@ async function copyingFrom(id: string) {
     }
   };
   /** Resolves once the request has reached its wait. */
-  const begin = async () => {
+  const begin = async (isForced = true) => {
     const before = backend.queries.length;
-    const answer = force();
+    const answer = force("", isForced);
     while (backend.queries.length === before) await nextTurn();
     return { answer };
   };
@@ -94,4 +95,17 @@ test("a long outage or a stop ends the wait without a removal", async () => {
   const second = await begin();
   await api.close();
   assert.deepEqual([(await first.answer).code, (await second.answer).code, backend.membership], ["no_quorum", "unavailable", []]);
+});
+
+test("any removal waits while the others copy history that only this member has", async () => {
+  for (const isForced of [true, false]) {
+    const { backend, copy, pass, begin } = await copyingFrom("n2");
+    Object.assign(copy, { missing: 0, records: 100 });
+    const { answer } = await begin(isForced);
+    for (; copy.records > 0; copy.records -= 25) await pass(STALL_SECONDS - 2);
+    assert.equal(backend.membership.length, 0);
+    await pass(2);
+    await answer;
+    assert.deepEqual(backend.membership, [{ kind: "remove", id: "n2", force: isForced }]);
+  }
 });

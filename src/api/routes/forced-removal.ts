@@ -1,11 +1,11 @@
-// Removes a member by force, once the others have stopped copying the bodies of finished jobs from it (H34i).
+// Removes a member by force, once the others have stopped copying the bodies and history of finished jobs from it (H34i).
 // - The member that was asked does the waiting, so a change of leader doesn't disturb it.
 // - The answer comes after the removal, never before: a script may purge the disk as soon as it succeeds.
 // - The wait outlives its request, and a retry joins it. Otherwise a client that times out would never see a copy stall.
 
 import { PawlError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import { CopyProgress, isBeingCopied, spanText, type HoldersView, type JobSpan } from "../../jobs/health/holders-view.ts";
+import { CopyProgress, hasSoleHistory, isBeingCopied, spanText, type HoldersView, type JobSpan } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Warn } from "../access/audited-actions.ts";
@@ -59,27 +59,38 @@ export class ForcedRemovals {
     return wait;
   }
 
+  /** Before a removal without force, which is refused for the sake of bodies, but not of history. */
+  async awaitHistory(id: string): Promise<void> {
+    if ((await this.cluster.member(id))?.healthy !== true) return;
+    await this.whileGaining(await this.cluster.holders(), ({ members }) => hasSoleHistory(members, id));
+  }
+
   close(): void {
     this.closing.abort();
   }
 
   private async removeAfterCopy(id: string, first: HoldersView): Promise<JobSpan | undefined> {
     this.warn({ member: id }, "this member will be removed once the others have copied the bodies of its finished jobs");
-    const progress = new CopyProgress();
-    let holders = first;
-    let gainedAtMs = this.system.monotonicMs();
-    while (isBeingCopied(holders, id)) {
-      if (progress.hasGained(holders.members)) gainedAtMs = this.system.monotonicMs();
-      if (this.system.monotonicMs() - gainedAtMs >= limits.removalStallMs) break;
-      await this.pause();
-      holders = await this.persist(() => this.cluster.holders());
-    }
+    const holders = await this.whileGaining(first, (view) => isBeingCopied(view, id));
     // A follower that removes itself can be cut off before the leader's answer arrives.
     const unlessGone = async (error: unknown): Promise<void> => {
       if (!(error instanceof PawlError) || (await this.cluster.member(id)) !== undefined) throw error;
     };
     await this.persist(() => this.cluster.remove(id).catch(unlessGone));
     return this.reportLoss(holders, id);
+  }
+
+  private async whileGaining(first: HoldersView, isCopying: (holders: HoldersView) => boolean): Promise<HoldersView> {
+    const progress = new CopyProgress();
+    let holders = first;
+    let gainedAtMs = this.system.monotonicMs();
+    while (isCopying(holders)) {
+      if (progress.hasGained(holders.members)) gainedAtMs = this.system.monotonicMs();
+      if (this.system.monotonicMs() - gainedAtMs >= limits.removalStallMs) break;
+      await this.pause();
+      holders = await this.persist(() => this.cluster.holders());
+    }
+    return holders;
   }
 
   private reportLoss({ members, lost }: HoldersView, id: string): JobSpan | undefined {

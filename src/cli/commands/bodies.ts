@@ -5,13 +5,13 @@ import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { formatCount } from "../../base/values.ts";
 import type { Client } from "../../client/index.ts";
-import { CopyProgress, recordsText, spanText } from "../../jobs/health/holders-view.ts";
+import { CopyProgress, hasSoleHistory, recordsText, spanText } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { BodyHolders, BodySpan } from "../../protocol/bodies.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 
-type Holders = BodyHolders["members"];
+type Holders = readonly (BodyHolders["members"][number] & { readonly missingRecords: number | undefined })[];
 
 export function addBodies(cluster: Command, context: Context): void {
   cluster
@@ -56,18 +56,18 @@ export function inWords({ jobs, from, to }: BodySpan): string {
 
 /** Resolves once the other members can do without this one's bodies. It waits for as long as they are gaining. */
 export async function untilSpared(client: Client, id: string, context: Pick<Context, "io">): Promise<void> {
-  if (await waitWhile((members) => isNeeded(members, id), client, context)) return;
+  if (await waitWhile((members) => isNeeded(members, id), client, context)) return whileCopying(client, id, context);
   const next = "`pawl cluster bodies` shows who lacks them; with --force, those that only it has are lost";
   throw new PawlError("not_ready", `without ${id}, too few members would have the payloads and results of some finished jobs; ${next}`);
 }
 
 /**
- * Before a forced removal: waits while the others are copying this member's bodies, but never refuses. Members of 0.5.0 don't wait by
+ * Waits while the others are copying this member's bodies or history, but never refuses. Members of 0.5.0 don't wait by
  * themselves, and on newer ones a long copy would outlast the request.
  */
 export async function whileCopying(client: Client, id: string, context: Pick<Context, "io">): Promise<void> {
   const isCopied = (members: Holders): boolean =>
-    isNeeded(members, id) && members.some((member) => member.id !== id && (member.missing ?? 0) > 0);
+    hasSoleHistory(members, id) || (isNeeded(members, id) && members.some((member) => member.id !== id && (member.missing ?? 0) > 0));
   await waitWhile(isCopied, client, context).catch((error: unknown) => {
     if (!(error instanceof PawlError)) throw error;
   });
@@ -82,7 +82,8 @@ async function waitWhile(holds: (members: Holders) => boolean, client: Client, {
   const progress = new CopyProgress();
   for (let stalledMs = 0; stalledMs < limits.memberWaitMs; stalledMs += limits.holdingsAskMs) {
     // Earlier releases have no such route, and keep all bodies in the state.
-    const { members = [] } = (await client.cluster.bodies().catch(ignoreErrors("not_found"))) ?? {};
+    const holders = await client.cluster.bodies().catch(ignoreErrors("not_found"));
+    const members = (holders?.members ?? []).map((member) => ({ ...member, missingRecords: member.missing_runs }));
     if (!holds(members)) return true;
     if (stalledMs === 0) io.stderr.write("waiting for the other members to copy the bodies of finished jobs\n");
     if (progress.hasGained(members)) stalledMs = 0;

@@ -118,16 +118,16 @@ export class Holdings {
 
   /** Asks all members, and waits a moment for their answers. */
   async view(): Promise<HoldersView> {
-    return holdersView(this.parts.state, await this.poll());
+    const { state } = this.parts;
+    // Even without any bodies, another member may lack history.
+    const reports =
+      this.hasNothingToAsk && !(supports(state, "lostHistory") && state.lastOrdinal > 0) ? this.reported() : await this.poll();
+    return holdersView(state, this.hasNothingToAsk ? { ...reports, missing: new Map(reports.members.map((id) => [id, []])) } : reports);
   }
 
   private poll(): Promise<HolderReports> {
     const { system } = this.parts;
     const sinceMs = system.monotonicMs();
-    if (this.hasNothingToAsk) {
-      const holders = this.reported();
-      return Promise.resolve({ ...holders, missing: new Map(holders.members.map((id) => [id, []])) });
-    }
     return new Promise((resolve) => {
       const check = (isLate = false): void => {
         const holders = this.reported(sinceMs);

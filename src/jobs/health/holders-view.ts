@@ -44,20 +44,32 @@ export function spanText({ jobs, fromMs, toMs }: JobSpan): string {
   return `${formatCount(jobs)} ${jobs === 1 ? "job" : "jobs"} that finished ${first === last ? `on ${first}` : `from ${first} to ${last}`}`;
 }
 
-/** Whether the others still have bodies to fetch from this member. They may be too busy to say so. */
+/** Whether the others still have bodies or history to fetch from this member. They may be too busy to say so. */
 export function isBeingCopied({ members }: HoldersView, id: string): boolean {
+  if (hasSoleHistory(members, id)) return true;
   const source = members.find((member) => member.id === id);
   return source?.isNeeded === true && members.some((other) => other !== source && (source.sole !== undefined || (other.missing ?? 0) > 0));
+}
+
+type Lacks = { readonly id: string; readonly missing: number | null | undefined; readonly missingRecords?: number | undefined };
+
+/** Whether all the others that answered lack more of the history than this member. */
+export function hasSoleHistory(members: readonly Lacks[], id: string): boolean {
+  const answered = members.filter(({ missing }) => typeof missing === "number");
+  const source = answered.find((member) => member.id === id);
+  if (source === undefined || answered.length === 1) return false;
+  return answered.every((other) => other === source || (other.missingRecords ?? 0) > (source.missingRecords ?? 0));
 }
 
 /** Follows each member apart, so that one that falls silent doesn't hide the progress of the others. */
 export class CopyProgress {
   private readonly fewest = new Map<string, number>();
 
-  /** Whether a member lacks fewer bodies than in all earlier calls. */
-  hasGained(members: readonly { readonly id: string; readonly missing: number | null | undefined }[]): boolean {
-    const gainers = members.filter(({ id, missing }) => (missing ?? Infinity) < (this.fewest.get(id) ?? Infinity));
-    for (const { id, missing } of gainers) this.fewest.set(id, missing ?? Infinity);
+  /** Whether a member lacks fewer bodies and records than in all earlier calls. */
+  hasGained(members: readonly Lacks[]): boolean {
+    const lacked = ({ missing, missingRecords = 0 }: Lacks): number => (missing ?? Infinity) + missingRecords;
+    const gainers = members.filter((member) => lacked(member) < (this.fewest.get(member.id) ?? Infinity));
+    for (const member of gainers) this.fewest.set(member.id, lacked(member));
     return gainers.length > 0;
   }
 }
