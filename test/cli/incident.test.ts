@@ -72,6 +72,8 @@ test("the manual's commands recover from an outage and a bad deployment, and rep
   await app.pawl.advance("1s");
   await follow("Find out");
   for (const list of ["job ls", "execution ls", "dead-letter ls"]) assert.match((await pawl(list)).stdout, /:label .* order 1001 \/ label/);
+  assert.match((await pawl("dead-letter aside --all --skip-children --reason r --dry-run")).stdout, /^default:order:1001\n$/);
+  assert.match((await pawl("dead-letter redrive --all --only-children --dry-run")).stdout, /^\S+:label\n$/);
   assert.doesNotMatch((await pawl("job types")).stdout, /~/);
   assert.match((await pawl("job trigger default:order:1001")).stderr, /redrive it/);
   assert.match((await pawl("job why default:order:1001")).stdout, /pawl dead-letter show/);

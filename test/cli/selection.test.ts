@@ -31,6 +31,8 @@ test("a selection that could be wider than was meant sends nothing", async (t) =
         "--namespace=",
         "--type a --error=",
         "--skip-paused",
+        "--skip-children",
+        "--all --skip-children --only-children",
         "--error a",
         "--select a=1,b=2",
         "--select a=1 --label b=2",

@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobTypeSummary } from "../../src/client/types.ts";
-import { asideText } from "../../src/dashboard/actions/consequences.ts";
-import type { DeadLetter, Execution, Job } from "../../src/dashboard/app/types.ts";
+import { asideText, cancelText, effectsOfDeleting } from "../../src/dashboard/actions/consequences.ts";
+import type { DeadLetter, Execution, Job, ListedJob } from "../../src/dashboard/app/types.ts";
 import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
 import { stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";
+import { failuresHeadline } from "../../src/dashboard/ui/list-headlines.ts";
+import { Read } from "../../src/cluster/answers/slices.ts";
 import { Application, library } from "../lifecycle/application.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import { parseExecutionId } from "../../src/base/token.ts";
@@ -79,4 +81,51 @@ test("the overview's warning about a denied call ends with the run", async () =>
   assert.equal(stateFacts(state).deniedCalls?.length, 1);
   await app.send("DELETE", `/jobs/${id}`);
   assert.deepEqual(stateFacts(state).deniedCalls, []);
+});
+
+test("deleting a failed workflow announces the child that goes with it", async () => {
+  await using app = await Application.start([album, photo]);
+  const { id } = await app.pawl.enqueue(album, true);
+  const child = (await rowsOf(app, id)).find(({ state }) => state === "retrying")?.jobId;
+  const effects = effectsOfDeleting(await app.send<ListedJob[]>("GET", `/jobs?actions=true&job_ids=${id},${child}`));
+  await app.send("DELETE", `/jobs/${id}`);
+  await app.pawl.advance("1m");
+  assert.deepEqual([(await app.send<Job>("GET", `/jobs/${child}`)).status, effects.descendants], ["cancelled", 1]);
+});
+
+test("a selected ancestor that takes no child along doesn't hide that child's hook", () => {
+  const jobs = [{ job_id: "order" }, { job_id: "label", ancestors: [{ job_id: "order" }], cancel_effects: { hooks: 1 } }];
+  assert.equal(effectsOfDeleting(jobs as ListedJob[]).hooks, 1);
+});
+
+test("cancelling an item's run announces its summary", async () => {
+  const publish = library.defineJob("publish", { run: () => undefined });
+  await using app = await Application.start([photo, publish]);
+  // oxlint-disable-next-line unicorn/no-thenable -- `then` names the summary
+  const { items, summary } = await app.pawl.enqueueMany(photo, [10], { key: "k", then: publish });
+  await app.pawl.advance("1m");
+  const path = `/executions/${(await app.send<Job>("GET", `/jobs/${items[0]?.id}`)).execution_id}`;
+  const text = cancelText((await app.send<Execution>("GET", path)).cancel_effects);
+  await app.send("POST", `${path}/cancel`);
+  await app.pawl.advance("1m");
+  assert.equal((await app.send<Job>("GET", `/jobs/${summary.id}`)).status, "completed");
+  assert.match(text, /summary will run without it/);
+});
+
+test("each workflow's descendants are counted in a step of their own", async (t) => {
+  await using app = await Application.start([album, photo]);
+  const ids = [(await app.pawl.enqueue(album, false)).id, (await app.pawl.enqueue(album, false)).id];
+  const { mock } = t.mock.method(Read.prototype, "runToEnd");
+  await app.send("GET", `/jobs?actions=true&job_ids=${ids.join()}`);
+  assert.ok(mock.callCount() >= ids.length);
+});
+
+test("a child that outlasts its failed call isn't said to have run again", () => {
+  const call = { name: "label", job_id: "child" };
+  const run = { steps: [{ ...call, kind: "failure" }], children: [{ ...call, state: "running" }] };
+  assert.equal(stepRows(run as Execution)[0]?.mark, "after this call failed");
+});
+
+test("the Failures page doesn't deny that its unlisted children have run out of attempts", () => {
+  assert.doesNotMatch(failuresHeadline(0, 0, {}, true, 2).text, /None has run out/);
 });

@@ -57,6 +57,7 @@ test(
     await steerWorkflow(page, client);
     await resumeFamily(page, client, node.api);
     await recoverFromDeployment(page, client, node.api);
+    await countChildren(page, client);
   }),
 );
 
@@ -129,6 +130,8 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   isDown = false;
   await page.open("/failures");
   await page.sees(/Failures ?2 .*2 jobs need you\. 2 failed children aren't listed/);
+  await page.press("CLI commands");
+  await page.sees(/ls --skip-children.*redrive --all --skip-paused --skip-children/);
   await page.open(`/jobs/${saga.id}`);
   await page.sees(/label failed .*, and refund ran afterward/);
   await page.press("Resume");
@@ -191,4 +194,16 @@ async function recoverFromDeployment(page: BrowserPage, client: Client, server: 
   await page.press("Resume the queue");
   for (const { id } of sales) await until("it completes", 20_000, async () => (await client.jobs.get(id)).status === "completed");
   assert.equal(charges, 4);
+}
+
+async function countChildren(page: BrowserPage, client: Client): Promise<void> {
+  const worker = new StepWorker(client, "album", ["workflow"]);
+  const first = await worker.start("album-1");
+  const call = { token: first.token, seen: 0, kind: "call", value: '{"job_type":"photo"}' } as const;
+  await worker.call({ steps: Array.from({ length: 21 }, (_, at) => ({ ...call, name: `photo-${at}` })) });
+  await worker.end(first, { outcome: "snoozed", seen: 0 });
+  await page.open("/jobs/album-1");
+  await page.sees(/is waiting for 21 children/);
+  await page.open("/executions?q=album-1");
+  await page.sees(/for several children/);
 }

@@ -1,7 +1,7 @@
 // `pawl dead-letter`: lists, redrives and sets aside jobs whose latest run failed with no retries left.
 // (D1) `--all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
 
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { AllRedriven, Client, DeadLetter, DeadLetterErrors, DeadLetterFilter, Execution, Job, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -19,7 +19,8 @@ import { addFilters, filterOf, filtersFor, refuseEmpty, selectsJobs, type Filter
 import { labelList } from "../flags/job-fields.ts";
 import { withNames } from "../format/name-column.ts";
 
-type FilterOptions = GlobalOptions & FilterFlags & { readonly skipPaused?: boolean; readonly select?: readonly string[] };
+type NarrowingFlags = { readonly skipPaused?: boolean; readonly skipChildren?: boolean; readonly onlyChildren?: boolean };
+type FilterOptions = GlobalOptions & FilterFlags & NarrowingFlags & { readonly select?: readonly string[] };
 type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
 type TargetOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?: boolean };
 type RedriveOptions = TargetOptions & StepFlags;
@@ -61,7 +62,10 @@ export function addDeadLetter(program: Command, context: Context): void {
 }
 
 function addFilter(command: Command): Command {
-  return addFilters(command, filtersFor.deadLetters).option("--skip-paused", "leave out paused jobs");
+  return addFilters(command, filtersFor.deadLetters)
+    .option("--skip-paused", "leave out paused jobs")
+    .option("--skip-children", "leave out children whose parent was told of the failure")
+    .addOption(new Option("--only-children", "only those children").conflicts("skipChildren"));
 }
 
 function addTargets(command: Command): Command {
@@ -75,7 +79,8 @@ function lettersOf({ error, namespace, prefix, label, select = [], skipPaused, .
   // Released scripts may pass these three empty, to mean any.
   const optional = { error: error || undefined, namespace: namespace || undefined, prefix: prefix || undefined };
   const filter = filterOf({ ...others, ...optional, label: label ?? select[0] }, filtersFor.deadLetters);
-  return { ...filter, ...(skipPaused && { paused: false }) };
+  const child = others.skipChildren ? false : others.onlyChildren;
+  return { ...filter, ...(skipPaused && { paused: false }), ...(child !== undefined && { child }) };
 }
 
 async function countLetters(options: ListOptions, { connect }: Context): Promise<number> {

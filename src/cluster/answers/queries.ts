@@ -291,7 +291,11 @@ export class Queries {
   private async withFamilies(read: Read, jobs: readonly JobView[]): Promise<JobView[]> {
     const [families, shown] = [new FamilyViews(this.lists(), read), [] as JobView[]];
     for (const job of jobs) {
-      shown.push(await families.withAncestors({ ...job, cancelEffects: effectsOfDeletion(this.state, findJob(this.state, job.jobId)) }));
+      const view = await families.withAncestors(job);
+      await read.runToEnd(() => {
+        shown.push({ ...view, cancelEffects: effectsOfDeletion(this.state, job.jobId) });
+        return true;
+      });
     }
     return shown;
   }

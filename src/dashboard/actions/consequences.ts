@@ -18,7 +18,7 @@ export function sumOfEffects(parts: readonly Pick<Letter, "cancel_effects">[]): 
 
 /** A job that goes with one of its ancestors is already part of that one's effects. */
 export function effectsOfDeleting(jobs: readonly ListedJob[]): CancelEffects {
-  const ids = new Set(jobs.map(({ job_id: id }) => id));
+  const ids = new Set(jobs.flatMap(({ job_id: id, cancel_effects: effects }) => (effects?.descendants ? id : [])));
   return sumOfEffects(jobs.filter(({ ancestors = [] }) => !ancestors.some(({ job_id: id }) => ids.has(id))));
 }
 

@@ -24,7 +24,8 @@ export function sleepText(run: Execution): string | undefined {
   const event = awaitedEvent(run);
   if (event === undefined) return sleep && next && `in ${sleep}${until(next)}`;
   const calls = run.waits?.filter(({ kind }) => kind === "call").length ?? 0;
-  if (event.kind === "call" && calls > 1) return `for ${calls.toLocaleString("en")} children`;
+  // A run in a list has only its first waits, and no `children`.
+  if (event.kind === "call" && calls > 1) return `for ${run.children ? calls.toLocaleString("en") : "several"} children`;
   return `for ${event.topics ? `the signal ${event.topics.join(" or ")}` : `its call ${event.name}`}${until(event.until)}`;
 }
 

@@ -96,7 +96,7 @@ export function Failures() {
       {picked.size === 0 || list.isStale ? null : (
         <Bulk picked={picked} all={all} filters={filters} pick={pick} again={() => again(true)} />
       )}
-      <Commands filters={chosen} />
+      <Commands filters={filters} />
     </div>
   );
 }
@@ -263,10 +263,11 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
   );
 }
 
-function Commands({ filters: { job_type: type = "", ...others } }: { readonly filters: LetterFilters }) {
+function Commands({ filters: { job_type: type = "", child, ...others } }: { readonly filters: LetterFilters }) {
   const options = Object.entries({ ...others, type }).flatMap(([name, value]) =>
     value === "" ? [] : [`--${name.replace("_", "-")}`, value],
   );
+  if (child) options.push(child === "true" ? "--only-children" : "--skip-children");
   return (
     <details class="commands">
       <summary>CLI commands</summary>

@@ -68,8 +68,9 @@ function waitRow({ name, kind, topics, job_id: jobId, tries = 0, error, start_ti
 
 function childRow(child: Item<"children">, call: StepRow | undefined): StepRow {
   const { job_id: jobId, name, state, error, held_back: note, start_time: start, next_attempt_at: until } = child;
-  const hasRunAgain = call?.state === "failed" && !["failed", "unknown", "cancelled"].includes(state);
-  const own = hasRunAgain ? { mark: "ran again after this call failed", error } : { error: error ?? call?.error };
+  // It was redriven, or its attempt outlasted the call.
+  const hasGoneOn = call?.state === "failed" && !["failed", "unknown", "cancelled"].includes(state);
+  const own = hasGoneOn ? { mark: "after this call failed", error } : { error: error ?? call?.error };
   return { key: jobId, jobId, name, start, ...call, state, note, until, ...own };
 }
 

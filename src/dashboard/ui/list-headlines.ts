@@ -69,7 +69,8 @@ export function runsHeadline(counts: ExecutionCounts, { status, ...others }: Que
 }
 
 export function failuresHeadline(total: number, paused: number, filters: Query, isRetrying = false, children = 0): ListHeadline {
-  const none = isRetrying ? "Some jobs are retrying. None has run out of attempts." : "No failures need your attention.";
+  const retrying = `Some jobs are retrying.${children === 0 ? " None has run out of attempts." : ""}`;
+  const none = isRetrying ? retrying : "No failures need your attention.";
   const folded = note(children, children === 1 ? "failed child isn't listed" : "failed children aren't listed", ["children", "only"]);
   if (total === 0) return { text: hasFilters(filters) ? "0 failures found." : none, notes: folded };
   const text = `${count(total, hasFilters(filters) ? "matching job" : "job")} ${total === 1 ? "needs" : "need"} you.`;

@@ -6,6 +6,7 @@ import { abilityBit } from "../abilities.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
+import { findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { runKind } from "../tables/livetable.ts";
 import { isWorkflow } from "../waits.ts";
@@ -25,15 +26,17 @@ export function effectsOfRun(state: State, sequence: number): CancelEffects | un
   const slot = state.live.find(sequence);
   if (slot !== 0) {
     addHook(state, slot, effects, "hooks");
-    addParent(state, state.live.job[slot] as number, effects);
+    addWaiters(state, state.live.job[slot] as number, effects);
   }
   if (slot === 0 || state.live.kindOf(slot) !== runKind.plain) addDescendants(state, sequence, effects);
   return unlessEmpty(effects);
 }
 
-export function effectsOfDeletion(state: State, job: number): CancelEffects | undefined {
+export function effectsOfDeletion(state: State, jobId: string): CancelEffects | undefined {
   const effects: CancelEffects = {};
-  if (job !== 0) addDeletion(state, job, effects);
+  const job = findJob(state, jobId);
+  if (job === 0) addDeadLetter(state, jobId, effects);
+  else addDeletion(state, job, effects);
   return unlessEmpty(effects);
 }
 
@@ -46,11 +49,14 @@ export function addDeletion(state: State, job: number, effects: CancelEffects): 
     addHook(state, slot, effects, "hooks");
     if (live.kindOf(slot) !== runKind.plain) addDescendants(state, live.sequence[slot] as number, effects);
   }
-  const letter = isDead ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
-  if (letter?.steps !== undefined) addDescendants(state, letter.sequence, effects);
-  if (isFollowed && isGroupItem(state, job)) add(effects, "group_items");
-  addParent(state, job, effects);
+  if (isDead) addDeadLetter(state, definitionOf(state, job).jobId, effects);
+  addWaiters(state, job, effects);
   return true;
+}
+
+function addDeadLetter(state: State, jobId: string, effects: CancelEffects): void {
+  const letter = findDeadLetter(state, jobId);
+  if (letter?.steps !== undefined) addDescendants(state, letter.sequence, effects);
 }
 
 function* runsOf({ jobs, live }: State, job: number): Iterable<number> {
@@ -63,7 +69,8 @@ function addHook(state: State, slot: number, effects: CancelEffects, name: "hook
   add(effects, state.occupies(slot) && !isWorkflow(state, slot) ? "possible_hooks" : name);
 }
 
-function addParent(state: State, job: number, effects: CancelEffects): void {
+function addWaiters(state: State, job: number, effects: CancelEffects): void {
+  if (state.jobs.has(job, jobFlags.followed) && isGroupItem(state, job)) add(effects, "group_items");
   if (ancestorsOf(state, job)[0]?.job) add(effects, "parents");
 }
 
