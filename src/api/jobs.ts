@@ -28,6 +28,7 @@ import { checkSecrets } from "./routes/secrets.ts";
 import { etagOf, firstAnswer, updateJob } from "./routes/update-job.ts";
 import { jobQuery, wakeJobQuery, type JobsQuery, type NewJobBody } from "./schemas.ts";
 import { givenInputs } from "./job-input/inputs.ts";
+import { awaitedJob } from "./results/routes.ts";
 import { holdRoutes } from "./routes/holds.ts";
 import { skipRoutes } from "./routes/skips.ts";
 import { refuseCopy } from "./job-input/every-node.ts";
@@ -80,7 +81,8 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
       query: jobQuery, answers: { 200: answers.job },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const question = { kind: "job", jobId, ...extrasIn(query) } as const;
+        const run = query.receipt !== undefined && { awaited: awaitedJob(jobId, query, "receipt", origin) };
+        const question = { kind: "job", jobId, ...extrasIn(query), ...run } as const;
         const { answer, headers } = await read(backend, origin, question, query.consistency);
         if (answer.job === undefined) throw noSuchJob(jobId);
         return { body: presentFor(caller)(answer.job), headers: { ...headers, etag: etagOf(answer.job) } };

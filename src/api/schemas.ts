@@ -292,7 +292,8 @@ const orSystem = (name: "queue" | "namespace", pattern: string): TUnsafe<string>
   Type.Unsafe<string>({ ...shapeOf(name), pattern: `${pattern}|^${SYSTEM_NAMESPACE}$` });
 const ACTIONS = "Include the actions that the job offers in its current state";
 const details = optional(Type.Boolean({ description: `Include \`details\`. Limits a page to ${limits.payloadPageMax} jobs` }));
-export const jobQuery = input({ consistency, details, actions: optional(Type.Boolean({ description: ACTIONS })) });
+const receipt = optional(Type.String({ maxLength: 64, description: "From if_exists=replace: selects the run that `details` describe" }));
+export const jobQuery = input({ consistency, details, receipt, actions: optional(Type.Boolean({ description: ACTIONS })) });
 export const wakeJobQuery = input({ status: optional(Type.Enum([...waitKinds], { description: "End only this kind of wait" })) });
 const COUNT = `(${countedStatuses.join("|")})`;
 const COUNTED_AS = "The jobs behind counts of /job-types, separated by commas";

@@ -199,7 +199,8 @@ function jobCalls(caller: Caller, json: Json, system: System) {
     backfill: (jobId: string, range: Backfill, options?: ChangeOptions) =>
       change<Operation>("POST", path(jobId, "/backfill"), options, range),
     /** Returns the job with its status and payload. Rejects with the code "not_found" if there is none. */
-    get: (jobId: string, read: ReadOptions & { actions?: boolean; details?: boolean } = {}) => get<Job>(jobId, queryOf(read)),
+    get: (jobId: string, read: ReadOptions & { actions?: boolean; details?: boolean; receipt?: string } = {}) =>
+      get<Job>(jobId, queryOf(read)),
     /** Those of many jobs that there are, by their ids. */
     find: (jobIds: Iterable<string>, read: ReadOptions = {}): Promise<Map<string, Job>> =>
       findAll(caller, json, jobIds, read),

@@ -29,7 +29,7 @@ import type { JobTypeView } from "./views/job-types.ts";
 import type { NodeView } from "./views/nodes.ts";
 import type { SkipChange, Skipping, TriggerChange } from "./onerun.ts";
 import type { CopiesView } from "./views/copyviews.ts";
-import type { ResultAnswer, ResultQuestion, StepInProgress } from "./results.ts";
+import type { AwaitedJob, ResultAnswer, ResultQuestion, StepInProgress } from "./results.ts";
 import type { AttemptView, StepLogView, Usage } from "./views/attemptviews.ts";
 import type { BackupStatus } from "./backups.ts";
 import type { HealthReport, NodeSettings } from "./health/facts.ts";
@@ -164,7 +164,7 @@ export type Query = Question & { readonly reader?: number | undefined };
 type Question =
   /** If a run has been due since before `overdueBeforeMs`, the leader is asked whether its nodes are reachable. */
   | ({ readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number; readonly withActions?: true } &
-      { readonly withDetails?: true })
+      { readonly withDetails?: true; readonly awaited?: AwaitedJob })
   | {
       readonly kind: "jobs";
       readonly filter: JobFilter;
@@ -274,6 +274,8 @@ export type QueueView = QueueControls & {
 
 export type JobView = Remembered & Partial<OfferedActions> & {
   readonly details?: DetailsView;
+  /** Only of a deleted job that still runs. Its id may be another job's by now. */
+  readonly row?: number;
   /** In a list by time: continues it after this job. */
   readonly cursor?: string | undefined;
   /** Only in a list that selects by count. */

@@ -1,8 +1,14 @@
-// Converts a job's `details` from the form that the API sends.
+// Checks the option `details`, and converts a job's details from the form that the API sends.
 
+import { invalid } from "./errors.ts";
 import type { JobDetails } from "./job-set-types.ts";
 
 const NESTED = ["current_step", "hook", "dead_letter"];
+
+export function wantsDetails(details: unknown): boolean {
+  if (typeof (details ?? false) !== "boolean") throw invalid("details", "expected true or false");
+  return details === true;
+}
 
 export function detailsFrom(sent: object): JobDetails<never> {
   return converted(sent) as JobDetails<never>;

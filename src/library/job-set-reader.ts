@@ -34,7 +34,7 @@ type Job = {
   readonly namespace: string;
   readonly counted_as?: JobSetStatus;
   readonly payload?: unknown;
-  readonly details?: { readonly payload?: unknown };
+  readonly details?: object;
   readonly cursor?: string;
   readonly error: string | null;
   readonly labels: Readonly<Record<string, string>>;
@@ -84,7 +84,7 @@ export class JobSetReader {
     const [label, otherLabel] = Object.entries(labels).map((pair) => pair.join("="));
     const sort = order && id === undefined ? SORTS[order] : undefined;
     const paging = { label, sort, limit: String(otherLabel === undefined ? Math.min(limit ?? PAGE_JOBS, PAGE_JOBS) : PAGE_JOBS) };
-    const content = details === true ? { details: "true" } : { payload: "true" };
+    const content = { payload: "true", details: details === true ? "true" : undefined };
     const beginsAtLetters = status === "failed" || (status === undefined && after?.startsWith(LETTER_CURSOR) === true);
     if (!beginsAtLetters) {
       const which = status === "completed" || status === "cancelled" ? { status } : { counted_as: status ?? unfinishedStatuses.join() };
@@ -106,8 +106,8 @@ export class JobSetReader {
     }
   }
 
-  private async *pages<Item>(route: string, query: Query, after?: string): AsyncGenerator<readonly Item[]> {
-    let cursor = after;
+  private async *pages<Item>(route: string, query: Query, after?: string | null): AsyncGenerator<readonly Item[]> {
+    let cursor = after ?? undefined;
     do {
       const page: Page<Item> = await this.get(route, { ...query, cursor }, readPage<Item>);
       yield page.items;
@@ -140,7 +140,7 @@ async function readPage<Item>(response: TransportResponse): Promise<Page<Item>> 
 
 function entryOf(job: Job, status: JobSetStatus, { error, cursor }: Job | Letter): JobSetEntry<never> {
   const { job_id: id, job_type: type, namespace, labels, details } = job;
-  const payload = (details ?? job).payload as never;
+  const payload = job.payload as never;
   const asked = { ...(details && { details: detailsFrom(details) }), ...(cursor && { cursor }) };
   return { id, type, key: keyIn(id, namespace, type), status, payload, error: error ?? undefined, labels, ...asked };
 }

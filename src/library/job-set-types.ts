@@ -26,8 +26,10 @@ export type JobOutcome = "completed" | "failed" | "cancelled" | "unknown" | "mis
 export type JobDetails<Payload = unknown, Result = unknown> = {
   /** As in `list()`. A job that was set again after it failed is "scheduled", and a cancelled one is "running" until its attempt ends. */
   readonly status: JobSetStatus | JobOutcome;
-  /** As it is stored. It is null once a finished job's data is removed. */
+  /** An unfinished run's own, or else the job's. It is null once a finished job's data is removed. */
   readonly payload: Payload;
+  /** The job has changed or run again since this run. If the run has ended, `payload` is missing. */
+  readonly superseded?: boolean;
   readonly createdAt: Date;
   readonly dueAt?: Date;
   /** When the running or last attempt began. It is missing between attempts. */
@@ -62,8 +64,8 @@ export type JobDetails<Payload = unknown, Result = unknown> = {
   readonly parentId?: string;
 };
 
-/** `details` adds the payload, times, attempts, hook and parent. A number is ignored, so that `ids.map(pawl.status)` works. */
-export type JobStatusOptions = { readonly details?: boolean | undefined } | number;
+/** `details` adds the payload, times, attempts, hook and parent. Other values are ignored, so that `ids.map(pawl.status)` works. */
+export type JobStatusOptions = { readonly details?: boolean | undefined } | Ignored;
 
 /** Whatever a function gets when it is passed as a callback. */
 type Ignored = NonNullable<unknown> | null | void;
@@ -77,7 +79,7 @@ export type JobSetListOptions = {
   /** Ends the list after this many jobs. */
   readonly limit?: number | undefined;
   /** The `cursor` of the previous page's last job. It needs the same `order` and filter. */
-  readonly after?: string | undefined;
+  readonly after?: string | null | undefined;
 };
 
 /** A job, as `list()` yields it. */

@@ -4,6 +4,7 @@ import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { asUnknown } from "../client/caller.ts";
 import { libraryLimits } from "../limits/library.ts";
+import { wantsDetails } from "./details.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
 import { explainOlderMember, JobSetReader, unfinishedStatuses, type SetFilter, type SetScope } from "./job-set-reader.ts";
@@ -116,13 +117,13 @@ function checkFilter(filter: SetFilter, statuses: readonly JobSetStatus[], more:
   }
 }
 
-function checkListOptions({ details = false, order, limit = 1, after, id }: SetFilter): void {
-  if (typeof details !== "boolean") throw invalid("details", "expected true or false");
-  if (![undefined, "newest", "oldest"].includes(order)) throw invalid("order", 'expected "newest" or "oldest"');
-  if (!Number.isSafeInteger(limit) || limit < 1) throw invalid("limit", "expected a whole number from 1");
-  if (after === undefined) return;
+function checkListOptions({ details, order, limit, after, id }: SetFilter): void {
+  wantsDetails(details);
+  if (![undefined, null, "newest", "oldest"].includes(order)) throw invalid("order", 'expected "newest" or "oldest"');
+  if (!Number.isSafeInteger(limit ?? 1) || (limit ?? 1) < 1) throw invalid("limit", "expected a whole number from 1");
+  if (after === undefined || after === null) return;
   if (typeof after !== "string" || !/^[st]:/.test(after)) throw invalid("after", "expected the `cursor` of a listed job");
-  if (order === undefined || id !== undefined) throw invalid("after", "needs an `order`, and no `id`");
+  if (!order || id !== undefined) throw invalid("after", "needs an `order`, and no `id`");
 }
 
 /** Once the operation has begun, a failure to follow it says nothing about what it changed. */

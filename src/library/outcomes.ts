@@ -5,7 +5,7 @@ import { PawlError } from "../base/errors.ts";
 import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
-import { detailsFrom } from "./details.ts";
+import { detailsFrom, wantsDetails } from "./details.ts";
 import { explainOlderMember } from "./job-set-reader.ts";
 import { JobFailed, checkNames, hasCode } from "./errors.ts";
 import { API, hasFinished, jobPath, type ClusterLink } from "./link.ts";
@@ -83,9 +83,11 @@ function failureOf(id: string, { status, error, execution_id, result_omitted: om
 
 /** Details are read last, so they are never the older part. */
 export async function readStatus(link: ClusterLink, job: JobReference, options: unknown): Promise<JobSnapshot> {
+  const withDetails = isObject(options) && wantsDetails(options["details"]);
   const snapshot = snapshotOf(await readOutcome(link, job));
-  if (!isObject(options) || options["details"] !== true) return snapshot;
-  const request = link.json<{ details: object }>({ method: "GET", path: `${jobPath(job.id)}?details=true` });
+  if (!withDetails) return snapshot;
+  const run = job.receipt === undefined ? "" : `&receipt=${encodeURIComponent(job.receipt)}`;
+  const request = link.json<{ details: object }>({ method: "GET", path: `${jobPath(job.id)}?details=true${run}` });
   return Object.assign(snapshot, { details: detailsFrom((await request.catch(explainOlderMember)).details) });
 }
 

@@ -1,7 +1,7 @@
 // The requests and responses of erasures (H35).
 
 import Type, { type Static, type TOptional, type TString } from "typebox";
-import { input, text } from "./schema-parts.ts";
+import { input, jobRefusal, text } from "./schema-parts.ts";
 
 const instant = Type.String({ format: "date-time" });
 const given = (description: string, maxLength = 512): TOptional<TString> =>
@@ -24,7 +24,7 @@ export const eraseRequest = input({
 export const erased = Type.Object({
   status: Type.Literal("erased"),
   erased: Type.Array(text, { description: "The ids of the jobs that this request erased, with their hooks" }),
-  refused: Type.Array(Type.Object({ job_id: text, code: text, message: text })),
+  refused: Type.Array(jobRefusal),
   left: Type.Optional(
     Type.Array(Type.Object({ job_id: text, reason: Type.Enum(["child", "parent", "item", "summary", "past_keep"]) }), {
       description: "The jobs that keep their data, and that `thorough` would take. Absent if there are none",

@@ -17,6 +17,7 @@ export const jobDetails = Type.Object(
   {
     status,
     payload: optional(Type.Unknown({ description: "Needs jobs:payload" })),
+    superseded: optional(Type.Boolean({ description: "The job has changed or run again since this run" })),
     created_at: instant,
     due_at: optional(instant),
     started_at: optional(instant),

@@ -2,7 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defineJob, defineWorkflow, type JobContext, type JobDetails, type JobSet } from "../../src/library/index.ts";
+import {
+  defineJob,
+  defineWorkflow,
+  type JobContext,
+  type JobDetails,
+  type JobReference,
+  type JobSet,
+  type JobSetEntry,
+} from "../../src/library/index.ts";
 import { testPawl, type TestPawl } from "../../src/testing/index.ts";
 
 const now = "2027-03-01T00:00:00Z";
@@ -20,11 +28,11 @@ const mail = defineJob("mail", {
   },
 });
 
-async function detailsOf(id: string): Promise<JobDetails> {
+async function detailsOf(id: string | JobReference): Promise<JobDetails> {
   return (await pawl.status(id, { details: true })).details ?? assert.fail("no details");
 }
 
-async function assertDetails(id: string, expected: Partial<Record<keyof JobDetails, unknown>>): Promise<void> {
+async function assertDetails(id: string | JobReference, expected: Partial<Record<keyof JobDetails, unknown>>): Promise<void> {
   const details = await detailsOf(id);
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, details[name as keyof JobDetails]])), expected);
 }
@@ -166,4 +174,62 @@ test("pages come in order, and neither skip nor repeat while jobs are added", as
   for (const wrong of [{ order: "new" }, { limit: 0 }, { details: 1 }, { after: "s:0/0/" }, { after: "x", order: "newest" }])
     assert.throws(() => pawl.jobs().list(wrong as never), { code: "invalid", field: Object.keys(wrong)[0] });
   await assert.rejects(Array.fromAsync(pawl.jobs().list({ order: "newest", after: "t:x" })), { code: "invalid" });
+});
+
+test("a run that outlasts a `set` keeps its own payload, and is marked", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  const { id } = await pawl.set(mail, "slow", { key: "a" });
+  await pawl.advance("1m");
+  const next = await pawl.set(mail, "next week", { key: "a", in: "7d" });
+  await assertDetails(id, { status: "running", payload: "slow", superseded: true });
+  await assertDetails(next, { status: "scheduled", payload: "next week", progress: undefined, superseded: undefined });
+  const [entry] = await Array.fromAsync(pawl.jobs(mail).list({ details: true }));
+  assert.deepEqual([entry?.payload, entry?.details?.payload], ["next week", "slow"]);
+  await pawl.advance("2m");
+});
+
+test("a cancelled job that still runs is listed apart from a new job with its id", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  const { id } = await pawl.enqueue(mail, "slow", { key: "a" });
+  await pawl.advance("1m");
+  await pawl.cancel(id);
+  for (const key of "ba") await pawl.enqueue(mail, key, { key, in: "1d" });
+  for (const more of [{}, { order: "newest" }, { id }] as const) {
+    const [old] = await Array.fromAsync(pawl.jobs(mail).list({ status: "running", details: true, ...more }));
+    assert.deepEqual([old?.payload, old?.details?.payload, old?.details?.status], ["slow", "slow", "running"]);
+  }
+  let after: string | null = null;
+  for (const payload of ["slow", "b", "a", undefined]) {
+    const page: JobSetEntry[] = await Array.fromAsync(pawl.jobs(mail).list({ order: "oldest", limit: 1, after }));
+    assert.equal(page[0]?.payload, payload);
+    after = page[0]?.cursor ?? null;
+  }
+  for (const sort of ["name", "-name", "next_run"] as const) {
+    const jobs = await Array.fromAsync(pawl.client.jobs.list({ sort, counted_as: "running,scheduled", payload: true, limit: 1 }));
+    assert.deepEqual(jobs.map(({ payload }) => String(payload)).sort(), ["a", "b", "slow"], sort);
+  }
+  await pawl.advance("2m");
+});
+
+test("the details of a `set` are those of its own run", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  const first = await pawl.set(mail, "bad", { key: "a" });
+  await pawl.advance("1m");
+  assert.deepEqual(await detailsOf(first), await detailsOf(first.id));
+  const second = await pawl.set(mail, "ok", { key: "a" });
+  await pawl.advance("1m");
+  await assertDetails(first, { status: "failed", error: "bounced", finishedAt: minute(0), payload: undefined, superseded: true });
+  await assertDetails(second, { status: "completed", payload: "ok", result: 2, superseded: undefined });
+  const cancelled = await pawl.set(mail, "old", { key: "b", in: "1d" });
+  await pawl.cancel(cancelled);
+  await pawl.set(mail, "new", { key: "b", in: "1d" });
+  await assertDetails(cancelled, { status: (await pawl.status(cancelled)).status, payload: undefined, superseded: true });
+});
+
+test("status() checks `details` as list() does, and still serves as a callback", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  const { id } = await pawl.enqueue(mail, "hi", { in: "1d" });
+  await assert.rejects(pawl.status(id, { details: 1 } as never), { code: "invalid", field: "details" });
+  const callback: (value: string, key: unknown) => Promise<unknown> = pawl.status;
+  assert.deepEqual(await callback(id, id), { done: false, status: "scheduled" });
 });

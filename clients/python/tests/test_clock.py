@@ -165,9 +165,18 @@ class ClockTest(unittest.TestCase):
             self.assertEqual(details, first[0].details)
             self.assertEqual((details.outcome, details.attempts, details.created_at <= details.finished_at < jobs.now()), (status, 1, True))
         self.assertEqual((details.dead_letter.superseded, jobs.status(first[0].id).details), (False, None))
-        for wrong in {"order": "new"}, {"limit": 0}, {"after": first[0].cursor}, {"order": "newest", "after": "x"}:
+        for wrong in {"order": "new"}, {"details": 1}, {"limit": 0}, {"after": first[0].cursor}, {"order": "newest", "after": "x"}:
             self.assertRaises(pawl.Rejected, inverts.list, **wrong)
         inverts.set_aside(labels=labels)
+
+    def test_the_details_of_a_set_are_those_of_its_own_run(self):
+        first = jobs.set(invert, 0, key="twice")
+        jobs.advance("1m")
+        jobs.set(invert, 1, key="twice")
+        jobs.advance("1m")
+        old, new = (jobs.status(job, details=True).details for job in (first, first.id))
+        self.assertEqual((old.status, old.superseded, new.status, new.superseded), ("failed", True, "completed", False))
+        self.assertRaises(pawl.Rejected, jobs.status, first, details=1)
 
     def test_an_id_selects_one_job(self):
         inverts = jobs.jobs(invert)

@@ -8,7 +8,7 @@ import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import astuple, dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum
@@ -126,8 +126,19 @@ class RequestsTest(unittest.TestCase):
         jobs, requests = self.connect(*((200, {"refused": [], **page}) for page in pages))
         with self.assertLogs("pawl", "WARNING"):
             self.assertEqual(jobs.erase(label="user=42").left, {"c": "summary"})
-        jobs.erase("b", thorough=True, dry_run=True)
+        self.assertEqual(astuple(jobs.erase("b", thorough=True, dry_run=True)), (["b"], {}))
         self.assertEqual(json.loads(requests[2].body), {"job_id": "b", "thorough": True, "dry_run": True})
+
+    def test_an_error_has_its_reason_also_from_a_batch(self):
+        error = {"code": "conflict", "reason": "why"}
+        refusal = (409, {"type": "urn:pawl:problem:conflict", **error})
+        last = {"error": {**error, "message": "no"}}
+        lines = f'{json.dumps({"line": 1, **last})}\n{json.dumps({"done": True})}\n'.encode()
+        for responses in [refusal], [CREATED, refusal], [CREATED, (200, lines)], [CREATED, (200, last)]:
+            with self.subTest(responses):
+                with self.assertRaises(pawl.PawlError) as raised:
+                    self.connect(*responses)[0].enqueue_many(count, [1, 2])
+                self.assertEqual(raised.exception.reason, "why")
 
     def test_mistakes_are_refused_before_any_request(self):
         jobs, requests = self.connect(CREATED)

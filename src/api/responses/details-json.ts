@@ -11,6 +11,7 @@ export function presentDetails({ outcome, hook, deadLetter: letter, ...view }: D
   return {
     status: view.status,
     payload: view.payload,
+    superseded: view.isSuperseded || undefined,
     created_at: instant(view.createdAtMs),
     due_at: instant(view.dueAtMs),
     started_at: instant(view.startedAtMs),

@@ -60,7 +60,7 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
   return { routes: [one, many], close: () => polls.endAll("this node is stopping; try another node") };
 }
 
-function awaitedJob(
+export function awaitedJob(
   jobId: string,
   { receipt, seen }: { readonly receipt?: string; readonly seen?: string },
   field: string,

@@ -197,13 +197,15 @@ export class JobList {
     return at < jobIds.length ? { items, cursor: `i:${at}` } : { items };
   }
 
-  private oneThatFits(jobId: string, scan: JobScan, filter: JobFilter): JobView | undefined {
+  rowThatFits(job: number, scan: JobScan, filter: JobFilter): JobView | undefined {
+    const view = job !== 0 && scan.mayFind && scan.next(job, job + 1) === job ? this.show(job) : undefined;
+    return view && isIn(view, filter) && hasTraits(view.spec, filter) && isFound(view, filter) ? view : undefined;
+  }
+
+  oneThatFits(jobId: string, scan: JobScan, filter: JobFilter): JobView | undefined {
     if (!jobId.startsWith(filter.prefix ?? "")) return undefined;
-    const job = findJob(this.state, jobId) || (includesDeleted(filter) ? findDeleted(this.state, jobId) : 0);
-    if (job !== 0) {
-      const view = scan.mayFind && scan.next(job, job + 1) === job ? this.show(job) : undefined;
-      return view && isIn(view, filter) && hasTraits(view.spec, filter) && isFound(view, filter) ? view : undefined;
-    }
+    const [job, deleted] = [findJob(this.state, jobId), includesDeleted(filter) ? findDeleted(this.state, jobId) : 0];
+    if (job !== 0 || deleted !== 0) return this.rowThatFits(job, scan, filter) ?? this.rowThatFits(deleted, scan, filter);
     const ended = mayHaveEnded(filter) ? findEnded(this.state, jobId) : undefined;
     const view = ended && this.showEnded(ended);
     return view && endedFits(view, filter) && isFound(view, filter) ? view : undefined;
@@ -227,7 +229,7 @@ export class JobList {
   show(job: number, withNodes = false): JobView {
     const ordinal = this.state.jobs.history(job);
     const view = showJob(this.state, job, ordinal === 0 ? undefined : this.history.record(ordinal));
-    if (this.state.jobs.has(job, jobFlags.deleted)) return { ...withoutPast(view), status: "cancelled", countedAs: "running" };
+    if (this.state.jobs.has(job, jobFlags.deleted)) return { ...withoutPast(view), status: "cancelled", countedAs: "running", row: job };
     const skipping = skippingOf(this.state, job);
     const whole = { ...(withNodes ? view : withoutPast(view)), waitingFor: jobWaitsFor(this.state, job), ...(skipping && { skipping }) };
     return withCopies(this.state, job, whole, withNodes ? this.history : undefined);
@@ -390,6 +392,6 @@ function withoutPast(view: JobView): JobView {
 }
 
 /** A hook's payload has its run's values, which can be megabytes. */
-function hookCharsOf({ jobId, spec }: JobView): number {
+export function hookCharsOf({ jobId, spec }: JobView): number {
   return jobId.includes("~") ? JSON.stringify(spec.payload ?? null).length : 0;
 }

@@ -135,15 +135,16 @@ export class Queries {
 
   async answer(query: StateQuery, caller?: Caller): Promise<Answer> {
     const whole = await this.whole(this.withTime(within(this.state, query)), caller);
-    const detailed = "withDetails" in query ? await this.detailed(whole, query.reader ?? 0, caller) : whole;
+    const detailed = "withDetails" in query ? await this.detailed(whole, query, caller) : whole;
     return withCursorMarked(this.state, query, narrowed(this.state, query, detailed));
   }
 
-  private async detailed(answer: Answer, reader: number, caller?: Caller): Promise<Answer> {
+  private async detailed(answer: Answer, query: Query, caller?: Caller): Promise<Answer> {
+    const [reader, run] = [query.reader ?? 0, query.kind === "job" ? query.awaited : undefined];
     const [lists, read] = [this.lists(), this.slices.begin(Number.POSITIVE_INFINITY, caller)];
     const sources = { ...lists, progress: this.progress, families: new FamilyViews(lists, read), nowMs: this.system.wallMs(), reader };
     if (answer.kind === "jobs") return { ...answer, page: { ...answer.page, items: await withDetails(sources, read, answer.page.items) } };
-    return answer.kind === "job" && answer.job ? { ...answer, job: (await withDetails(sources, read, [answer.job]))[0] } : answer;
+    return answer.kind === "job" && answer.job ? { ...answer, job: (await withDetails(sources, read, [answer.job], run))[0] } : answer;
   }
 
   private withTime<Asked extends Query>(query: Asked): Asked {

@@ -18,6 +18,7 @@ export type HookDetails = {
 export type DetailsView = {
   readonly status: DetailsStatus;
   readonly payload: unknown;
+  readonly isSuperseded: boolean;
   readonly createdAtMs: number;
   readonly dueAtMs: number | undefined;
   readonly startedAtMs: number | undefined;

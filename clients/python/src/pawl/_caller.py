@@ -168,7 +168,7 @@ def _verdict(failures: list[PawlError], key: str | None) -> PawlError:
     best = max(reversed(failures), key=lambda each: (each.code not in TRANSIENT, each.code != "unavailable", each.status is not None))
     if not any(isinstance(failure, OutcomeUnknown) for failure in failures):
         return best
-    unknown = OutcomeUnknown(best.code, best.message, best.status, best.field)
+    unknown = OutcomeUnknown(best.code, best.message, best.status, best.field)._because(best.reason)
     unknown.idempotency_key = key
     unknown.__cause__ = best.__cause__
     return unknown

@@ -174,4 +174,4 @@ class Changes:
             return older()
         except Rejected as error:
             # If the first request may have been applied, the outcome stays unknown.
-            raise type(first)(error.code, error.message, error.status, error.field) from None
+            raise type(first)(error.code, error.message, error.status, error.field)._because(error.reason) from None

@@ -6,6 +6,8 @@ from dataclasses import dataclass, fields
 from datetime import datetime
 from typing import Any, Generic, Literal, TypeVar
 
+from ._errors import invalid
+
 P = TypeVar("P")
 T = TypeVar("T")
 
@@ -66,10 +68,17 @@ class JobDetails(Generic[P]):
     hook: HookDetails | None = None
     #: The workflow that called this job, or the job whose hook it is.
     parent_id: str | None = None
+    #: The job has changed or run again since this run. If the run has ended, `payload` is None.
+    superseded: bool = False
 
 
 NESTED = {"current_step": CurrentStep, "dead_letter": DeadLetterDetails, "hook": HookDetails}
 HOOK_NAMES = {"onFailure": "on_failure", "onCancel": "on_cancel"}
+
+
+def check_details(details: object) -> None:
+    if details is not None and not isinstance(details, bool):
+        raise invalid("details", "must be True or False")
 
 
 def details_from(sent: dict[str, Any], kind: Any = JobDetails) -> Any:
@@ -79,6 +88,8 @@ def details_from(sent: dict[str, Any], kind: Any = JobDetails) -> Any:
 
 
 def _value(name: str, sent: Any) -> Any:
+    if name == "superseded":
+        return bool(sent)
     if sent is not None and name.endswith("_at"):
         return datetime.fromisoformat(sent.replace("Z", "+00:00"))
     return details_from(sent, NESTED[name]) if sent is not None and name in NESTED else sent

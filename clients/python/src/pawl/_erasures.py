@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import logging
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
 from ._changes import on_new_route
 from ._client import Client
+from ._details import with_extras
 
 _log = logging.getLogger("pawl")
 _LEFT = "relatives or jobs past their keep still have their data; see `left` in the result, or pass thorough=True"
@@ -16,15 +17,20 @@ _LEFT = "relatives or jobs past their keep still have their data; see `left` in 
 
 @dataclass(frozen=True)
 class ErasedJobs:
-    """`erased` has the ids of the jobs and their hooks. `refused` says, by id, why a job with the label wasn't erased.
-
-    `left` has the jobs that `thorough` would take, each with its reason. `warnings` say why the erasure may be incomplete.
-    """
+    """`erased` has the ids of the jobs and their hooks. `refused` says, by id, why a job with the label wasn't erased."""
 
     erased: list[str]
     refused: dict[str, str]
-    left: dict[str, str] = field(default_factory=dict, compare=False)
-    warnings: list[str] = field(default_factory=list, compare=False)
+
+    @property
+    def left(self) -> dict[str, str]:
+        """The jobs that `thorough` would take, each with its reason."""
+        return dict(vars(self).get("_left", {}))
+
+    @property
+    def warnings(self) -> list[str]:
+        """Why the erasure may be incomplete."""
+        return list(vars(self).get("_warnings", []))
 
 
 def erase(client: Client, thorough: bool, dry_run: bool, **selection: Any) -> ErasedJobs:
@@ -49,4 +55,4 @@ def erase(client: Client, thorough: bool, dry_run: bool, **selection: Any) -> Er
     if not dry_run:
         for gap in ([_LEFT] if left else []) + list(warnings):
             _log.warning("erase(): %s", gap)
-    return ErasedJobs(list(erased), refused, left, list(warnings))
+    return with_extras(ErasedJobs(list(erased), refused), left=left or None, warnings=list(warnings) or None)

@@ -7,7 +7,9 @@ import re
 import time
 from email.message import Message
 from email.utils import mktime_tz, parsedate_tz
-from typing import ClassVar, Literal
+from typing import ClassVar, Literal, TypeVar
+
+E = TypeVar("E", bound="PawlError")
 
 # For responses of gateways. Only Pawl's own response says anything about a job, so their 404 or 409 is an outage, like their 5xx.
 _CODE_OF_STATUS = {400: "invalid", 401: "unauthorized", 403: "forbidden", 413: "too_large", 429: "overloaded", 504: "timeout"}
@@ -31,6 +33,11 @@ class PawlError(Exception):
         self.message = message
         self.status = status
         self.field = field
+
+    def _because(self: E, reason: str | None) -> E:
+        if reason is not None:
+            self.reason = reason
+        return self
 
     def __str__(self) -> str:
         return f"{self.message} ({self.code})"
@@ -85,9 +92,7 @@ def _own_failure(status: int, problem: dict[str, str], is_change: bool) -> PawlE
     outcome = problem.get("outcome", "unknown" if is_change and status >= 500 else "rejected")
     kind = OutcomeUnknown if outcome == "unknown" else Rejected
     failure = kind(problem["code"], problem.get("detail", f"the server responded with status {status}"), status, problem.get("field"))
-    if "reason" in problem:
-        failure.reason = problem["reason"]
-    return failure
+    return failure._because(problem.get("reason"))
 
 
 def _gateway_failure(status: int, problem: dict[str, str], is_change: bool) -> PawlError:

@@ -11,7 +11,7 @@ from typing import Any, Generic, Literal, Protocol, TypeVar, Union
 from ._caller import UNSET, Call
 from ._client import Client
 from ._definition import JobDefinition
-from ._details import JobDetails, details_from, with_extras
+from ._details import JobDetails, check_details, details_from, with_extras
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
 from ._options import queue_in
@@ -161,6 +161,7 @@ class JobSet(Generic[P]):
         With `order`, finished jobs go by when they finished, dead letters by when they failed, and others by when they were created.
         `after` is the `cursor` of the previous page's last job.
         """
+        check_details(details)
         _check_paging(order, limit, after, id)
         given = _filter(status, (*UNFINISHED, "failed", "completed", "cancelled"), labels, error, id)
         if "error" in given and status != "failed":
@@ -235,7 +236,7 @@ class JobSet(Generic[P]):
 
     def _entries(self, given: Mapping[str, Any], paging: Mapping[str, Any], after: str | None, details: bool) -> Iterator[JobSetEntry[P]]:
         status, id = given.get("status"), given.get("id")
-        content = {"details" if details else "payload": True}
+        content = {"payload": True, "details": details or None}
         if status != "failed" and not (status is None and after and after.startswith(LETTER_CURSOR)):
             which = {"status": status} if status in ("completed", "cancelled") else {"counted_as": status or ",".join(UNFINISHED)}
             for job in self._read("jobs", **which, **paging, **content, job_ids=id, cursor=after):
@@ -252,16 +253,18 @@ class JobSet(Generic[P]):
             for job in self._read("jobs", job_ids=",".join(by_id), job_type=None, **content):
                 yield self._entry(job, "failed", by_id[job["job_id"]])
 
-    def _entry(self, job: Any, status: Any, listed: Any) -> JobSetEntry[P]:
-        payload = job.get("details", job).get("payload")
+    def _payload(self, holder: Any) -> Any:
+        payload = holder.get("payload")
         try:
-            payload = payload if self._job is None else decode(self._job._kinds[0], payload, "payload")
+            return payload if self._job is None else decode(self._job._kinds[0], payload, "payload")
         except Mismatch:
             # Such a job may have failed for that very reason, so it must still be listed.
-            pass
+            return payload
+
+    def _entry(self, job: Any, status: Any, listed: Any) -> JobSetEntry[P]:
         key = key_in(job["job_id"], job["namespace"], job["job_type"])
-        entry = JobSetEntry(job["job_id"], job["job_type"], key, status, payload, listed["error"], job["labels"])
-        details = details_from({**job["details"], "payload": payload}) if "details" in job else None
+        entry = JobSetEntry(job["job_id"], job["job_type"], key, status, self._payload(job), listed["error"], job["labels"])
+        details = details_from({**job["details"], "payload": self._payload(job["details"])}) if "details" in job else None
         return with_extras(entry, details=details, cursor=listed.get("cursor"))
 
     def _operate(self, action: str, select: Mapping[str, Any], **options: Any) -> JobSetChange:
@@ -277,7 +280,7 @@ class JobSet(Generic[P]):
                 operation = client.operations.get(operation["operation_id"])
             except PawlError as error:
                 # The operation has begun, so a failure to follow it says nothing about what it changed.
-                raise OutcomeUnknown(error.code, error.message) from error
+                raise OutcomeUnknown(error.code, error.message)._because(error.reason) from error
             stalls = stalls + 1 if before == (operation["left"], operation["done"]) else 0
         if operation["status"] != "done":
             stopped = f"operation {operation['operation_id']} was stopped after it had changed {operation['done']} jobs"

@@ -17,7 +17,7 @@ from ._caller import UNSET, json_body
 from ._changes import Changes, on_new_route
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
-from ._details import details_from, with_extras
+from ._details import check_details, details_from, with_extras
 from ._erasures import ErasedJobs, erase
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._groups import GroupHandle
@@ -237,13 +237,15 @@ class Pawl:
 
     def status(self, job: str | JobHandle[Any], *, receipt: str | None = None, details: bool = False) -> JobSnapshot:
         """Returns a job's status, progress and result without waiting. `details` adds its payload, times, attempts, hook and parent."""
+        check_details(details)
         job_id, receipt = _reference(job, receipt)
         outcome = read_outcome(self.client._caller.json, job_id, receipt)
         snapshot = JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
         if not details:
             return snapshot
         with on_new_members("status"):
-            return with_extras(snapshot, details=details_from(dict(self.client.jobs.get(job_id, details=True)["details"])))
+            sent = self.client.jobs.get(job_id, details=True, receipt=receipt)["details"]
+        return with_extras(snapshot, details=details_from(dict(sent)))
 
     @overload
     def wake(self, job: AnyJob, key: Key) -> bool: ...
@@ -457,14 +459,14 @@ class Pawl:
             replies += (line for line in lines if "error" not in line)
             for at, line in enumerate(lines, 1):
                 if "error" in line:
-                    raise Rejected(line["error"]["code"], f"item {at}: {line['error']['message']}")
+                    raise Rejected(line["error"]["code"], f"item {at}: {line['error']['message']}")._because(line["error"].get("reason"))
             return replies if summary is None else [*replies, self._keep_labelled(summary, label)]
         except PawlError as error:
             if not replies:
                 raise
             repeat = "would queue them again, because it has no key" if label is None else "adds only what is missing"
             message = f"{error.message}. At least {len(replies)} of {len(items)} items are queued; repeating the call {repeat}"
-            raise OutcomeUnknown(error.code, message, error.status, error.field) from error
+            raise OutcomeUnknown(error.code, message, error.status, error.field)._because(error.reason) from error
 
     def _keep_labelled(self, job: dict[str, Any], label: str | None) -> Any:
         if label is None:

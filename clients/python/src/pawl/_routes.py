@@ -72,12 +72,13 @@ class JobsRoutes:
         return self._caller.json(call)
 
     def get(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, details: Optional[bool] = None,
-            actions: Optional[bool] = None) -> types.Job:
+            receipt: Optional[str] = None, actions: Optional[bool] = None) -> types.Job:
         """GET /api/v1/jobs/{job_id}
 
         Returns a job. A one-off job has the status of its execution
         """
-        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency, "details": details, "actions": actions})
+        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}", query={"consistency": consistency, "details": details, "receipt": receipt,
+                "actions": actions})
         return self._caller.json(call)
 
     def graph(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,

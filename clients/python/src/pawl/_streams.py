@@ -105,6 +105,7 @@ def batch(caller: Caller, call: Call, jobs: Iterable[object]) -> list[Any]:
             if number == 0 and isinstance(failure, Rejected):
                 raise
             unknown = OutcomeUnknown(failure.code, f"stopped after {before} jobs: {failure.message}", failure.status)
+            unknown._because(failure.reason)
             unknown.idempotency_key = key
             raise unknown from failure
     return results
@@ -129,7 +130,7 @@ def _read_batch(response: Response) -> list[Any]:
     except ValueError:
         raise ConnectionError("the response isn't JSON") from None
     if "error" in last and "line" not in last:
-        raise OutcomeUnknown(last["error"]["code"], last["error"]["message"])
+        raise OutcomeUnknown(last["error"]["code"], last["error"]["message"])._because(last["error"].get("reason"))
     if "done" not in last:
         raise ConnectionError("the response ends early")
     return sorted((line for line in lines if "line" in line), key=lambda line: int(line["line"]))

@@ -468,6 +468,7 @@ class _JobDetailsRequired(TypedDict):
 
 class _JobDetailsOptional(TypedDict, total=False):
     payload: Any
+    superseded: bool
     due_at: str
     started_at: str
     finished_at: str
@@ -2021,12 +2022,6 @@ class ExecutionsRedriveResponse(_ExecutionsRedriveResponseRequired, _ExecutionsR
     pass
 
 
-class ErasuresStartResponseRefusedItem(TypedDict):
-    job_id: str
-    code: str
-    message: str
-
-
 class ErasuresStartResponseLeftItem(TypedDict):
     job_id: str
     reason: Literal["child", "parent", "item", "summary", "past_keep"]
@@ -2035,7 +2030,7 @@ class ErasuresStartResponseLeftItem(TypedDict):
 class _ErasuresStartResponseRequired(TypedDict):
     status: Literal["erased"]
     erased: list[str]
-    refused: list[ErasuresStartResponseRefusedItem]
+    refused: list[JobsBackfillResponseRefusalsItem]
     erasure_id: Optional[int]
     cursor: Optional[str]
 

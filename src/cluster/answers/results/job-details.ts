@@ -1,5 +1,5 @@
 // Gathers a job's details. They describe its newest unfinished run, or else the run whose result a caller would get. So a job that was set
-// again has no run yet, and what failed before is only in its `deadLetter`.
+// again has no run yet, and what failed before is only in its `deadLetter`. A receipt selects its own run.
 
 import { hookedJobId, hookNames, splitAbilityType } from "../../../base/abilities.ts";
 import { hashText } from "../../../base/checksum.ts";
@@ -8,13 +8,16 @@ import { everything } from "../../../jobs/access.ts";
 import { hasRunToCome } from "../../../jobs/apply/applyfailures.ts";
 import { isPayloadChanged } from "../../../jobs/apply/steplife.ts";
 import { countedAs } from "../../../jobs/counted.ts";
+import { specOf, type Definition } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
 import { countedStatuses } from "../../../jobs/places.ts";
+import type { AwaitedJob, OutcomeView } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
 import { findDeadLetter } from "../../../jobs/tables/deadletters.ts";
-import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import { definitionOf, findDefinition } from "../../../jobs/tables/definitionrows.ts";
 import { findDeleted } from "../../../jobs/tables/deletedrows.ts";
 import { findJob } from "../../../jobs/tables/job-ids.ts";
+import { undoOf } from "../../../jobs/undo.ts";
 import type { ExecutionView, HookView, JobView } from "../../../jobs/views.ts";
 import type { DetailsStatus, DetailsView, HookDetails } from "../../../jobs/views/details.ts";
 import { showHook } from "../../../jobs/views/hooks.ts";
@@ -36,12 +39,14 @@ type Sources = OutcomeSources & {
   readonly reader: number;
 };
 
+const COUNTS_WITHOUT_RUN = ["waiting", "scheduled", "paused"] as const;
+
 /** Leaves out the jobs that have gone since they were listed. */
-export async function withDetails(sources: Sources, read: Read, jobs: readonly JobView[]): Promise<JobView[]> {
+export async function withDetails(sources: Sources, read: Read, jobs: readonly JobView[], awaited?: AwaitedJob): Promise<JobView[]> {
   const shown: JobView[] = [];
   for (const job of jobs) {
     const parentId = hookedJobId(job.jobId) ?? (await sources.families.parentOf(job.jobId, job.spec.namespace))?.jobId;
-    const search = detailsOf(sources, job);
+    const search = detailsOf(sources, job, awaited);
     await read.runToEnd(() => {
       const { done, value } = search.next();
       if (done === true && value !== undefined) shown.push({ ...job, details: { ...value, parentId } });
@@ -51,24 +56,35 @@ export async function withDetails(sources: Sources, read: Read, jobs: readonly J
   return shown;
 }
 
-/** The first step reads the job again, together with its live run and its dead letter. */
-function* detailsOf(sources: Sources, { jobId, spec: { namespace } }: JobView): Generator<void, DetailsView | undefined> {
+/** Reads the job again, in one step with its live run and its dead letter. */
+function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | undefined): Generator<void, DetailsView | undefined> {
   const { state, progress, reader } = sources;
-  const job = sources.jobs.one(jobId);
-  if (job?.spec.namespace !== namespace) return undefined;
+  const [{ jobId }, { namespace }] = [listed, listed.spec];
   const rights = reader === 0 ? everything : rightsOf(state, reader);
-  const row = findJob(state, jobId) || (job.runningCount > 0 ? findDeleted(state, jobId) : 0);
-  const slot = state.jobs.liveHead[row] as number;
+  const maySelect = listed.copies === undefined && rights.may("executions:read", namespace);
+  const asked = awaited && maySelect ? yield* new OutcomeFinder(sources, awaited, 0).search() : undefined;
+  const holder = sources.jobs.one(jobId);
+  const hasLostId = listed.row !== undefined && holder?.uid !== listed.uid;
+  const job = hasLostId ? deletedJob(sources, listed) : holder;
+  if (job?.spec.namespace !== namespace) return undefined;
+  const row = job.row ?? (findJob(state, jobId) || (job.runningCount > 0 ? findDeleted(state, jobId) : 0));
+  const slot = slotOf(state, row, asked);
   const live = slot === 0 ? undefined : progress.withStep(showLive(state, slot, jobId));
-  const counted = row === 0 ? undefined : countedAs(state, row, countedStatuses, Math.max(state.clockMs, sources.nowMs));
-  const deadLetter = deadLetterOf(state, job);
-  const found = live ? undefined : yield* new OutcomeFinder(sources, { jobId }, 0).search();
+  const former = live && formerDefinition(state, row, slot);
+  const isToCome = asked?.done === false && asked.executionId === undefined;
+  const counts = isToCome ? COUNTS_WITHOUT_RUN : countedStatuses;
+  const counted = row === 0 ? undefined : countedAs(state, row, counts, Math.max(state.clockMs, sources.nowMs));
+  const deadLetter = hasLostId ? undefined : deadLetterOf(state, job);
+  const found = live || isToCome ? undefined : yield* new OutcomeFinder(sources, { jobId }, 0).search();
   const outcome = found?.done === true && job.copies === undefined ? found : undefined;
+  const isEarlier = asked?.done === true && (asked.executionId !== outcome?.executionId || asked.status !== outcome?.status);
+  if (isEarlier || (isToCome && counted === undefined)) return otherRun(sources, job, asked);
   const run = live ?? endedRun(sources, job, outcome?.executionId);
   const nextDueAtMs = job.skipping === undefined ? job.nextDueAtMs : job.skipping.nextRunAtMs;
   const details = {
-    status: counted ?? statusOf(job.status),
-    payload: rights.may("jobs:payload", namespace) ? job.spec.payload : undefined,
+    status: (asked && live ? statusOf(live.status) : counted) ?? statusOf(job.status),
+    payload: rights.may("jobs:payload", namespace) ? (former ? specOf(former) : job.spec).payload : undefined,
+    isSuperseded: hasLostId || former !== undefined,
     createdAtMs: job.createdAtMs,
     dueAtMs: run?.scheduledAtMs ?? (job.spec.schedule.kind === "at" ? job.spec.schedule.atMs : nextDueAtMs),
     startedAtMs: run?.startAtMs,
@@ -81,7 +97,47 @@ function* detailsOf(sources: Sources, { jobId, spec: { namespace } }: JobView): 
   if (!rights.may("executions:read", namespace)) return details;
   const reported = live && { ...showWaits(state, slot), ...progress.of(live.executionId) };
   const ofRun = { outcome, error: outcome?.error ?? details.error, progress: reported?.progress, currentStep: live?.currentStep };
-  return { ...details, ...ofRun, deadLetter, hook: hookOf(sources, job, run) };
+  return { ...details, ...ofRun, deadLetter, hook: hasLostId ? undefined : hookOf(sources, job, run) };
+}
+
+function deletedJob({ state, jobs }: Sources, { row = 0, uid }: JobView): JobView | undefined {
+  return state.jobs.pool.has(row) && definitionOf(state, row).uid === uid ? jobs.show(row) : undefined;
+}
+
+/** The live run that was asked for, or else the newest. */
+function slotOf({ jobs, live, idSpace }: State, row: number, asked: OutcomeView | undefined): number {
+  let slot = jobs.liveHead[row] as number;
+  if (asked === undefined) return slot;
+  if (asked.done || asked.executionId === undefined) return 0;
+  const sequence = parseExecutionId(idSpace, asked.executionId);
+  while (slot !== 0 && live.sequence[slot] !== sequence) slot = live.nextOfJob[slot] as number;
+  return slot;
+}
+
+/** The run's own definition, if the job has changed since. A pause doesn't count. */
+function formerDefinition(state: State, row: number, slot: number): Definition | undefined {
+  const version = state.live.version[slot] as number;
+  const own = version === state.jobs.revision[row] ? undefined : findDefinition(state, row, version);
+  return own && undoOf(own.specJson, definitionOf(state, row).specJson) ? own : undefined;
+}
+
+/** The stored job says nothing about this run: it has moved on, or the run's outbox row hasn't arrived. */
+function otherRun(sources: Sources, job: JobView, asked: OutcomeView): DetailsView {
+  const run = endedRun(sources, job, asked.executionId);
+  return {
+    status: asked.status === "not_found" ? "unknown" : statusOf(asked.status),
+    payload: undefined,
+    isSuperseded: asked.done,
+    createdAtMs: job.createdAtMs,
+    dueAtMs: run?.scheduledAtMs,
+    startedAtMs: run?.startAtMs,
+    finishedAtMs: run?.endAtMs,
+    nextRunAtMs: undefined,
+    attempts: run?.attempt ?? 0,
+    error: asked.error,
+    waitingFor: undefined,
+    outcome: asked.done && asked.status !== "not_found" ? asked : undefined,
+  };
 }
 
 function statusOf(status: JobView["status"]): DetailsStatus {

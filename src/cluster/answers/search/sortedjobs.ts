@@ -10,10 +10,11 @@ import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { JobView, Page } from "../../../jobs/views.ts";
 import type { JobFilter, JobSort } from "../../../jobs/views/filters.ts";
+import { includesDeleted, JobScan } from "../../../jobs/views/jobscan.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { cursorOf, invalidCursor } from "../cursor.ts";
-import { AFTER_TABLE, type JobList, type JobSink } from "../joblist.ts";
+import { AFTER_TABLE, hookCharsOf, type JobList, type JobSink } from "../joblist.ts";
 import type { Slices } from "../slices.ts";
 import { ascending, Shortlist } from "./shortlist.ts";
 import { byTime, hasZones, timePositionIn, timePositionText, TimeSearch, type Position } from "./time-order.ts";
@@ -75,7 +76,8 @@ export class SortedJobs {
     };
     if (isByName(sort)) {
       return {
-        active: (job, search) => void offer({ id: search.definitionOf(job).jobId, rank: 0, job: 0 }),
+        active: (job, search) =>
+          void offer({ id: search.definitionOf(job).jobId, rank: 0, job: jobs.has(job, jobFlags.deleted) ? job : 0 }),
         ended: ({ jobId }) => offer({ id: jobId, rank: 0, job: 0 }),
       };
     }
@@ -116,29 +118,36 @@ export class SortedJobs {
 
   /** Leaves out the jobs that no longer match. `cutAt` is the last one shown, if the others were too large for the page. */
   private async show(positions: readonly Position[], filter: JobFilter): Promise<{ items: JobView[]; cutAt?: Position | undefined }> {
-    const { state } = this;
-    const ids = new Map<string, Position>();
-    let at = 0;
+    const scan = new JobScan(this.state, filter);
+    const shown = new Map<string, JobView>();
+    let [at, hookChars] = [0, 0];
     if (positions.length === 0) return { items: [] };
-    const read = this.slices.begin(Number.POSITIVE_INFINITY);
-    await read.run(() => {
+    await this.slices.begin(Number.POSITIVE_INFINITY).run(() => {
       const position = positions[at++] as Position;
-      const { id, job } = position;
-      if (id !== "" || state.jobs.pool.has(job)) ids.set(id || definitionOf(state, job).jobId, position);
-      return at === positions.length;
+      const job = this.jobAt(position, scan, filter);
+      if (job !== undefined) {
+        shown.set(`${job.uid} ${job.jobId}`, position.turn === undefined ? job : { ...job, cursor: cursorAfter(position) });
+        hookChars += hookCharsOf(job);
+      }
+      return at === positions.length || hookChars >= limits.listedHooksMaxChars;
     });
-    const { items, cursor } = await this.jobs.page(read, { ...filter, jobIds: [...ids.keys()] }, positions.length, undefined);
-    const shown = items.map((job) => {
-      const position = ids.get(job.jobId);
-      return position?.turn === undefined ? job : { ...job, cursor: cursorAfter(position) };
-    });
-    return { items: shown, cutAt: cursor === undefined ? undefined : ids.get(items.at(-1)?.jobId ?? "") };
+    return { items: [...shown.values()], cutAt: at < positions.length ? positions[at - 1] : undefined };
+  }
+
+  /** A deleted job that still runs goes by its row, because it may share its id with a new one. */
+  private jobAt({ id, job }: Position, scan: JobScan, filter: JobFilter): JobView | undefined {
+    const idInRow = job !== 0 && this.state.jobs.pool.has(job) ? definitionOf(this.state, job).jobId : undefined;
+    const isInRow = id === "" ? idInRow?.startsWith(filter.prefix ?? "") === true : idInRow === id;
+    if (isInRow && this.state.jobs.has(job, jobFlags.deleted) && includesDeleted(filter)) return this.jobs.rowThatFits(job, scan, filter);
+    const jobId = id || idInRow;
+    return jobId === undefined ? undefined : this.jobs.oneThatFits(jobId, scan, filter);
   }
 }
 
 function cursorAfter(position: Position): string {
   const { id, rank, job, turn } = position;
-  return `s:0/0/${turn === undefined ? id || `${rank}_${job}` : timePositionText(position)}`;
+  if (turn !== undefined) return `s:0/0/${timePositionText(position)}`;
+  return `s:0/0/${id === "" ? `${rank}_${job}` : job === 0 ? id : `${id}!${job}`}`;
 }
 
 function isByName(sort: JobSort): boolean {
@@ -156,7 +165,7 @@ function isByNextRun(sort: JobSort): boolean {
 function orderOf(sort: JobSort): (a: Position, b: Position) => number {
   if (isByTime(sort)) return sort === "time" ? byTime : (a, b) => byTime(b, a);
   if (!isByName(sort)) return (a, b) => a.rank - b.rank || a.job - b.job;
-  return sort === "name" ? (a, b) => ascending(a.id, b.id) : (a, b) => ascending(b.id, a.id);
+  return sort === "name" ? (a, b) => ascending(a.id, b.id) || a.job - b.job : (a, b) => ascending(b.id, a.id) || b.job - a.job;
 }
 
 /** Jobs without a next run come last in both directions. */
@@ -171,7 +180,8 @@ function nextRunOf({ skipping, nextDueAtMs }: JobView): number | undefined {
 
 function positionIn(text: string, sort: JobSort): Position | undefined {
   if (text === "") return undefined;
-  if (isByName(sort)) return { id: text, rank: 0, job: 0 };
+  const [, id = text, row = 0] = /^(.+)!(\d+)$/.exec(text) ?? [];
+  if (isByName(sort)) return { id, rank: 0, job: Number(row) };
   if (isByTime(sort)) return timePositionIn(text);
   const [rank = Number.NaN, job = Number.NaN] = text.split("_").map(Number);
   if (!Number.isFinite(rank + job)) throw invalidCursor();
