@@ -13,7 +13,9 @@ import { Rig } from "./rig.ts";
 const MIB = 2 ** 20;
 const RETENTION_DAYS = 30;
 const SAMPLE_MS = 250;
-const COUNTS = 20;
+/** With only a few, one step of background work would outweigh them. */
+const COUNTS = 1_000;
+const COUNTS_CPU_MS = 3_000;
 const FILLING = { jobsPerRequest: 250, payloadBytes: 0, hasTimeIds: true } as const;
 
 /** `batch` jobs are measured at each size, while as many expire. */
@@ -102,11 +104,12 @@ async function lowestMib(rig: Rig, forMs: number): Promise<number> {
 
 async function countingMs(rig: Rig, expected: number): Promise<number> {
   const before = rig.usage();
-  for (let counts = 0; counts < COUNTS; counts++) {
+  let counts = 0;
+  for (; counts < COUNTS && rig.usageSince(before).cpuMs < COUNTS_CPU_MS; counts++) {
     const count = await countJobs(rig.cluster, rig.node);
     if (count !== expected) throw new Error(`the node counts ${count} jobs instead of ${expected}`);
   }
-  return rig.usageSince(before).cpuMs / COUNTS;
+  return rig.usageSince(before).cpuMs / counts;
 }
 
 function figuresAt(measured: Measured): Figure[] {
