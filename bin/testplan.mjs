@@ -6,11 +6,11 @@ export const CLUSTERS_MAX = 3;
 
 /** The seconds of test/costs.json that each part may use in CI's share. A part that isn't listed always runs whole. */
 export const budgets = {
-  simulator: 500,
-  properties: 150,
-  browser: 170,
-  manual: 300,
-  processes: 450,
+  simulator: 430,
+  properties: 130,
+  browser: 150,
+  manual: 250,
+  processes: 400,
   example: 120,
   bench: 60,
   engines: 600,

@@ -44,3 +44,6 @@ export type OfferedActions = {
 /** The waits that waking a job can end, each named after the status that shows it. */
 export const waitKinds = ["retrying", "sleeping", "scheduled"] as const;
 export type WaitKind = (typeof waitKinds)[number];
+
+/** The effects of a cancellation count about this many descendants at most. */
+export const DESCENDANTS_COUNTED_MAX = 10_000;

@@ -42,8 +42,6 @@ export const stepLimits = {
   callRepeatMinMs: 5_000,
   callRepeatMaxMs: 300_000,
   callDenialsMax: 100,
-  /** Where a prediction of what a cancellation reaches stops counting. */
-  descendantsCountedMax: 10_000,
   /** Lists and `status()` show this many of a run's waits. */
   waitsListedMax: 20,
   /** A run fails if this many steps that wait for a retry aren't called again, because their names keep changing. */

@@ -1,7 +1,7 @@
 // The sentences in which a dialog says what its action will do. They are pure functions of the API's responses, so the life-cycle tests can
 // hold them against what then happens.
 
-import { cancelEffectNames, type CancelEffects } from "../../definition/actions.ts";
+import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/actions.ts";
 import type { DeadLetter, ListedJob } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
@@ -32,7 +32,8 @@ export function effectsText(effects: CancelEffects = {}, isOne = true): string {
     parents = 0,
     group_items: items = 0,
   } = effects;
-  const children = count(descendants, "unfinished child", "unfinished children");
+  const bound = descendants >= DESCENDANTS_COUNTED_MAX ? "at least " : "";
+  const children = bound + count(descendants, "unfinished child", "unfinished children");
   return sentences(
     hooks > 0 && `This runs ${isOne && hooks === 1 ? "its onCancel hook" : count(hooks, "onCancel hook")}, which may undo finished work.`,
     descendants > 0 &&

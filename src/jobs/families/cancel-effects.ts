@@ -1,7 +1,6 @@
 // Predicts what cancelling a run, deleting a job or dropping a dead letter would set off in other jobs (H37, H41). It changes nothing.
 
-import type { CancelEffects } from "../../definition/actions.ts";
-import { limits } from "../../limits.ts";
+import { DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/actions.ts";
 import { abilityBit } from "../abilities.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
@@ -77,7 +76,7 @@ function addWaiters(state: State, job: number, effects: CancelEffects): void {
 function addDescendants(state: State, sequence: number, effects: CancelEffects): void {
   const first = familyOf(state, sequence);
   const roots = first === undefined ? [] : [first.root];
-  for (let seen = 0; roots.length > 0 && seen < limits.descendantsCountedMax;) {
+  for (let seen = 0; roots.length > 0 && seen < DESCENDANTS_COUNTED_MAX;) {
     const { children = [], branches = [] } = state.families.find(roots.pop() as number) ?? {};
     roots.push(...branches);
     seen += children.length;
