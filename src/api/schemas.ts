@@ -389,7 +389,13 @@ const ofDeadLetters = {
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
 };
 const byFailure = optional(Type.Enum(["time", "-time"], { description: "By the time of the failure. A minus puts the newest first" }));
-export const deadLettersQuery = input({ ...page, ...ofDeadLetters, sort: byFailure });
+const previewedRedrive = {
+  preview: optional(Type.Enum(["by_id", "in_bulk"], { description: "Adds the `refusal` that such a redrive would get" })),
+  preview_steps: optional(Type.Enum(["resume", "fresh"], { description: "That redrive's `steps`" })),
+  preview_retry: optional(Type.String({ minLength: 1, description: "Its `retry`, with one name per line" })),
+  preview_force: optional(Type.Boolean({ description: "Its `force`" })),
+};
+export const deadLettersQuery = input({ ...page, ...ofDeadLetters, sort: byFailure, ...previewedRedrive });
 const BY_TYPE = "Group by job type first, and also mask URLs, addresses and times";
 export const errorsQuery = input({ consistency, ...ofDeadLetters, by: optional(Type.Enum(["type"], { description: BY_TYPE })) });
 export const jobTypesQuery = input({ consistency, namespace: byJob.namespace, job_type: optional(jobType), queue: ofDeadLetters.queue });

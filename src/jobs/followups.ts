@@ -5,6 +5,7 @@ import type { CalendarFields, CalendarRow } from "./tables/calendars.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { ByJob } from "./views/filters.ts";
 import type { CancelEffects } from "../definition/actions.ts";
+import type { RedriveChoice } from "./commandtypes.ts";
 
 /** A dead letter must match every filter that is set. The `error` filter is a substring search. */
 export type DeadLetterQuery = ByJob & {
@@ -19,6 +20,8 @@ export type DeadLetterQuery = ByJob & {
   readonly namespace?: string | undefined;
   readonly error?: string | undefined;
   readonly prefix?: string | undefined;
+  /** Selects nothing, but adds each dead letter's `refusal` of this redrive. */
+  readonly preview?: RedriveChoice | undefined;
 };
 
 /** A job whose newest execution failed permanently or has an unknown outcome, and hasn't been redriven or dismissed. */
@@ -45,6 +48,7 @@ export type DeadLetterView = {
   readonly asideWarning?: string | undefined;
   readonly restartWarning?: string | undefined;
   readonly cancelEffects?: CancelEffects | undefined;
+  readonly refusal?: { readonly code: string; readonly message: string } | null;
   readonly isPayloadChanged?: boolean;
   readonly isPaused?: boolean;
   readonly scheduledAtMs: number;

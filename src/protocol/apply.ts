@@ -6,7 +6,7 @@ import type { ErrorCode } from "../base/errors.ts";
 import { itemKinds } from "../jobs/managed.ts";
 import { limits } from "../limits.ts";
 import type { Input, Override } from "./derive.ts";
-import { closed, consistency, count, input, text } from "./schema-parts.ts";
+import { closed, consistency, count, errorReason, input, text } from "./schema-parts.ts";
 
 /** The features of `pawl apply` that a cluster advertises once all its members are upgraded. */
 export const applyFeatures = ["atomic_replace", "commit_details"] as const;
@@ -54,7 +54,7 @@ export const appliedResponse = Type.Object({
   cursor: Type.Union([text, Type.Null()]),
 });
 
-const error = Type.Object({ code: text, message: text, outcome: Type.Optional(Type.Enum(["rejected", "unknown"])) });
+const error = Type.Object({ code: text, message: text, reason: errorReason, outcome: Type.Optional(Type.Enum(["rejected", "unknown"])) });
 const anything = Type.Optional(Type.Unknown());
 const flag = Type.Optional(Type.Boolean());
 const amounts = { jobs: Type.Integer(), every_node_jobs: Type.Integer(), alerts: Type.Integer(), dependencies: Type.Integer() };

@@ -168,6 +168,8 @@ test("a bulk redrive lists the jobs that were rejected", async (t) => {
   const seen = new Map([
     ["j-0", { execution_id: "x-0", status: "unknown" }],
     ["j-1", { execution_id: "x-1", status: "failed" }],
+    ["j-2", { execution_id: "x-2", status: "failed", workflow: true }],
+    ["j-3", { execution_id: "x-3", status: "failed", aside_warning: "it has also failed its parent" }],
   ] as const);
   const reported: number[] = [];
   assert.deepEqual(await redriveMany(ids, seen, (done) => reported.push(done)), ["j-1100: it runs already"]);
@@ -176,4 +178,5 @@ test("a bulk redrive lists the jobs that were rejected", async (t) => {
   // If a run's outcome is unknown, the redrive request includes its execution id. The user has checked only that run, so a later run must
   // not be redriven in its place.
   assert.deepEqual(requested.slice(0, 2), [{ job_id: "j-0", execution_id: "x-0" }, { job_id: "j-1" }]);
+  assert.deepEqual(requested.slice(2, 4), [{ job_id: "j-2", execution_id: "x-2" }, { job_id: "j-3", execution_id: "x-3" }]);
 });

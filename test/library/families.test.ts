@@ -72,14 +72,14 @@ test("a bulk redrive skips a child whose ancestor may have undone its work, and 
       { others: shop.others, ...(undoing.endsWith("hook") && { onFailure: () => undefined }) },
     );
     const { pawl } = play;
-    const { job_id: id, may_be_undone: reason = "none", needs_force: refusal } = await letterOf(pawl, "ship");
+    const { job_id: id, execution_id: runId, may_be_undone: reason = "none", needs_force: refusal } = await letterOf(pawl, "ship");
     shop.isDown = false;
     const { changed, refusals } = await pawl.jobs(shop.ship).redrive();
     assert.deepEqual([changed, refusal], [Number(undoing === "nobody"), undefined], undoing);
     if (undoing === "nobody") continue;
     const texts = [
       refusals[0]?.message,
-      (await pawl.client.deadLetters.redriveAll([{ job_id: id }])).refused[0]?.message,
+      (await pawl.client.deadLetters.redriveAll([{ job_id: id, execution_id: runId as string }])).refused[0]?.message,
       (await pawl.client.jobs.why(id)).text,
       (await pawl.client.deadLetters.redrive(id, { idempotencyKey: "k" })).warning,
       (await pawl.client.deadLetters.redrive(id, { idempotencyKey: "k" })).warning,
@@ -90,6 +90,15 @@ test("a bulk redrive skips a child whose ancestor may have undone its work, and 
   }
 });
 
+test("a list of bare job ids is redriven by id, with warnings", async () => {
+  const shop = warehouse();
+  await using play = await start(({ call }) => call("it", shop.ship), { others: shop.others, onFailure: () => undefined });
+  const { job_id: id } = await letterOf(play.pawl, "ship");
+  const { redriven, warnings } = await play.pawl.client.deadLetters.redriveAll([{ job_id: id }], { steps: "resume" });
+  assert.equal(redriven, 1);
+  assert.match(warnings?.[0]?.message ?? "", /may have been undone/);
+});
+
 test("force works in bulk, and a parent's resume resumes its descendants", async () => {
   for (const way of ["operation", "list", "id"]) {
     const shop = warehouse();
@@ -98,7 +107,8 @@ test("force works in bulk, and a parent's resume resumes its descendants", async
     const choice = { steps: "resume", force: true } as const;
     shop.isDown = false;
     assert.equal((await pawl.jobs(job).redrive({ steps: "resume" })).refused, 1);
-    if (way === "list") await pawl.client.deadLetters.redriveAll([{ job_id: id }], choice);
+    const runId = (await letterOf(pawl, "flow")).execution_id as string;
+    if (way === "list") await pawl.client.deadLetters.redriveAll([{ job_id: id, execution_id: runId }], choice);
     else await pawl.jobs(job).redrive({ ...choice, ...(way === "id" && { id }) });
     assert.equal(await pawl.result(id), "sent");
   }
@@ -110,10 +120,10 @@ test("a saga that has refunded says that resuming won't ship, and a bulk retry d
     once,
   );
   const { deadLetters } = play.pawl.client;
-  const { may_be_undone: reason, final_failure: name } = await letterOf(play.pawl, "flow");
+  const { execution_id: runId, may_be_undone: reason, final_failure: name } = await letterOf(play.pawl, "flow");
   assert.deepEqual([reason, name], ["refund ran after ship had failed", "ship"]);
   for (const choice of [{ steps: "resume" }, { retry: ["ship"] }] as const) {
-    assert.equal((await deadLetters.redriveAll([{ job_id: play.id }], choice)).redriven, 0);
+    assert.equal((await deadLetters.redriveAll([{ job_id: play.id, execution_id: runId as string }], choice)).redriven, 0);
   }
   assert.match((await deadLetters.redrive(play.id, { steps: "resume" })).warning ?? "", /Resuming won't run ship again/);
 });

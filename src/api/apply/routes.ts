@@ -24,6 +24,7 @@ import { checkName, parseItem, type WantedItem } from "./desired-state.ts";
 import { asRefusal, refusalOf } from "../responses/change-result.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 import type { Known } from "../parse.ts";
+import { reasonField } from "../../protocol/error-reasons.ts";
 
 export function applyRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/apply/{apply_name}`;
@@ -249,6 +250,6 @@ export async function applyItem(
   }
 }
 
-function presentError({ code, message, outcome }: PawlError): ItemError {
-  return { code, message: shownRefusal(message), outcome };
+function presentError(error: PawlError): ItemError {
+  return { code: error.code, message: shownRefusal(error.message), outcome: error.outcome, ...reasonField(error) };
 }

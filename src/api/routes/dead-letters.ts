@@ -2,6 +2,7 @@
 // (D1) A bulk redrive handles each job at most once, even if the request is retried with the same Idempotency-Key. So if the cluster stops
 //      accepting changes partway through, the request can simply fail, and the caller can safely resend it.
 
+import type { Static } from "typebox";
 import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -42,7 +43,8 @@ function listRoutes(backend: Backend): readonly Route[] {
       query: deadLettersQuery,
       answers: { 200: answers.deadLetters },
       handle: async ({ query, url, origin }) => {
-        const request = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
+        const filter = { ...filterOf(query), ...(query.preview && { preview: previewOf(query) }) };
+        const request = { kind: "dead_letters", filter, limit: pageLimit(query.limit), cursor: query.cursor } as const;
         const { answer, headers } = await read(backend, origin, { ...request, sort: query.sort }, query.consistency);
         const { items, cursor } = answer.page;
         return { body: items.map(presentLetter), headers: { ...headers, "pawl-total": String(answer.count), ...nextLink(url, cursor) } };
@@ -69,7 +71,7 @@ function decisionRoutes(backend: Backend): readonly Route[] {
   return [
     route({
       ...changes("POST", `${path}/redrive`, "jobs:trigger", "job"),
-      summary: "Redrives many dead letters, each at most once, and lists those that were refused",
+      summary: "Redrives many dead letters, each at most once, and lists those that were refused. Those with an execution id count as bulk",
       body: redrives,
       answers: { 200: answers.allRedriven },
       handle: ({ body, origin }) => redriveAll(backend, body, origin),
@@ -114,6 +116,11 @@ function stepsIn({ steps, retry, force }: RedriveChoice): RedriveChoice {
   return { steps: "resume", retry, ...(force === true && { force }) };
 }
 
+function previewOf(query: Static<typeof deadLettersQuery>): RedriveChoice {
+  const choice = stepsIn({ steps: query.preview_steps, retry: query.preview_retry?.split("\n"), force: query.preview_force });
+  return { ...choice, ...(query.preview === "in_bulk" && { isBulk: true }) };
+}
+
 function filterOf({ namespace, error, prefix, job_type: jobType, paused, ...others }: DeadLettersQuery): DeadLetterQuery {
   const ofJob = { ...byJob(others), ...(jobType && { jobType }), ...(paused !== undefined && { isPaused: paused }) };
   const { queue, child, error_like: errorLike, error_pattern: errorPattern } = others;
@@ -148,6 +155,7 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.restartWarning && { restart_warning: letter.restartWarning }),
     ...(letter.cancelEffects && { cancel_effects: letter.cancelEffects }),
     ...(letter.asideWarning && { aside_warning: letter.asideWarning }),
+    ...(letter.refusal !== undefined && { refusal: letter.refusal && presentRefusal(jobId, letter.refusal) }),
     ...(letter.isPayloadChanged === true && { payload_changed: true }),
     ...(letter.isPaused === true && { paused: true }),
     ...(letter.cursor && { cursor: letter.cursor }),
@@ -168,7 +176,9 @@ async function redriveAll(backend: Backend, body: RedrivesBody, origin: ChangeOr
   let fatal: PawlError | undefined;
   await forEachLimited(left, limits.redrivesAtOnce, async ([name, job]) => {
     if (fatal !== undefined) return;
-    const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id, ...stepsIn(body), isBulk: true };
+    // An execution id comes from a list. A job without one was named by the caller, as in a redrive by id.
+    const isBulk = job.execution_id !== undefined || undefined;
+    const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id, ...stepsIn(body), isBulk };
     const reply = backend.change(change, { ...origin, key: origin.key && `${origin.key}#${name}` });
     const error = await refusalOf(reply.then(({ warning }) => warning && warnings.push({ job_id: job.job_id, message: warning })));
     if (error === undefined) redriven++;

@@ -57,11 +57,12 @@ export function jobGroupRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-function presentMember({ jobId, status, execution, hasOutcome }: JobView): schemas.JobGroupStatus["items"][number] {
+function presentMember({ jobId, status, execution, hasOutcome, runningCount }: JobView): schemas.JobGroupStatus["items"][number] {
   return {
     job_id: jobId,
     status: hasOutcome && execution ? execution.status : status,
     ...(execution?.error && { error: execution.error }),
+    ...(status === "cancelled" && runningCount > 0 && { still_running: true }),
   };
 }
 

@@ -8,7 +8,7 @@ import type { Client } from "../../client/index.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import { addFilters, filterOf, filterOption, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
+import { addFilters, filterOf, filterOption, filtersFor, once, type FilterFlags } from "../flags/job-filter.ts";
 
 type EraseOptions = GlobalOptions & FilterFlags & { readonly now?: boolean; readonly thorough?: boolean; readonly dryRun?: boolean };
 
@@ -29,14 +29,6 @@ export function addErase(job: Command, context: Context): void {
     .command("erasures")
     .description("list the erasures that some member has yet to wipe")
     .action((_: unknown, command: Command) => list(command.optsWithGlobals<GlobalOptions>(), context));
-}
-
-/** If the last one won, as with other flags, more would be erased than was meant. */
-function once(flag: string): (value: string, before: string | undefined) => string {
-  return (value, before) => {
-    if (before !== undefined) throw new PawlError("invalid", `${flag}: give it only once`);
-    return value;
-  };
 }
 
 async function erase(id: string | undefined, options: EraseOptions, context: Context): Promise<void> {

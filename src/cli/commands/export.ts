@@ -6,12 +6,14 @@ import type { Client, JobFilter, NewJob } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { writePrivately } from "../auth/private-file.ts";
 import { progress } from "../progress.ts";
-import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
+import { addFilters, filterOf, filterOption, filtersFor, once, type FilterFlags } from "../flags/job-filter.ts";
 
 type Flags = GlobalOptions & FilterFlags & { readonly out?: string };
 
 export function addExport(job: Command, context: Context): void {
-  addFilters(job.command("export"), filtersFor.definitions)
+  const others = filtersFor.definitions.filter((name) => name !== "label");
+  addFilters(job.command("export"), others)
+    .addOption(filterOption("label").argParser(once("--label")))
     .description("export all active jobs, in the format that `pawl job import` reads")
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .action(async (flags: Flags) => {

@@ -48,7 +48,8 @@ const ENDED: readonly string[] = ["completed", "warned", "failed", "unknown", "c
 
 async function previewCancel(group: JobGroupName, options: Options, { connect, out, io }: Context): Promise<void> {
   const { items, summary } = await connect(options).jobGroups.get(group);
-  const jobs = [...items, summary].flatMap((job) => (job === null || ENDED.includes(job.status) ? [] : job.job_id));
+  const members = summary === null ? items : [...items, summary];
+  const jobs = members.filter((job) => (job.still_running ? options.running : !ENDED.includes(job.status))).map((job) => job.job_id);
   if (options.json) return out.json({ would_cancel: jobs.length, jobs });
   for (const id of jobs) out.line(plain(id));
   io.stderr.write(`${counted(jobs.length, "job")} would be cancelled\n`);

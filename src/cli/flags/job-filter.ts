@@ -50,6 +50,14 @@ export function filterOption(name: FilterName, items = "jobs", help: string = fi
   return new Option(filters[name][0], `only ${items} ${help}`);
 }
 
+/** If the last one won, as with other flags, more would be selected than was meant. */
+export function once(flag: string): (value: string, before: string | undefined) => string {
+  return (value, before) => {
+    if (before !== undefined) throw new PawlError("invalid", `${flag}: give it only once`);
+    return value;
+  };
+}
+
 /** `items` is what the command selects, like "runs of jobs". */
 export function addFilters(command: Command, names: readonly FilterName[], items?: string): Command {
   for (const name of Object.keys(filters) as FilterName[]) if (names.includes(name)) command.addOption(filterOption(name, items));

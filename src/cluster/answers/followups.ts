@@ -5,6 +5,7 @@ import { DAY_MS } from "../../base/duration.ts";
 import { Kept } from "../../base/kept.ts";
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
+import { previewRedrive } from "../../jobs/apply/applyfailures.ts";
 import { judgeRedrive, redriveWarning, setAsideWarning } from "../../jobs/families/redrives.ts";
 import { isPayloadChanged } from "../../jobs/apply/steplife.ts";
 import type { FailureSummary } from "../../jobs/followups.ts";
@@ -95,7 +96,7 @@ export class FollowUps {
     const places = placesOf(filter);
     if ((places.namespaces ?? places.jobType ?? places.queue) !== undefined && (await this.count(places, read.caller)) === 0)
       return { items };
-    const take = (match: Match): boolean => items.push(...this.show(match)) < limit;
+    const take = (match: Match): boolean => items.push(...this.show(match, filter)) < limit;
     let after = await this.each(read, filter, cursor, take);
     while (after !== undefined && items.length < limit && read.leftMs > 0) after = await this.each(read, filter, after, take);
     return after === undefined ? { items } : { items, cursor: after };
@@ -120,7 +121,7 @@ export class FollowUps {
       const position = first.items.shift();
       if (position === undefined) return true;
       next = `t:${timePositionText(position)}`;
-      for (const letter of this.show(position.match)) items.push({ ...letter, cursor: next });
+      for (const letter of this.show(position.match, filter)) items.push({ ...letter, cursor: next });
       return false;
     });
     return first.isMore ? { items, cursor: next } : { items };
@@ -200,7 +201,7 @@ export class FollowUps {
   }
 
   /** Shows nothing if the job has gone since the page was read. */
-  private show({ jobId, row, place, isPaused }: Match): DeadLetterView[] {
+  private show({ jobId, row, place, isPaused }: Match, { preview }: DeadLetterQuery): DeadLetterView[] {
     const { sequence, ending, steps, fingerprint: _, parent: __, isExtra: ___, ...letter } = row;
     const spec = findSpec(this.state, jobId);
     if (spec === undefined) return [];
@@ -218,7 +219,9 @@ export class FollowUps {
       status: endings[ending] as "failed" | "unknown",
       expiresAtMs: this.expiryOf(jobId),
     };
-    return [view];
+    if (preview === undefined) return [view];
+    const reply = previewRedrive(this.state, jobId, sequence, preview);
+    return [{ ...view, refusal: reply?.kind === "refused" ? reply : null }];
   }
 
   /** The judgment reads the run's steps, which are gone if it was redriven after the page was read. */

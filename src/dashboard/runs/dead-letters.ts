@@ -36,6 +36,12 @@ export function redriveParams(id: string, seen: SeenFailures): { readonly execut
   return letter?.status === "unknown" || letter?.isPinned ? setAsideParams(id, seen) : {};
 }
 
+/** With an execution id, the server skips a workflow or child whose work may have been undone since the page was read. */
+function bulkRedriveParams(id: string, seen: SeenFailures): { readonly execution_id?: string } {
+  const letter = seen.get(id);
+  return letter?.workflow || letter?.aside_warning ? setAsideParams(id, seen) : redriveParams(id, seen);
+}
+
 const REDRIVES_MAX = 1_000;
 type RedriveResponse = { readonly refused: readonly { readonly job_id: string; readonly message: string }[] };
 
@@ -49,7 +55,7 @@ export async function redriveMany(
   const refusals: string[] = [];
   for (let from = 0; from < ids.length; from += REDRIVES_MAX) {
     const part = ids.slice(from, from + REDRIVES_MAX);
-    const jobs = part.map((id) => ({ job_id: id, ...redriveParams(id, seen) }));
+    const jobs = part.map((id) => ({ job_id: id, ...bulkRedriveParams(id, seen) }));
     try {
       const { refused } = await change<RedriveResponse>(`Running ${part.length} jobs again`, "POST", "/dead-letters/redrive", {
         jobs,

@@ -67,6 +67,12 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   return { kind: "done", status: "redriven", jobId, sequence, index, ...(warning && { warning }) };
 }
 
+/** How `redrive` would refuse, given room for the run. Changes nothing. */
+export function previewRedrive(state: State, jobId: string, requested: number, choice: RedriveChoice): Reply | undefined {
+  const letter = targetLetter(state, jobId, requested);
+  return "kind" in letter ? letter : redriveProblem(state, jobId, letter, choice);
+}
+
 /** Turns a dead letter into a new run, and returns its slot. The caller has checked that there is room. */
 export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): number {
   const { steps } = choice;

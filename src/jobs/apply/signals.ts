@@ -39,16 +39,19 @@ export function applySignal(state: State, body: ByteReader, index: number): Repl
   // The sender's permissions were checked for another job.
   if (found !== undefined && found !== namespace) return stale;
   if (found === undefined) {
-    if (startAtMs === undefined) return namespace === "" ? refused("not_found", "no such job") : stale;
+    if (startAtMs === undefined) {
+      return namespace === "" ? (sizeProblem(valueSizes(state, undefined), order) ?? refused("not_found", "no such job")) : stale;
+    }
     const added = { jobId, nextDueMs: startAtMs, ...definitionIn(body) };
     const sizes = valueSizes(state, parseClass(added.fields.classText));
-    const problem = roomProblem(state, sizes, undefined, order) ?? additionProblem(state, added, 0);
+    const problem = sizeProblem(sizes, order) ?? roomProblem(state, sizes, undefined, order) ?? additionProblem(state, added, 0);
     if (problem !== undefined) return problem;
     addJob(state, added, index, (own) => void (job = own));
   }
   const recipient = recipientOf(state, job, order);
   const spec = "slot" in recipient ? state.classOfLive(recipient.slot) : job === 0 ? endedSpec?.class : state.classOf(job).spec;
-  const problem = "kind" in recipient ? recipient : deliver(state, recipient, order, valueSizes(state, spec));
+  const sizes = valueSizes(state, spec);
+  const problem = sizeProblem(sizes, order) ?? ("kind" in recipient ? recipient : deliver(state, recipient, order, sizes));
   if (problem !== undefined) return problem;
   if (order.hold !== undefined) setHold(state, job, order.hold);
   return { kind: "done", status: found === undefined ? "submitted" : "signalled", jobId, sequence: undefined, index };
@@ -120,14 +123,18 @@ function logOfLetter({ steps }: State, letter: DeadLetterRow): StepLog | undefin
   return letter.steps && required(steps.find(letter.sequence));
 }
 
+/** Comes before any other refusal. A missing job has the usual limit. */
+function sizeProblem(sizes: RunValueSizes, { value }: SignalOrder): Reply | undefined {
+  const message = sizes === "before" ? undefined : signalSizeProblem(value, sizes === "large");
+  return message === undefined ? undefined : { kind: "refused", code: "too_large", message, field: "value" };
+}
+
 function roomProblem(
   state: State,
   sizes: RunValueSizes,
   mailbox: Mailbox | undefined,
   { namespace, value }: SignalOrder,
 ): Reply | undefined {
-  const tooLarge = sizes === "before" ? undefined : signalSizeProblem(value, sizes === "large");
-  if (tooLarge !== undefined) return { kind: "refused", code: "too_large", message: tooLarge, field: "value" };
   const { count = 0, bytes = 0 } = mailbox ?? {};
   const full = (message: string): Reply => ({ kind: "refused", code: "capacity", message, field: "signal" });
   if (count >= limits.signalsMax) return full(`a run can receive ${limits.signalsMax} signals; send further ones to a new job`);
