@@ -20,7 +20,12 @@ export const groupCancellation = input({
   running: Type.Optional(Type.Enum(["leave", "cancel"], { description: "What happens to running executions" })),
 });
 
-const member = Type.Object({ job_id: text, status: text, error: Type.Optional(text), still_running: Type.Optional(Type.Boolean({ description: "It was cancelled, but its run hasn't ended" })) });
+const member = Type.Object({
+  job_id: text,
+  status: text,
+  error: Type.Optional(text),
+  still_running: Type.Optional(Type.Boolean({ description: "It was cancelled, but its run hasn't ended" })),
+});
 export const jobGroup = Type.Object({
   counts: Type.Record(text, count, { description: "The items by status" }),
   items: Type.Array(member),

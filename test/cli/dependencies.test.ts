@@ -288,3 +288,20 @@ test("a dry run with --resume leaves out the jobs whose payload has changed", as
   const { stdout, stderr } = await ranWith(["dead-letter", "redrive", "--all", "--dry-run", "--resume"], { env });
   assert.deepEqual([stdout, stderr], ["load\n", "1 job would run again\n1 job with a changed payload or inputs would need --fresh: z\n"]);
 });
+
+test("a dry run only reads from a server that has no preview", async (t) => {
+  const unknown = { status: 400, body: { code: "invalid", detail: "preview: unknown field", field: "preview" } };
+  const body = [deadLetter, { ...deadLetter, job_id: "z", needs_force: "it has an onFailure hook" }];
+  const fake = await fakeServer(t, { "GET /api/v1/dead-letters": (url): Canned => (url.includes("preview") ? unknown : { body }) });
+  const { stdout } = await ranWith(["dead-letter", "redrive", "--type", "t", "--dry-run", "--resume", "--json"], { env: fake.env });
+  assert.deepEqual(JSON.parse(stdout), { would_redrive: 1, jobs: ["load"], would_need_force: 1, jobs_needing_force: ["z"] });
+  assert.ok(fake.asked.every(({ method, url }) => method === "GET" && url.includes("job_type=t")));
+});
+
+test("a repeated --label gets a warning with --all, and an export refuses it", async (t) => {
+  const { env } = await fakeServer(t, { "GET /api/v1/dead-letters": { body: [] } });
+  for (const line of ["dead-letter redrive --all", "dead-letter aside --all --reason r", "job export"]) {
+    const { code, stderr } = await ranWith(`${line} --label a=1 --label b=2`.split(" "), { env });
+    assert.match(`${code} ${stderr}`, line === "job export" ? /^2 .*only once/ : /^0 warning: only the last --label counts: b=2/);
+  }
+});

@@ -115,3 +115,67 @@ test("a key leads to its job's id, and a type to its queue", async (t) => {
   assert.equal((await pawl("group cancel digest week --dry-run")).stderr, "2 jobs would be cancelled\n");
   assert.equal((await pawl("group cancel digest week")).stdout, "cancelled 2 jobs\n");
 });
+
+test("a redrive's dry run agrees with the real command, whatever has happened to the family", async (t) => {
+  for (const past of ["child's hook", "parent's hook", "refund", "child redriven", "child set aside"]) {
+    const hook = { onFailure: () => undefined };
+    const fail = (): void => assert.fail("down");
+    const child = library.defineWorkflow("child", {
+      retry: { attempts: 1 },
+      ...(past === "child's hook" && hook),
+      run: (_: void, { step }) => step("ship", () => (isRepaired ? undefined : fail())),
+    });
+    const parent = library.defineWorkflow("parent", {
+      ...(past === "parent's hook" && hook),
+      run: (_: void, { call, step }) =>
+        call("it", child).catch(async (error: unknown) => {
+          if (past === "refund") await step("refund", () => 1);
+          throw error;
+        }),
+    });
+    let isRepaired = false;
+    for (const target of ["--type parent", "--type child", "parent", "child"]) {
+      for (const flags of ["--resume", "--fresh", "--retry it", "--resume --force"]) {
+        isRepaired = false;
+        const app = await Application.start([child, parent]);
+        const pawl = await terminalOf(t, app);
+        await app.pawl.enqueue(parent, undefined);
+        await app.pawl.advance("1s");
+        const id = (await app.pawl.client.deadLetters.page()).items.find(({ job_type: type }) => type === target)?.job_id;
+        isRepaired = true;
+        if (past === "child redriven") await pawl("dead-letter redrive --type child --resume");
+        if (past === "child set aside") await pawl("dead-letter aside --type child --reason lost");
+        const line = `dead-letter redrive ${id === undefined ? target : `${id} nobody`} ${flags} --json`;
+        const dry = JSON.parse((await pawl(line, "--dry-run")).stdout);
+        const real = JSON.parse((await pawl(line)).stdout);
+        const forced = real.refused.filter(({ reason }: { reason?: string }) => reason === "needs_force").length;
+        const predicted = [dry.would_redrive, dry.would_need_force ?? 0, dry.would_refuse ?? 0];
+        assert.deepEqual(predicted, [real.redriven, forced, real.refused.length - forced], `${past}: ${line}`);
+      }
+    }
+  }
+});
+
+test("a group's dry run counts the cancelled items that --running would stop", async (t) => {
+  const slow = library.defineJob("slow", { run: (_: number): Promise<void> => app.pawl.delay("1m") });
+  const app: Application = await Application.start([slow]);
+  const pawl = await terminalOf(t, app);
+  await app.pawl.enqueueMany(slow, [1, 2], { key: "week" });
+  await app.pawl.advance("1s");
+  for (const [flags, count] of [
+    ["", 2],
+    ["", 0],
+    [" --running", 2],
+  ] as const) {
+    assert.equal((await pawl(`group cancel slow week${flags} --dry-run`)).stderr, `${count} jobs would be cancelled\n`);
+    assert.equal((await pawl(`group cancel slow week${flags}`)).stdout, `cancelled ${count} jobs\n`);
+  }
+});
+
+test("an apply's item says why it is refused", async () => {
+  const { client } = (await Application.start([])).pawl;
+  const definition = { job_id: "taken", job_type: "noop", execution_interval: "PT1H" };
+  await client.jobs.submit(definition);
+  const [result] = await client.apply.plan("shop", [{ kind: "job", name: "taken", definition }], false);
+  assert.equal(result?.error?.reason, "needs_adoption");
+});

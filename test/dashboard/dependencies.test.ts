@@ -178,5 +178,8 @@ test("a bulk redrive lists the jobs that were rejected", async (t) => {
   // If a run's outcome is unknown, the redrive request includes its execution id. The user has checked only that run, so a later run must
   // not be redriven in its place.
   assert.deepEqual(requested.slice(0, 2), [{ job_id: "j-0", execution_id: "x-0" }, { job_id: "j-1" }]);
-  assert.deepEqual(requested.slice(2, 4), [{ job_id: "j-2", execution_id: "x-2" }, { job_id: "j-3", execution_id: "x-3" }]);
+  assert.deepEqual(requested.slice(2, 4), [
+    { job_id: "j-2", execution_id: "x-2" },
+    { job_id: "j-3", execution_id: "x-3" },
+  ]);
 });

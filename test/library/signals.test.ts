@@ -98,7 +98,8 @@ test("a wait that breaks a rule fails the run", async () => {
 test("an oversized signal is too large even if its job is missing or has finished", async () => {
   await using play = await start(async () => undefined);
   const value = "x".repeat(limits.signalMaxBytes);
-  for (const id of ["nobody", play.id]) await assert.rejects(play.pawl.signal(id, "big", value, { largeValues: true }), { code: "too_large" }, id);
+  for (const id of ["nobody", play.id])
+    await assert.rejects(play.pawl.signal(id, "big", value, { largeValues: true }), { code: "too_large" }, id);
 });
 
 test("beyond its limits the sender is refused, and the run is unharmed", async () => {

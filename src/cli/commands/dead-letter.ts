@@ -2,7 +2,7 @@
 // (D1) `--all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
 
 import { Option, type Command } from "commander";
-import { PawlError } from "../../base/errors.ts";
+import { PawlError, isUnknownField } from "../../base/errors.ts";
 import type { AllRedriven, Client, DeadLetter, DeadLetterErrors, DeadLetterFilter, Execution, Job, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -180,13 +180,16 @@ function ignoreMissing(error: unknown): readonly Output[] {
   throw error;
 }
 
-function checkTargets(ids: readonly string[], options: TargetOptions, { argv }: Context): void {
+function checkTargets(ids: readonly string[], options: TargetOptions, { argv, io }: Context): void {
   const isFiltered = Object.keys(lettersOf(options)).length > 0;
   if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
+  if (argv.filter((word) => /^--label(?:=|$)/.test(word)).length > 1) {
+    if (!options.all) throw new PawlError("invalid", "--label: give it only once");
+    // Released scripts may repeat it with --all.
+    io.stderr.write(`warning: only the last --label counts: ${plain(options.label)}\n`);
+  }
   if (ids.length > 0 || options.all) return;
   if (!selectsJobs(options)) throw new PawlError("invalid", "name the jobs, or use --all or a filter like --type");
-  // With --all, the last one wins, as it always has.
-  if (argv.filter((word) => /^--label(?:=|$)/.test(word)).length > 1) throw new PawlError("invalid", "--label: give it only once");
   refuseEmpty(options);
 }
 
@@ -202,7 +205,7 @@ async function setAside(ids: readonly string[], options: AsideOptions, context: 
     ids.length === 0 ? deadLetters.list({ ...lettersOf(options), limit: limits.redrivesMax }) : lookUp([...new Set(ids)], deadLetters);
   if (options.dryRun) return previewAside(found, options, context);
   const shown = progress(context.io, "aside", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
-  const refused: AllRedriven["refused"][number][] = [];
+  const refused: Refusal[] = [];
   const warnings: JobWarning[] = [];
   let count = 0;
   const setOneAside = async ({ job_id, execution_id: runId }: Target): Promise<void> => {
@@ -243,73 +246,107 @@ async function redrive(ids: readonly string[], given: RedriveOptions, context: C
   const options = { ...given, all: ids.length === 0 };
   const { deadLetters } = context.connect(options);
   const choice = stepChoice(options);
+  if (options.dryRun) return previewRedrive([...new Set(ids)], deadLetters, options, context);
   const [only, second] = ids;
-  if (only !== undefined && second === undefined && !options.dryRun)
+  if (only !== undefined && second === undefined)
     return showStarted(await deadLetters.redrive(only, { ...choice, force: options.force }), options, context);
   const targets = ids.map((id) => ({ job_id: id }));
   const found = options.all ? deadLetters.list({ ...lettersOf(options), limit: limits.redrivesMax }) : targets;
-  if (options.dryRun) return printDryRun(options.all ? found : lookUp(ids, deadLetters), options, context);
   await redriveAll(found, deadLetters, options, context);
 }
 
 type JobWarning = { readonly job_id: string; readonly message: string };
 
-type Target = {
-  readonly job_id: string;
-  readonly execution_id?: string | null;
-  readonly steps?: number;
-  readonly workflow?: boolean;
-  readonly needs_force?: string;
-  readonly may_be_undone?: string;
-  readonly final_failure?: string;
-  readonly needs_retry?: readonly string[];
-  readonly payload_changed?: boolean;
-  readonly paused?: boolean;
-};
+type Target = Pick<DeadLetter, "job_id"> & Partial<DeadLetter>;
+type Refusal = AllRedriven["refused"][number];
 
-async function* lookUp(ids: readonly string[], deadLetters: Client["deadLetters"]): AsyncGenerator<Target, void, undefined> {
+async function* lookUp(
+  ids: readonly string[],
+  deadLetters: Client["deadLetters"],
+  preview: DeadLetterFilter = {},
+): AsyncGenerator<Target, void, undefined> {
   for (const id of ids) {
-    const [letter] = (await deadLetters.page({ prefix: id, limit: 1 })).items;
+    const [letter] = (await deadLetters.page({ ...preview, prefix: id, limit: 1 })).items;
     yield letter?.job_id === id ? letter : { job_id: id };
   }
 }
 
-async function printDryRun(found: AsyncIterable<Target> | Iterable<Target>, options: RedriveOptions, { io, out }: Context): Promise<void> {
-  const jobs: string[] = [];
-  const refused: string[] = [];
-  const resumes = stepChoice(options).steps === "resume";
-  let [count, left, paused] = [0, 0, 0];
-  const undone: string[] = [];
-  for await (const letter of found) {
-    const { job_id: id, steps, workflow, payload_changed: isChanged, paused: isPaused } = letter;
-    const isSkipped = options.all && letter.may_be_undone !== undefined && !(options.fresh && letter.final_failure !== undefined);
-    if (resumes && letter.needs_retry?.some((name) => !options.retry?.includes(name))) io.stderr.write(`${plain(id)} needs --retry\n`);
-    if (!options.force && (letter.needs_force !== undefined || isSkipped)) {
-      undone.push(id);
-      continue;
-    }
-    const isLeft = resumes ? isChanged === true : (steps ?? workflow) !== undefined && !options.fresh;
-    if (isPaused && !isLeft) paused++;
-    if ((isLeft ? left++ : count++) < SHOWN_MAX) (isLeft ? refused : jobs).push(id);
+/** Only reads, so it changes nothing on a server of any version. */
+async function previewRedrive(
+  ids: readonly string[],
+  deadLetters: Client["deadLetters"],
+  options: RedriveOptions,
+  context: Context,
+): Promise<void> {
+  const { steps, retry } = stepChoice(options);
+  const choice = { preview_steps: steps, preview_retry: retry?.join("\n"), preview_force: options.force };
+  const find = (preview: DeadLetterFilter): AsyncIterable<Target> =>
+    options.all ? deadLetters.list({ ...preview, ...lettersOf(options), limit: limits.redrivesMax }) : lookUp(ids, deadLetters, preview);
+  try {
+    await printDryRun(find({ preview: options.all ? "in_bulk" : "by_id", ...choice }), options, context);
+  } catch (error) {
+    if (!(error instanceof PawlError) || error.code !== "invalid" || !isUnknownField(error)) throw error;
+    await printDryRun(find({}), options, context);
   }
-  const [field, why] = resumes
-    ? (["jobs_changed", "with a changed payload or inputs would need --fresh"] as const)
-    : (["jobs_with_steps", "with stored steps would need --resume or --fresh"] as const);
+}
+
+/** Servers up to 0.5.0 have no preview, so this applies their rules. */
+function expectedRefusal(letter: Target, options: RedriveOptions): Refusal | null {
+  if (letter.refusal !== undefined) return letter.refusal;
+  const refusal = (reason: string, message = ""): Refusal => ({ job_id: letter.job_id, code: "conflict", message, reason });
+  const { steps } = stepChoice(options);
+  if (letter.execution_id === undefined) return refusal("nothing_to_redrive", "it has no dead letter");
+  if (letter.needs_force !== undefined && !options.force) return refusal("needs_force");
+  if (steps === "resume" && letter.payload_changed) return refusal("needs_fresh");
+  return steps === undefined && (letter.steps ?? letter.workflow) !== undefined ? refusal("needs_steps") : null;
+}
+
+/** Counts all that is added, and keeps as many as are shown. */
+class Sample<T> {
+  count = 0;
+  readonly first: T[] = [];
+
+  add(item: T): void {
+    if (this.count++ < SHOWN_MAX) this.first.push(item);
+  }
+}
+
+async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions, { io, out }: Context): Promise<void> {
+  const [jobs, undone, withSteps, others] = [new Sample<string>(), new Sample<string>(), new Sample<string>(), new Sample<Refusal>()];
+  let paused = 0;
+  for await (const letter of found) {
+    const refusal = expectedRefusal(letter, options);
+    if (refusal === null) jobs.add(letter.job_id);
+    else if (refusal.reason === "needs_force" || (letter.needs_force !== undefined && !options.force)) undone.add(letter.job_id);
+    else if (refusal.reason === "needs_steps" || refusal.reason === "needs_fresh") withSteps.add(letter.job_id);
+    else others.add(refusal);
+    if (refusal === null && letter.paused) paused++;
+  }
+  const [field, why] =
+    stepChoice(options).steps === "resume"
+      ? (["jobs_changed", "with a changed payload or inputs would need --fresh"] as const)
+      : (["jobs_with_steps", "with stored steps would need --resume or --fresh"] as const);
+  const [{ count }, left] = [jobs, withSteps.count + others.count];
   if (options.json)
     return out.json({
       would_redrive: count,
-      jobs,
+      jobs: jobs.first,
       ...(paused > 0 && { paused }),
-      ...(undone.length > 0 && { would_need_force: undone.length, jobs_needing_force: undone.slice(0, SHOWN_MAX) }),
-      ...(left > 0 && { would_refuse: left, [field]: refused }),
+      ...(undone.count > 0 && { would_need_force: undone.count, jobs_needing_force: undone.first }),
+      ...(left > 0 && { would_refuse: left, [field]: withSteps.first }),
+      ...(others.count > 0 && { other_refusals: others.first }),
     });
-  for (const id of jobs) out.line(plain(id));
+  for (const id of jobs.first) out.line(plain(id));
   io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "job")} would run again\n`);
   notePaused(paused, io);
-  const names = `${plain(refused.join(", "))}${left > SHOWN_MAX ? ", ..." : ""}`;
-  if (undone.length > 0)
-    io.stderr.write(`${counted(undone.length, "job")} would need --force: ${plain(undone.slice(0, SHOWN_MAX).join(", "))}\n`);
-  if (left > 0) io.stderr.write(`${counted(left, "job")} ${why}: ${names}\n`);
+  const note = (ids: Sample<string>, text: string): void => {
+    if (ids.count === 0) return;
+    io.stderr.write(`${counted(ids.count, "job")} ${text}: ${plain(ids.first.join(", "))}${ids.count > SHOWN_MAX ? ", ..." : ""}\n`);
+  };
+  note(undone, "would need --force");
+  note(withSteps, why);
+  if (others.count > 0) io.stderr.write(`${counted(others.count, "job")} would be refused\n`);
+  for (const each of others.first) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
 }
 
 const SHOWN_MAX = 20;
@@ -325,14 +362,15 @@ async function redriveAll(
   context: Context,
 ): Promise<void> {
   const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
-  const refused: AllRedriven["refused"][number][] = [];
+  const refused: Refusal[] = [];
   const warnings: JobWarning[] = [];
+  const choice = { ...stepChoice(options), force: options.force };
   let [redriven, paused] = [0, 0];
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
-    // Pass the execution id, so a newer failure isn't redriven by mistake (D1).
+    // Pass the execution id, so a newer failure isn't redriven by mistake (D1). It also makes the server judge the job in bulk.
     const targets = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
     const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
-    const done = await redriveBatch(targets, deadLetters, options).catch((error: unknown) => throwPartial(error, hint));
+    const done = await deadLetters.redriveAll(targets, choice).catch((error: unknown) => throwPartial(error, hint));
     redriven += done.redriven;
     paused += jobs.filter((job) => job.paused && !done.refused.some(({ job_id: id }) => id === job.job_id)).length;
     refused.push(...done.refused);
@@ -342,26 +380,6 @@ async function redriveAll(
   shown.end();
   printResult("redriven", redriven, { refused, warnings }, options, context);
   if (!options.json) notePaused(paused, context.io);
-}
-
-/** A batch skips the jobs that may have been undone. Those that the user has named are then redriven by id, with a warning. */
-async function redriveBatch(
-  targets: readonly { job_id: string }[],
-  deadLetters: Client["deadLetters"],
-  options: RedriveOptions,
-): Promise<AllRedriven> {
-  const choice = { ...stepChoice(options), force: options.force };
-  const done = await deadLetters.redriveAll(targets, choice);
-  if (options.all) return done;
-  const [refused, warnings] = [new Set(done.refused), [...(done.warnings ?? [])]];
-  for (const each of done.refused.filter(({ code }) => code === "conflict")) {
-    const reply = await deadLetters
-      .redrive(each.job_id, choice)
-      .catch((error: unknown) => (isAboutOneJob(error) ? undefined : Promise.reject(error)));
-    if (reply !== undefined) refused.delete(each);
-    if (reply?.warning !== undefined) warnings.push({ job_id: each.job_id, message: reply.warning });
-  }
-  return { redriven: done.redriven + done.refused.length - refused.size, refused: [...refused], warnings };
 }
 
 function throwPartial(error: unknown, hint: string): never {
