@@ -174,7 +174,7 @@ test("a group's dry run counts the cancelled items that --running would stop", a
 
 test("an apply's item says why it is refused", async () => {
   const { client } = (await Application.start([])).pawl;
-  const definition = { job_id: "taken", job_type: "noop", execution_interval: "PT1H" };
+  const definition = { job_id: "taken", job_type: "noop", schedule: { cron: "0 * * * *" } };
   await client.jobs.submit(definition);
   const [result] = await client.apply.plan("shop", [{ kind: "job", name: "taken", definition }], false);
   assert.equal(result?.error?.reason, "needs_adoption");

@@ -527,8 +527,9 @@ class DeadLettersRoutes:
             namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
             job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None,
             error: Optional[str] = None, error_like: Optional[str] = None, error_pattern: Optional[str] = None,
-            prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None,
-            cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
+            prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None, preview: Optional[Literal["by_id",
+            "in_bulk"]] = None, preview_steps: Optional[Literal["resume", "fresh"]] = None, preview_retry: Optional[str] = None,
+            preview_force: Optional[bool] = None, cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
         Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. A page can be shorter than its limit,
@@ -536,7 +537,8 @@ class DeadLettersRoutes:
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
                 "label": label, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child,
-                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort},
+                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort,
+                "preview": preview, "preview_steps": preview_steps, "preview_retry": preview_retry, "preview_force": preview_force},
                 headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
@@ -560,7 +562,7 @@ class DeadLettersRoutes:
             idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveManyResponse:
         """POST /api/v1/dead-letters/redrive
 
-        Redrives many dead letters, each at most once, and lists those that were refused
+        Redrives many dead letters, each at most once, and lists those that were refused. Those with an execution id count as bulk
         """
         call = Call("POST", "/api/v1/dead-letters/redrive", body=fields_body({"jobs": jobs}, {"steps": steps, "retry": retry,
                 "force": force}), key=key_or_new(idempotency_key))

@@ -1192,6 +1192,20 @@ class SchedulePreviews(TypedDict):
     results: list[Union[SchedulePreviewsResultsItem, SchedulePreviewsResultsItem2]]
 
 
+class _DeadLetterRefusalRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _DeadLetterRefusalOptional(TypedDict, total=False):
+    reason: str
+
+
+class DeadLetterRefusal(_DeadLetterRefusalRequired, _DeadLetterRefusalOptional):
+    pass
+
+
 class _DeadLetterRequired(TypedDict):
     job_id: str
     execution_id: Optional[str]
@@ -1221,6 +1235,7 @@ class _DeadLetterOptional(TypedDict, total=False):
     restart_warning: str
     cancel_effects: JobCancelEffects
     aside_warning: str
+    refusal: Optional[DeadLetterRefusal]
     payload_changed: bool
     paused: bool
 
@@ -1880,20 +1895,6 @@ class JobsDiffResponse(_JobsDiffResponseRequired, _JobsDiffResponseOptional):
     pass
 
 
-class _JobsBackfillResponseRefusalsItemRequired(TypedDict):
-    job_id: str
-    code: str
-    message: str
-
-
-class _JobsBackfillResponseRefusalsItemOptional(TypedDict, total=False):
-    reason: str
-
-
-class JobsBackfillResponseRefusalsItem(_JobsBackfillResponseRefusalsItemRequired, _JobsBackfillResponseRefusalsItemOptional):
-    pass
-
-
 class JobsBackfillResponseWarningsItem(TypedDict):
     job_id: str
     message: str
@@ -1927,7 +1928,7 @@ class _JobsBackfillResponseRequired(TypedDict):
     done: int
     refused: int
     left: int
-    refusals: list[JobsBackfillResponseRefusalsItem]
+    refusals: list[DeadLetterRefusal]
 
 
 class _JobsBackfillResponseOptional(TypedDict, total=False):
@@ -1954,6 +1955,7 @@ class _JobGroupsGetResponseItemsItemRequired(TypedDict):
 
 class _JobGroupsGetResponseItemsItemOptional(TypedDict, total=False):
     error: str
+    still_running: bool
 
 
 class JobGroupsGetResponseItemsItem(_JobGroupsGetResponseItemsItemRequired, _JobGroupsGetResponseItemsItemOptional):
@@ -2193,6 +2195,7 @@ class _ApplyPlanResponseResultsItemErrorRequired(TypedDict):
 
 
 class _ApplyPlanResponseResultsItemErrorOptional(TypedDict, total=False):
+    reason: str
     outcome: Literal["rejected", "unknown"]
 
 
@@ -2332,7 +2335,7 @@ class DeadLettersRedriveManyJobsItem(_DeadLettersRedriveManyJobsItemRequired, _D
 
 class _DeadLettersRedriveManyResponseRequired(TypedDict):
     redriven: int
-    refused: list[JobsBackfillResponseRefusalsItem]
+    refused: list[DeadLetterRefusal]
 
 
 class _DeadLettersRedriveManyResponseOptional(TypedDict, total=False):
