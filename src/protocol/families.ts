@@ -1,7 +1,7 @@
 // The parts of responses that say what a change means for a job's earlier work and for its relatives.
 
 import Type, { type TInteger, type TOptional } from "typebox";
-import { count, instant, jobRefusal, text } from "./schema-parts.ts";
+import { count, errorReason, instant, text } from "./schema-parts.ts";
 
 export const changeWarning = Type.Optional(Type.String({ description: "The change was made, but may repeat or undo work" }));
 export const jobWarnings = Type.Optional(Type.Array(Type.Object({ job_id: text, message: text })));
@@ -49,6 +49,8 @@ export const children = Type.Optional(
   ),
 );
 
+const refusal = Type.Object({ code: text, message: text, reason: errorReason });
+
 export const redriveAdvice = {
   needs_force: Type.Optional(Type.String({ description: "Why the workflow may have been undone, so that a redrive needs `force`" })),
   may_be_undone: Type.Optional(Type.String({ description: "Why a bulk redrive skips it, unless it has `force`" })),
@@ -58,7 +60,7 @@ export const redriveAdvice = {
   restart_warning: Type.Optional(Type.String({ description: "What to know before you redrive it afresh" })),
   cancel_effects: cancelEffects,
   aside_warning: Type.Optional(Type.String({ description: "What setting it aside means for its parent" })),
-  refusal: Type.Optional(Type.Union([jobRefusal, Type.Null()], { description: "Only with `preview`. Null if the job would run" })),
+  refusal: Type.Optional(Type.Union([refusal, Type.Null()], { description: "Only with `preview`. Null if the job would run" })),
 };
 
 export const operationAdvice = {

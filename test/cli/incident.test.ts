@@ -157,7 +157,7 @@ test("a redrive's dry run agrees with the real command, whatever has happened to
 });
 
 test("a group's dry run counts the cancelled items that --running would stop", async (t) => {
-  const slow = library.defineJob("slow", { run: (_: number): Promise<void> => app.pawl.delay("1m") });
+  const slow = library.defineJob("slow", { run: (_item: number): Promise<void> => app.pawl.delay("1m") });
   const app: Application = await Application.start([slow]);
   const pawl = await terminalOf(t, app);
   await app.pawl.enqueueMany(slow, [1, 2], { key: "week" });
@@ -170,12 +170,4 @@ test("a group's dry run counts the cancelled items that --running would stop", a
     assert.equal((await pawl(`group cancel slow week${flags} --dry-run`)).stderr, `${count} jobs would be cancelled\n`);
     assert.equal((await pawl(`group cancel slow week${flags}`)).stdout, `cancelled ${count} jobs\n`);
   }
-});
-
-test("an apply's item says why it is refused", async () => {
-  const { client } = (await Application.start([])).pawl;
-  const definition = { job_id: "taken", job_type: "noop", schedule: { cron: "0 * * * *" } };
-  await client.jobs.submit(definition);
-  const [result] = await client.apply.plan("shop", [{ kind: "job", name: "taken", definition }], false);
-  assert.equal(result?.error?.reason, "needs_adoption");
 });

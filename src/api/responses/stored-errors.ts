@@ -22,5 +22,9 @@ export function shownRefusal(message: string): string {
 export type JobRefusal = { readonly job_id: string; readonly code: string; readonly message: string; readonly reason?: string };
 
 export function presentRefusal(jobId: string, refusal: CodedError): JobRefusal {
-  return { job_id: jobId, code: refusal.code, message: shownRefusal(refusal.message), ...reasonField(refusal) };
+  return { job_id: jobId, ...presentCodedError(refusal) };
+}
+
+export function presentCodedError(refusal: CodedError): Omit<JobRefusal, "job_id"> {
+  return { code: refusal.code, message: shownRefusal(refusal.message), ...reasonField(refusal) };
 }

@@ -26,7 +26,7 @@ import {
   type DeadLettersQuery,
   type RedrivesBody,
 } from "../schemas.ts";
-import { presentRefusal, type JobRefusal } from "../responses/stored-errors.ts";
+import { presentCodedError, presentRefusal, type JobRefusal } from "../responses/stored-errors.ts";
 import { byJob } from "./list-filters.ts";
 
 export function deadLetterRoutes(backend: Backend): readonly Route[] {
@@ -155,7 +155,7 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.restartWarning && { restart_warning: letter.restartWarning }),
     ...(letter.cancelEffects && { cancel_effects: letter.cancelEffects }),
     ...(letter.asideWarning && { aside_warning: letter.asideWarning }),
-    ...(letter.refusal !== undefined && { refusal: letter.refusal && presentRefusal(jobId, letter.refusal) }),
+    ...(letter.refusal !== undefined && { refusal: letter.refusal && presentCodedError(letter.refusal) }),
     ...(letter.isPayloadChanged === true && { payload_changed: true }),
     ...(letter.isPaused === true && { paused: true }),
     ...(letter.cursor && { cursor: letter.cursor }),

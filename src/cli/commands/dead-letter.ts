@@ -279,7 +279,11 @@ async function previewRedrive(
   context: Context,
 ): Promise<void> {
   const { steps, retry } = stepChoice(options);
-  const choice = { preview_steps: steps, preview_retry: retry?.join("\n"), preview_force: options.force };
+  const choice = {
+    ...(steps && { preview_steps: steps }),
+    ...(retry && { preview_retry: retry.join("\n") }),
+    preview_force: options.force === true,
+  };
   const find = (preview: DeadLetterFilter): AsyncIterable<Target> =>
     options.all ? deadLetters.list({ ...preview, ...lettersOf(options), limit: limits.redrivesMax }) : lookUp(ids, deadLetters, preview);
   try {
@@ -292,7 +296,7 @@ async function previewRedrive(
 
 /** Servers up to 0.5.0 have no preview, so this applies their rules. */
 function expectedRefusal(letter: Target, options: RedriveOptions): Refusal | null {
-  if (letter.refusal !== undefined) return letter.refusal;
+  if (letter.refusal !== undefined) return letter.refusal && { job_id: letter.job_id, ...letter.refusal };
   const refusal = (reason: string, message = ""): Refusal => ({ job_id: letter.job_id, code: "conflict", message, reason });
   const { steps } = stepChoice(options);
   if (letter.execution_id === undefined) return refusal("nothing_to_redrive", "it has no dead letter");

@@ -1193,7 +1193,6 @@ class SchedulePreviews(TypedDict):
 
 
 class _DeadLetterRefusalRequired(TypedDict):
-    job_id: str
     code: str
     message: str
 
@@ -1895,6 +1894,20 @@ class JobsDiffResponse(_JobsDiffResponseRequired, _JobsDiffResponseOptional):
     pass
 
 
+class _JobsBackfillResponseRefusalsItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _JobsBackfillResponseRefusalsItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class JobsBackfillResponseRefusalsItem(_JobsBackfillResponseRefusalsItemRequired, _JobsBackfillResponseRefusalsItemOptional):
+    pass
+
+
 class JobsBackfillResponseWarningsItem(TypedDict):
     job_id: str
     message: str
@@ -1928,7 +1941,7 @@ class _JobsBackfillResponseRequired(TypedDict):
     done: int
     refused: int
     left: int
-    refusals: list[DeadLetterRefusal]
+    refusals: list[JobsBackfillResponseRefusalsItem]
 
 
 class _JobsBackfillResponseOptional(TypedDict, total=False):
@@ -2335,7 +2348,7 @@ class DeadLettersRedriveManyJobsItem(_DeadLettersRedriveManyJobsItemRequired, _D
 
 class _DeadLettersRedriveManyResponseRequired(TypedDict):
     redriven: int
-    refused: list[DeadLetterRefusal]
+    refused: list[JobsBackfillResponseRefusalsItem]
 
 
 class _DeadLettersRedriveManyResponseOptional(TypedDict, total=False):
