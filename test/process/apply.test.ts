@@ -88,6 +88,12 @@ async function ownership(project: Project): Promise<void> {
   await client.jobs.submit({ job_id: "theirs", job_type: "noop", schedule: { cron: "0 0 1 1 *" } });
   project.has(yearly("ours"), yearly("theirs"));
   assert.match(await project.apply(1, "--yes"), /jobs.ndjson:2: job theirs: this job exists.*--adopt/);
+  const [planned] = await client.apply.plan(
+    "owning",
+    [{ kind: "job", name: "theirs", definition: { job_type: "noop", schedule: { cron: "0 3 * * *" } } }],
+    false,
+  );
+  assert.equal(planned?.error?.reason, "needs_adoption");
   assert.equal((await client.jobs.find(["ours"])).size, 0);
   await project.apply(0, "--yes", "--adopt");
   assert.match(await project.apply(1, "--yes", "--adopt", "--name", "other"), /job ours: it is managed by `pawl apply --name owning`/);
