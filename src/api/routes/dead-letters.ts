@@ -45,7 +45,7 @@ function listRoutes(backend: Backend): readonly Route[] {
       handle: async ({ query, url, origin }) => {
         const filter = { ...filterOf(query), ...(query.preview && { preview: previewOf(query) }) };
         const request = { kind: "dead_letters", filter, limit: pageLimit(query.limit), cursor: query.cursor } as const;
-        const { answer, headers } = await read(backend, origin, { ...request, sort: query.sort }, query.consistency);
+        const { answer, headers } = await read(backend, origin, { ...request, ...(query.sort && { sort: query.sort }) }, query.consistency);
         const { items, cursor } = answer.page;
         return { body: items.map(presentLetter), headers: { ...headers, "pawl-total": String(answer.count), ...nextLink(url, cursor) } };
       },
