@@ -43,7 +43,8 @@ export function groupHandle(
       }
     },
     async summarize() {
-      const { job_id: id } = await send(calls.summarize);
+      const { job_id: id, warning } = await send(calls.summarize);
+      if (warning !== undefined) link.options.warn(warning);
       return { id, status: "submitted", result: (wait) => result(id, wait) };
     },
   };

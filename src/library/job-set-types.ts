@@ -37,8 +37,8 @@ export type JobDetails<Payload = unknown, Result = unknown> = {
   readonly finishedAt?: Date;
   /** The next attempt, the end of a sleep, or else the next scheduled time. */
   readonly nextRunAt?: Date;
-  /** How often the run's handler has started, which includes waking from a sleep. */
-  readonly attempts: number;
+  /** How often the run's handler has started, which includes waking from a sleep. It is missing if unknown, as after a restore. */
+  readonly attempts?: number;
   readonly progress?: unknown;
   /** The oldest step in flight, once it has run for a second. */
   readonly currentStep?: { readonly name: string; readonly startedAt: Date };

@@ -50,9 +50,20 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
     const request = life.call(() => link.json<{ warning?: string }>({ method, path, body, change: true }));
     return logged(link, await asChange(found.value.id, request));
   };
+  // Released programs may pass these, so they aren't refused.
+  const warnOfSecond = (method: string, second: unknown): void => {
+    const names = isObject(second) ? Object.keys(second).join(", ") : "";
+    if (names !== "") link.warnOnce(`${method}()`, `${method}() takes one argument, so it goes ahead and ignores ${names}`);
+  };
   return {
-    counts: (options: unknown) => reader.counts(isObject(options) && options["completed"] === true),
-    list(filter = {}) {
+    counts(options: unknown) {
+      const { completed, ...others } = isObject(options) ? options : {};
+      const names = Object.keys(others).join(", ");
+      if (names !== "") link.warnOnce("counts()", `counts() takes no filter, so it counts the whole set and ignores ${names}`);
+      return reader.counts(completed === true);
+    },
+    list(filter = {}, second?: unknown) {
+      warnOfSecond("list", second);
       checkFilter(
         filter,
         [...unfinishedStatuses, "failed", "completed", "cancelled"],
@@ -62,18 +73,21 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       if ("error" in filter && filter.status !== "failed") throw invalid("error", 'only applies with status: "failed"');
       return reader.list(filter);
     },
-    async redrive(options = {}) {
+    async redrive(options = {}, second?: unknown) {
+      warnOfSecond("redrive", second);
       checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry"]);
       const choice = { steps: options.steps, force: options.force || undefined, retry: options.retry };
       if (options.id !== undefined) return decide(options, "POST", "/redrive", choice);
       if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
       return operate("redrive", { labels: options.labels, error: options.error }, choice);
     },
-    async wake(filter = {}) {
+    async wake(filter = {}, second?: unknown) {
+      warnOfSecond("wake", second);
       checkFilter(filter, ["retrying", "sleeping", "scheduled"], []);
       return operate("wake", { labels: filter.labels, status: filter.status });
     },
-    async cancel(options = {}) {
+    async cancel(options = {}, second?: unknown) {
+      warnOfSecond("cancel", second);
       checkFilter(options, unfinishedStatuses, ["running"]);
       if (typeof (options.running ?? false) !== "boolean") throw invalid("running", "expected true or false");
       // Whoever clears a queue doesn't mean to stop watching it, and whoever drains it doesn't mean to end its schedules.
@@ -81,7 +95,8 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       const select = { labels: options.labels, counted_as: options.status, ...kinds };
       return operate("cancel", select, { running: options.running ? "cancel" : "leave" });
     },
-    async setAside(options = {}) {
+    async setAside(options = {}, second?: unknown) {
+      warnOfSecond("setAside", second);
       checkFilter(options, ["failed"], ["error", "id", "reason"]);
       if (options.id !== undefined) return decide(options, "DELETE", options.reason ? `?reason=${encodeURIComponent(options.reason)}` : "");
       return operate("put_aside", { labels: options.labels, error: options.error }, { reason: options.reason });

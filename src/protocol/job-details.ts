@@ -23,7 +23,7 @@ export const jobDetails = Type.Object(
     started_at: optional(instant),
     finished_at: optional(instant),
     next_run_at: optional(instant),
-    attempts: count,
+    attempts: optional(count),
     error: optional(text),
     waiting_for: optional(text),
     parent_id: optional(text),

@@ -32,7 +32,7 @@ export const jobGroup = Type.Object({
   summary: Type.Union([member, Type.Null()]),
 });
 export const groupCancelled = Type.Object({ cancelled: count });
-export const summarizing = Type.Object({ status: Type.Literal("summarizing"), job_id: text });
+export const summarizing = Type.Object({ status: Type.Literal("summarizing"), job_id: text, warning: Type.Optional(text) });
 
 export type JobGroupName = Input<Shape<typeof groupName>>;
 export type JobGroupStatus = Shape<typeof jobGroup>;

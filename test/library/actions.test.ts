@@ -140,3 +140,32 @@ test("an older server's missing route isn't taken for a missing job", async () =
     await refused;
   }
 });
+
+test("a set warns of the arguments that it ignores", async (t) => {
+  const warn = t.mock.method(console, "warn", () => undefined);
+  const { pawl, resize } = await start(t);
+  const set = pawl.jobs(resize);
+  await set.counts({ completed: true });
+  await Promise.all([{}].map(set.cancel));
+  assert.equal(warn.mock.callCount(), 0);
+  await set.counts({ labels: { team: "a" } });
+  await Reflect.apply(set.cancel, set, [{}, { dryRun: true }]);
+  assert.match(warn.mock.calls.map((call) => call.arguments).join(), /counts.*ignores labels.*cancel.*ignores dryRun/);
+});
+
+test("summarizing again warns once the items' keep has passed", async (t) => {
+  const warn = t.mock.method(console, "warn", () => undefined);
+  const item = defineJob("item", { keep: { completed: "1h" }, run: (size: number) => size });
+  const sum = defineJob("sum", { run: (_: { key: string }) => 0 });
+  await using pawl = await testPawl({ jobs: [item, sum], strict: true });
+  await pawl.enqueueMany(item, [1, 2], { key: "a", then: sum });
+  for (const [wait, warnings] of [
+    ["1m", 0],
+    ["2d", 1],
+  ] as const) {
+    await pawl.advance(wait);
+    await pawl.group(item, "a").summarize();
+    assert.equal(warn.mock.callCount(), warnings);
+  }
+  assert.match(String(warn.mock.calls[0]?.arguments), /without the results of 2 of its 2 items/);
+});

@@ -233,3 +233,16 @@ test("status() checks `details` as list() does, and still serves as a callback",
   const callback: (value: string, key: unknown) => Promise<unknown> = pawl.status;
   assert.deepEqual(await callback(id, id), { done: false, status: "scheduled" });
 });
+
+test("an order names the child that it waits for, and keeps its attempts after a final cancellation", async () => {
+  const order = defineWorkflow("order", { run: (text: string, { call }) => call("mail", mail, text) });
+  await using _ = (pawl = await testPawl({ jobs: [mail, order], now, strict: true }));
+  const [waiting, failed] = [await pawl.enqueue(order, "sleep"), await pawl.enqueue(order, "bad", { key: "a" })];
+  await pawl.advance("1m");
+  await assertDetails(waiting.id, { waitingFor: "waits for its child mail" });
+  const { attempts } = await detailsOf(failed.id);
+  assert.ok(attempts);
+  await pawl.cancel(order, "a", { final: true });
+  await pawl.advance("1m");
+  await assertDetails(failed.id, { status: "cancelled", attempts });
+});

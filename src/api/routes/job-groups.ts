@@ -3,6 +3,7 @@
 import { forEachLimited } from "../../base/concurrency.ts";
 import { GROUP_LABEL, itemId, summaryId } from "../../base/derived-ids.ts";
 import { PawlError } from "../../base/errors.ts";
+import { whyRemoved } from "../../jobs/views/bodies.ts";
 import { itemsOf } from "../../jobs/families/relatives.ts";
 import type { Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -48,13 +49,25 @@ export function jobGroupRoutes(backend: Backend): readonly Route[] {
       body: schemas.groupName,
       answers: { 200: schemas.summarizing },
       handle: async (call) => {
-        const { summary } = await findGroup(backend, call, call.body);
-        if (summary !== undefined) return changedJob(backend, { kind: "summarize", jobId: summary.jobId }, call.origin);
+        const { summary, items } = await findGroup(backend, call, call.body);
+        if (summary !== undefined) {
+          const { headers } = await changedJob(backend, { kind: "summarize", jobId: summary.jobId }, call.origin);
+          return { body: { status: "summarizing", job_id: summary.jobId, ...removalWarning(summary, items) }, ...(headers && { headers }) };
+        }
         const message = "summary_type: found no summary for this group; if it has one, give its job type";
         throw new PawlError("not_found", message, { field: "summary_type" });
       },
     }),
   ];
+}
+
+/** It says "may", because no read shows whether a result was kept for the summary. */
+function removalWarning(summary: JobView, items: readonly JobView[]): { warning?: string } {
+  const removed = items.filter((item) => item.removal !== undefined && presentMember(item).status === "completed");
+  const [first] = removed;
+  if (first?.removal === undefined) return {};
+  const example = `${first.jobId}: ${whyRemoved(first.removal)}`;
+  return { warning: `${summary.jobId} may run without the results of ${removed.length} of its ${items.length} items (${example})` };
 }
 
 function presentMember({ jobId, status, execution, hasOutcome, runningCount }: JobView): schemas.JobGroupStatus["items"][number] {

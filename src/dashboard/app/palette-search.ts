@@ -153,14 +153,18 @@ export async function lookUp({ text, others, signal, tell }: Lookup): Promise<vo
     others,
   ]);
   const first = [...exact.map(jobHit), ...(run === undefined ? [] : [runHit(text, run)])];
-  let hits = [...first, ...ranked(matching(named, text), text).slice(0, OTHERS_MAX)];
+  const matches = ranked(matching(named, text), text).slice(0, OTHERS_MAX);
+  // A worker's generated name can contain a key by chance, so such a match waits for the first jobs.
+  const weak = matches.filter((hit) => hit.kind === "Node" && rankOf(hit, text) > 1);
+  let hits = [...first, ...matches.filter((hit) => !weak.includes(hit))];
   if (hits.length > 0) tell(hits, false);
   const add = ({ jobs }: JobResults): void => {
     const fresh = jobs
       .slice(0, JOBS_MAX)
       .map(jobHit)
       .filter(({ address }) => !hits.some((hit) => hit.address === address));
-    hits = [...hits, ...ranked(fresh, text)];
+    const keyed = fresh.filter(({ name }) => name.slice(name.indexOf(" ") + 1) === text);
+    hits = [...new Set([...hits, ...keyed, ...weak, ...ranked(fresh, text)])];
     tell(hits, false);
   };
   const query = new URLSearchParams({ match: text, limit: String(JOBS_MAX), recent: "1", actions: "true" });

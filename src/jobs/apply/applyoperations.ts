@@ -31,6 +31,7 @@ import { copiesReached, copyRefusal } from "./operationcopies.ts";
 import { decodeDefinition } from "../definition.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
+import { triggerRefusal } from "./restarts.ts";
 import { resumeProblem } from "./steplife.ts";
 import { afterAction } from "../breaks.ts";
 import { endWait, hasWait, selectedWait } from "./wake.ts";
@@ -161,9 +162,11 @@ class Step {
       operation: { action },
     } = this;
     const isKept = action === "cancel" && value === 1;
-    if (state.everyNode.isEmpty && !isKept) return void (this.done += count);
+    const isTrigger = action === "trigger" && supports(state, "families");
+    if (state.everyNode.isEmpty && !isKept && !isTrigger) return void (this.done += count);
     for (let job = first; job < first + count; job++) {
-      const refusal = isKept && state.links.followersOf(job).length > 0 ? hasDependants(state, job) : copyRefusal(state, job, action);
+      const own = isTrigger ? triggerRefusal(state, job) : copyRefusal(state, job, action);
+      const refusal = isKept && state.links.followersOf(job).length > 0 ? hasDependants(state, job) : own;
       if (refusal === undefined) this.done += 1 + copiesReached(state, job, action);
       else this.note(refusal, job);
     }

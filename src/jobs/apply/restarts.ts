@@ -29,6 +29,14 @@ export function restartProblem(state: State, job: number, jobId: string): Reply 
   };
 }
 
+/** What a trigger would be refused with, for dry runs. It reads the definitions only of jobs that have begun. */
+export function triggerRefusal(state: State, job: number): Reply | undefined {
+  const { jobs } = state;
+  if (!jobs.pool.has(job) || !jobs.has(job, jobFlags.oneShot)) return undefined;
+  const hasBegun = jobs.has(job, jobFlags.dead) || begunRuns(state, job).length > 0;
+  return hasBegun ? restartProblem(state, job, definitionOf(state, job).jobId) : undefined;
+}
+
 /** An update isn't refused, because released programs may rely on it. */
 export function rescheduleWarning(state: State, job: number, jobId: string): string | undefined {
   if (!supports(state, "families") || !state.jobs.has(job, jobFlags.oneShot)) return undefined;

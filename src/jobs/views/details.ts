@@ -24,7 +24,7 @@ export type DetailsView = {
   readonly startedAtMs: number | undefined;
   readonly finishedAtMs: number | undefined;
   readonly nextRunAtMs: number | undefined;
-  readonly attempts: number;
+  readonly attempts: number | undefined;
   readonly error: string | undefined;
   readonly waitingFor: string | undefined;
   readonly parentId?: string | undefined;

@@ -44,8 +44,8 @@ class JobDetails(Generic[P]):
     status: str
     payload: P
     created_at: datetime
-    #: How often the run's handler has started, which includes waking from a sleep.
-    attempts: int
+    #: How often the run's handler has started, which includes waking from a sleep. None if unknown, as after a restore.
+    attempts: int | None
     due_at: datetime | None = None
     #: When the running or last attempt began. None between attempts.
     started_at: datetime | None = None
@@ -99,3 +99,8 @@ def with_extras(value: T, **extras: object) -> T:
     """Sets what a released dataclass has gained. These aren't fields, so equality, `astuple` and `asdict` give what they always have."""
     vars(value).update({f"_{name}": extra for name, extra in extras.items() if extra is not None})
     return value
+
+
+def repr_with_extras(value: Any) -> str:
+    shown = ", ".join(f"{name.lstrip('_')}={each!r}" for name, each in vars(value).items() if not name.startswith("__"))
+    return f"{type(value).__qualname__}({shown})"

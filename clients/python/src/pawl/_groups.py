@@ -9,6 +9,7 @@ from typing import Any
 from ._client import Client
 from ._errors import Rejected
 from ._results import JobHandle
+from ._runner import log
 
 
 @dataclass(frozen=True)
@@ -53,7 +54,10 @@ class GroupHandle:
 
     def summarize(self) -> JobHandle[Any]:
         """Runs the summary again with the items' newest outcomes, once they have all finished."""
-        return self._handle(self._send(self._routes.summarize)["job_id"])
+        reply = self._send(self._routes.summarize)
+        if "warning" in reply:
+            log.warning("%s", reply["warning"])
+        return self._handle(reply["job_id"])
 
 
 def _member(job: Any) -> GroupMember:

@@ -11,7 +11,7 @@ from typing import Any, Generic, Literal, Protocol, TypeVar, Union
 from ._caller import UNSET, Call
 from ._client import Client
 from ._definition import JobDefinition
-from ._details import JobDetails, check_details, details_from, with_extras
+from ._details import JobDetails, check_details, details_from, repr_with_extras, with_extras
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
 from ._options import queue_in
@@ -49,6 +49,8 @@ class JobSetCounts:
     paused: int
     failed: int
 
+    __repr__ = repr_with_extras
+
     @property
     def completed(self) -> int | None:
         """With `completed=True`."""
@@ -69,6 +71,8 @@ class JobSetEntry(Generic[P]):
     #: Why its last attempt failed.
     error: str | None
     labels: dict[str, str]
+
+    __repr__ = repr_with_extras
 
     @property
     def details(self) -> JobDetails[P] | None:

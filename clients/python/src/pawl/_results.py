@@ -10,7 +10,7 @@ from typing import Any, Generic, Literal, TypeVar
 
 from ._caller import TRANSIENT, Call, Caller, backoff, read_json, segment
 from ._changes import FINISHED, JOBS
-from ._details import JobDetails
+from ._details import JobDetails, repr_with_extras
 from ._errors import JobFailed, PawlError, Rejected
 from ._job import Duration, to_timedelta
 
@@ -38,6 +38,8 @@ class JobSnapshot:
     last_error: str | None = None
     #: What a workflow waits for, each with a `name` and a `kind`.
     waits: list[dict[str, Any]] | None = None
+
+    __repr__ = repr_with_extras
 
     @property
     def details(self) -> JobDetails[Any] | None:

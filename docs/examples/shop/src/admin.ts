@@ -42,7 +42,7 @@ async function completed(name: string, queue: QueueHandle, after?: string) {
   let older = "";
   const jobs = queue.jobs().list({ status: "completed", order: "newest", limit: PAGE_JOBS, after, details: true });
   for await (const { type, key, id, details, cursor = "" } of jobs) {
-    const cells = [`${type} ${key ?? id}`, details?.finishedAt?.toISOString(), details?.attempts];
+    const cells = [`${type} ${key ?? id}`, details?.finishedAt?.toISOString(), details?.attempts ?? ""];
     rows.push(`<tr>${cells.map((cell) => `<td>${escape(String(cell))}`).join("")}`);
     older = `<a href="/admin?${escape(String(new URLSearchParams({ queue: name, after: cursor })))}">Older</a>`;
   }

@@ -35,8 +35,10 @@ export const exportOrders = defineJob("export-orders", {
 export const resize = defineJob("resize", { run: (image: string) => makeThumbnail(image) });
 
 export const publish = defineJob("publish", {
-  run: ({ key }: { key: string }, { upstream }: JobContext<typeof resize>) =>
-    saveAlbum(key, upstream.flatMap((item) => item.result ?? [])),
+  run({ key }: { key: string }, { upstream }: JobContext<typeof resize>) {
+    if (upstream.some((item) => item.resultOmitted)) throw new GiveUp("some thumbnails' results are missing");
+    return saveAlbum(key, upstream.flatMap((item) => item.result ?? []));
+  },
 });
 
 export const syncContact = defineJob("sync-contact", {

@@ -19,6 +19,7 @@ import { findDeleted } from "../../../jobs/tables/deletedrows.ts";
 import { findJob } from "../../../jobs/tables/job-ids.ts";
 import { undoOf } from "../../../jobs/undo.ts";
 import type { ExecutionView, HookView, JobView } from "../../../jobs/views.ts";
+import { extrasOf } from "../../../jobs/views/abouts.ts";
 import type { DetailsStatus, DetailsView, HookDetails } from "../../../jobs/views/details.ts";
 import { showHook } from "../../../jobs/views/hooks.ts";
 import { showLive, showRecord } from "../../../jobs/views/show.ts";
@@ -90,14 +91,46 @@ function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | und
     startedAtMs: run?.startAtMs,
     finishedAtMs: live ? undefined : (job.endedAtMs ?? run?.endAtMs),
     nextRunAtMs: live?.nextAttemptAtMs ?? nextDueAtMs,
-    attempts: run?.attempt ?? 0,
+    attempts: run ? attemptsOf(sources, run) : attemptsWithoutRun(sources, job, row, outcome),
     error: run?.error,
     waitingFor: (live?.waitingFor ?? job.waitingFor)?.text,
   };
   if (!rights.may("executions:read", namespace)) return details;
   const reported = live && { ...showWaits(state, slot), ...progress.of(live.executionId) };
   const ofRun = { outcome, error: outcome?.error ?? details.error, progress: reported?.progress, currentStep: live?.currentStep };
-  return { ...details, ...ofRun, deadLetter, hook: hasLostId ? undefined : hookOf(sources, job, run) };
+  const waitingFor = details.waitingFor ?? (live?.status === "sleeping" ? awaitedText(live) : undefined);
+  return { ...details, ...ofRun, waitingFor, deadLetter, hook: hasLostId ? undefined : hookOf(sources, job, run) };
+}
+
+/** A final cancellation ends a failed workflow with a redrive that never starts. The attempts are then those of the failed run. */
+function attemptsOf({ history, state }: Sources, { kind, status, attempt, executionId, jobId }: ExecutionView): number | undefined {
+  if (attempt > 0 || kind !== "redrive" || status !== "cancelled") return attempt;
+  const { redriveOf } = extrasOf(state, parseExecutionId(state.idSpace, executionId) ?? 0, jobId) ?? {};
+  const failed = redriveOf ? recordOfRun(history, redriveOf) : undefined;
+  return failed && showRecord(state, failed, jobId).attempt;
+}
+
+/** Records expire, and a backup has none. Only a dead letter has its own count. */
+function attemptsWithoutRun({ state, history }: Sources, job: JobView, row: number, outcome: OutcomeView | undefined): number | undefined {
+  if (job.copies !== undefined) return undefined;
+  if (outcome === undefined) {
+    const ordinal = row === 0 || job.spec.schedule.kind === "at" ? 0 : state.jobs.history(row);
+    return ordinal !== 0 && history.record(ordinal) === undefined ? undefined : 0;
+  }
+  if (!mayHaveRun(outcome)) return 0;
+  const letter = findDeadLetter(state, job.jobId);
+  return letter?.sequence && endings[letter.ending] === outcome.status ? letter.attempts : undefined;
+}
+
+function mayHaveRun({ executionId, resultOmitted, status }: OutcomeView): boolean {
+  return executionId !== undefined || resultOmitted !== undefined || status === "unknown";
+}
+
+function awaitedText({ waits = [] }: ExecutionView): string | undefined {
+  const awaited = waits.flatMap(({ kind, name }) =>
+    kind === "call" ? `its child ${name}` : kind === "signal" ? `a signal in ${name}` : [],
+  );
+  return awaited.length === 0 ? undefined : `waits for ${awaited.join(", ")}`;
 }
 
 function deletedJob({ state, jobs }: Sources, { row = 0, uid }: JobView): JobView | undefined {
@@ -133,7 +166,7 @@ function otherRun(sources: Sources, job: JobView, asked: OutcomeView): DetailsVi
     startedAtMs: run?.startAtMs,
     finishedAtMs: run?.endAtMs,
     nextRunAtMs: undefined,
-    attempts: run?.attempt ?? 0,
+    attempts: run ? attemptsOf(sources, run) : mayHaveRun(asked) ? undefined : 0,
     error: asked.error,
     waitingFor: undefined,
     outcome: asked.done && asked.status !== "not_found" ? asked : undefined,

@@ -20,6 +20,7 @@ import { findDefinition, namespaceOf, rightsOf } from "../namespaces/visibility.
 import type { Read } from "../slices.ts";
 import type { ColdPages } from "../stores.ts";
 import { JobSelector } from "./jobselector.ts";
+import { triggerRefusal } from "../../../jobs/apply/restarts.ts";
 import { triggerRepeats } from "../../../jobs/repeats.ts";
 import type { System } from "../../../system.ts";
 import type { CancelEffects } from "../../../definition/actions.ts";
@@ -79,7 +80,8 @@ function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: 
   return jobs.scan(read, { ...selector().filter, nowMs: system.wallMs() }, query.cursor, {
     active: (job, table) => {
       if (!selector().fits(job)) return undefined;
-      const isKept = copyRefusal(state, job, action) !== undefined || selector().isKeptForFollowers(job);
+      const refusal = action === "trigger" ? triggerRefusal(state, job) : copyRefusal(state, job, action);
+      const isKept = refusal !== undefined || selector().isKeptForFollowers(job);
       if (isKept || !selector().mayChange(job)) return void counts.refused++;
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
