@@ -173,6 +173,18 @@ test("after a restore, a dead letter still tells its error, until it is erased",
   assert.notEqual((await play.outcome("a")).error, SECRET);
 });
 
+test("after a restore, details give the attempts only where they are known", async () => {
+  const play = new BodyPlay();
+  for (const jobId of ["failed", "completed", "new"]) play.create(jobId);
+  for (const end of ["failed", "completed"] as const) play.run(end, end);
+  restore(play);
+  for (const [jobId, attempts] of Object.entries({ failed: 1, completed: undefined, new: 0 })) {
+    const answer = await queriesOf(play.machine).answer({ kind: "job", jobId, withDetails: true });
+    assert.ok(answer.kind === "job" && answer.job?.details);
+    assert.equal(answer.job.details.attempts, attempts, jobId);
+  }
+});
+
 test("an urgent erasure of no jobs hurries the earlier ones, and leaves no row of its own", async () => {
   const play = new BodyPlay();
   const hurry = (): boolean[] => {

@@ -153,19 +153,17 @@ test("a set warns of the arguments that it ignores", async (t) => {
   assert.match(warn.mock.calls.map((call) => call.arguments).join(), /counts.*ignores labels.*cancel.*ignores dryRun/);
 });
 
-test("summarizing again warns once the items' keep has passed", async (t) => {
+test("summarizing again warns once an item's result is gone", async (t) => {
   const warn = t.mock.method(console, "warn", () => undefined);
-  const item = defineJob("item", { keep: { completed: "1h" }, run: (size: number) => size });
+  const item = defineJob("item", { run: (size: number) => size });
   const sum = defineJob("sum", { run: (_: { key: string }) => 0 });
   await using pawl = await testPawl({ jobs: [item, sum], strict: true });
   await pawl.enqueueMany(item, [1, 2], { key: "a", then: sum });
-  for (const [wait, warnings] of [
-    ["1m", 0],
-    ["2d", 1],
-  ] as const) {
-    await pawl.advance(wait);
-    await pawl.group(item, "a").summarize();
-    assert.equal(warn.mock.callCount(), warnings);
-  }
-  assert.match(String(warn.mock.calls[0]?.arguments), /without the results of 2 of its 2 items/);
+  await pawl.advance("1m");
+  await pawl.group(item, "a").summarize();
+  await pawl.advance("1m");
+  assert.equal(warn.mock.callCount(), 0);
+  await pawl.erase("default:item:a:0");
+  await pawl.group(item, "a").summarize();
+  assert.match(String(warn.mock.calls.at(-1)?.arguments), /without the results of 1 of its 2 items/);
 });

@@ -463,7 +463,6 @@ class _JobDetailsRequired(TypedDict):
     status: Literal["scheduled", "waiting", "running", "retrying", "sleeping", "paused", "completed", "failed", "cancelled", "unknown",
             "missed", "skipped"]
     created_at: str
-    attempts: int
 
 
 class _JobDetailsOptional(TypedDict, total=False):
@@ -473,6 +472,7 @@ class _JobDetailsOptional(TypedDict, total=False):
     started_at: str
     finished_at: str
     next_run_at: str
+    attempts: int
     error: str
     waiting_for: str
     parent_id: str
@@ -1985,9 +1985,17 @@ class JobGroupsCancelResponse(TypedDict):
     cancelled: int
 
 
-class JobGroupsSummarizeResponse(TypedDict):
+class _JobGroupsSummarizeResponseRequired(TypedDict):
     status: Literal["summarizing"]
     job_id: str
+
+
+class _JobGroupsSummarizeResponseOptional(TypedDict, total=False):
+    warning: str
+
+
+class JobGroupsSummarizeResponse(_JobGroupsSummarizeResponseRequired, _JobGroupsSummarizeResponseOptional):
+    pass
 
 
 class ScheduleSetsSetResponse(TypedDict):
