@@ -156,7 +156,7 @@ test("a set warns of the arguments that it ignores", async (t) => {
 test("summarizing again warns once an item's result is gone", async (t) => {
   const warn = t.mock.method(console, "warn", () => undefined);
   const item = defineJob("item", { run: (size: number) => size });
-  const sum = defineJob("sum", { run: (_: { key: string }) => 0 });
+  const sum = defineJob("sum", { run: ({ key }: { key: string }) => key });
   await using pawl = await testPawl({ jobs: [item, sum], strict: true });
   await pawl.enqueueMany(item, [1, 2], { key: "a", then: sum });
   await pawl.advance("1m");
