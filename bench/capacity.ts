@@ -135,7 +135,9 @@ function estimateMemory(workload: Workload, read: Read, aged: readonly AgedSize[
   const buffersMib = interpolate([[0, idle], ...aged.map(({ jobs, memoryMib }): Point => [jobs, memoryMib])], finished) - idle;
   // Even a light load takes more than an idle node does. `edge` has the lightest that was measured.
   const leastMib = read("edge", "own memory after the restart, highest");
-  return Math.max(leastMib, interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib, buffersMib));
+  const filterBytes = workload.oneShotsPerDay * workload.retentionDays * read("aged-growth", "10,000,000 jobs: filter of ids, per job");
+  const filterMib = Math.min(filterBytes, limits.filterMaxBytes) / MIB;
+  return filterMib + Math.max(leastMib, interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib, buffersMib));
 }
 
 /** Estimates the disk space for the log, the jobs, their run history, and finished one-shots that are still retained. */

@@ -305,3 +305,11 @@ test("a repeated --label gets a warning with --all, and an export refuses it", a
     assert.match(`${code} ${stderr}`, line === "job export" ? /^2 .*only once/ : /^0 warning: only the last --label counts: b=2/);
   }
 });
+
+test("a bulk redrive skips a dead letter without a run if its work may have been undone", async (t) => {
+  const letter = { job_id: "a:ship", execution_id: null, may_be_undone: "its parent was cancelled" };
+  const fake = await fakeServer(t, { "GET /api/v1/dead-letters": { body: [letter] } });
+  const { code, stdout, stderr } = await ranWith(["dead-letter", "redrive", "--all"], { env: fake.env });
+  assert.match(stdout + stderr, /a:ship may have been undone.*--force/s);
+  assert.deepEqual([code, fake.asked.length], [1, 1]);
+});

@@ -56,7 +56,12 @@ export function inWords({ jobs, from, to }: BodySpan): string {
 
 /** Resolves once the other members can do without this one's bodies. It waits for as long as they are gaining. */
 export async function untilSpared(client: Client, id: string, context: Pick<Context, "io">): Promise<void> {
-  if (await waitWhile((members) => isNeeded(members, id), client, context)) return whileCopying(client, id, context);
+  let isSpared = false;
+  const mustWait = (members: Holders): boolean => {
+    isSpared = !isNeeded(members, id);
+    return !isSpared || hasSoleHistory(members, id);
+  };
+  if ((await waitWhile(mustWait, client, context)) || isSpared) return;
   const next = "`pawl cluster bodies` shows who lacks them; with --force, those that only it has are lost";
   throw new PawlError("not_ready", `without ${id}, too few members would have the payloads and results of some finished jobs; ${next}`);
 }

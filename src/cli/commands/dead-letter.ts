@@ -370,7 +370,12 @@ async function redriveAll(
   const warnings: JobWarning[] = [];
   const choice = { ...stepChoice(options), force: options.force };
   let [redriven, paused] = [0, 0];
-  for await (const jobs of inGroups(found, limits.redrivesMax)) {
+  for await (const group of inGroups(found, limits.redrivesMax)) {
+    // After a restore, a dead letter may have no run. The server would take it for one that was named, and only warn.
+    const undone = group.filter((job) => !job.execution_id && job.may_be_undone !== undefined && !options.force);
+    refused.push(...undone.map(undoneRefusal));
+    const jobs = group.filter((job) => !undone.includes(job));
+    if (jobs.length === 0) continue;
     // Pass the execution id, so a newer failure isn't redriven by mistake (D1). It also makes the server judge the job in bulk.
     const targets = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
     const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
@@ -384,6 +389,11 @@ async function redriveAll(
   shown.end();
   printResult("redriven", redriven, { refused, warnings }, options, context);
   if (!options.json) notePaused(paused, context.io);
+}
+
+function undoneRefusal({ job_id, may_be_undone: why }: Target): Refusal {
+  const message = `${job_id} may have been undone, because ${why}. Check that, and then redrive it with force`;
+  return { job_id, code: "conflict", reason: "needs_force", message };
 }
 
 function throwPartial(error: unknown, hint: string): never {
