@@ -318,6 +318,9 @@ export const moves = {
     when: (model) => model.hasWorker && isQuietFor(model, LOSS_MS) && model.runs.every((run) => run.losses < LOSSES_MAX - 1),
     apply(model) {
       model.hasWorker = false;
+      // Runs that are lost together end in any order, and the last one is the dead letter.
+      model.isUndecided ||=
+        model.isAtMostOnce && ownRuns(model).filter((run) => isExecuting(run) && run.lastBecause === undefined).length > 1;
       for (const run of model.runs.filter(isExecuting)) {
         run.losses++;
         // Losing a replaced run starts the job's count, but isn't a failure (H28l).

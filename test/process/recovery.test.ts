@@ -2,7 +2,7 @@
 // by force, and a backup begins a cluster on an empty machine.
 
 import assert from "node:assert/strict";
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readFileSync, statSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
@@ -80,20 +80,21 @@ test("a node whose log is damaged says so, is resynchronised by one command, and
   });
 });
 
-test("a node that finds damage while it runs ends, and does not start on these data again", async (t) => {
+test("a node that finds damage to its state while it runs ends, and does not start on these data again", async (t) => {
   const cluster = await started(t, ["a"]);
   const [a] = cluster.nodes as [RealNode];
-  await cluster.client.jobs.submit({ job_id: "beat", job_type: "noop", schedule: { every: "PT1S" } });
-  const folder = join(a.dataDir, "history", "0");
-  const day = await until("history is on disk", 40_000, () => {
-    const name = existsSync(folder) ? readdirSync(folder)[0] : undefined;
-    return name !== undefined && statSync(join(folder, name)).size > 0 && name;
-  });
-  const path = join(folder, day);
+  const job = { job_type: "noop", schedule_time: "2090-01-01T00:00:00Z" };
+  const batch = Array.from({ length: 64 }, (_, at) => ({ ...job, job_id: `j${at}`, description: "x".repeat(200) }));
+  for await (const { errors } of cluster.client.jobs.import(batch)) assert.deepEqual(errors, []);
+  await a.kill("SIGTERM");
+  a.start();
+  await a.ready();
+  const folder = join(a.dataDir, "state-1", "values");
+  const path = join(folder, readdirSync(folder)[0] as string);
   const bytes = readFileSync(path);
   flip(path, Math.floor(bytes.length / 2));
   await until("a ends", 30_000, async () => {
-    await executionsOf(cluster, "beat").catch(() => undefined);
+    await ran(["backup", join(cluster.folder, "a.pawl"), "--server", a.api, "--token-file", join(cluster.folder, "admin.token")], 60_000);
     return a.process?.isRunning === false;
   });
   assert.equal((await a.process?.ended)?.code, 74);
