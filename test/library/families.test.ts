@@ -148,11 +148,31 @@ test("whatever was done to a failed child, its parent can resume, and repeats th
       for (let round = 0; round < 5; round++) await pawl.advance("1m");
       const isGone = move === "aside" || (type === "packed" && move !== "redrive");
       assert.deepEqual((await letterOf(pawl, "flow")).needs_retry, isGone ? ["it"] : undefined, `${type} ${move}`);
-      if (isGone) await assert.rejects(deadLetters.redrive(id, { steps: "resume", force: true }), { field: "retry", message: /repeats/ });
+      if (isGone) await assert.rejects(deadLetters.redrive(id, { steps: "resume" }), { field: "retry", message: /repeats/ });
       await pawl.jobs().redrive({ id, steps: "resume", ...(isGone && { retry: ["it"] }) });
       assert.equal(await pawl.result(id), "sent");
       assert.deepEqual(shop.done, ["charge", ...(type === "ship" ? [] : isGone ? ["pack", "pack"] : ["pack"]), "ship"]);
     }
+  }
+});
+
+test("deleting a descendant and forcing the resume by id repairs a workflow, as 0.5.0 advises", async () => {
+  for (const isNested of [false, true]) {
+    const shop = warehouse();
+    const between = defineWorkflow("between", { run: (_: void, { call }) => call("it", shop.packed) });
+    await using play = await start(({ call }) => call("it", isNested ? between : shop.packed), { others: [...shop.others, between] });
+    const { pawl, id } = play;
+    const { deadLetters, jobs } = pawl.client;
+    const child = (await letterOf(pawl, "packed")).job_id;
+    const forced = { steps: "resume", force: true } as const;
+    shop.isDown = false;
+    await deadLetters.putAside(child, "twice");
+    await assert.rejects(deadLetters.redrive(id, forced), { field: "retry" });
+    await jobs.cancel(child);
+    const runId = (await letterOf(pawl, "flow")).execution_id as string;
+    assert.equal((await deadLetters.redriveAll([{ job_id: id, execution_id: runId }], forced)).redriven, 0);
+    assert.match((await deadLetters.redrive(id, forced)).warning ?? "", /starts over and repeats its work: it$/);
+    assert.deepEqual([await pawl.result(id), shop.done], ["sent", ["pack", "pack", "ship"]]);
   }
 });
 

@@ -30,7 +30,7 @@ import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
 import { noteHook } from "../families/hooks.ts";
 import { adoptChild } from "../families/children.ts";
 import { salvageMailbox } from "./mail.ts";
-import { redriveWarning, setAsideWarning } from "../families/redrives.ts";
+import { redriveWarning, setAsideWarning, withRepeatedCalls } from "../families/redrives.ts";
 import { listJob } from "../tables/unfiled.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
@@ -62,7 +62,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   const problem = redriveProblem(state, jobId, letter, choice);
   if (problem !== undefined) return problem;
   const warning = redriveWarning(state, jobId, letter, choice);
-  const sequence = state.live.sequence[rerun(state, jobId, letter, choice)] as number;
+  const sequence = state.live.sequence[rerun(state, jobId, letter, withRepeatedCalls(state, letter, choice))] as number;
   state.redriven++;
   return { kind: "done", status: "redriven", jobId, sequence, index, ...(warning && { warning }) };
 }

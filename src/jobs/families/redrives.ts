@@ -19,7 +19,7 @@ import { required, type LoggedStep, type StepLog } from "../tables/steplogs.ts";
 import type { ParentLink } from "../tables/ties.ts";
 import { isFailedStep, waitsOf } from "../waits.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
-import { isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
+import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";
 import { isStepTooLarge, STEP_TOO_LARGE } from "../../definition/large-values.ts";
 
@@ -32,6 +32,8 @@ export type RedriveJudgment = {
   readonly finalFailure?: string | undefined;
   /** The calls that a resume must name, because their child or one of its descendants has lost its dead letter. */
   readonly lost?: readonly string[];
+  /** Those that start over without being named. Deleting the job and forcing the resume by id is the repair that 0.5.0 advises. */
+  readonly repeated?: readonly string[];
   /** Those that fail again unless it names them, because such a job was cancelled. */
   readonly cancelled?: readonly string[];
   /** A descendant that has been redriven, and whose work a fresh start would repeat. */
@@ -49,14 +51,21 @@ export function judgeRedrive(state: State, letter: DeadLetterRow, choice: Redriv
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
   const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent));
   if (letter.steps?.isWorkflow !== true) return { reason, needsForce };
-  const { lost, cancelled, forced, redriven } = judgeDescendants(state, letter, retry);
+  const { lost, cancelled, forced, redriven, isStuck } = judgeDescendants(state, letter, retry);
   if (choice.steps === "fresh") return { reason, needsForce, redriven };
   const run = failedRun(state, letter.sequence);
   const final = run.stored.filter((step) => isFailedStep(step) && !run.retried.includes(step));
   const fault = run.retried.length + retry.length === 0 ? final.find(({ name }) => name === letter.steps?.failed) : undefined;
   const sequels = final.flatMap((step) => (step === fault || retry.includes(step.name) ? (sequelOf(run, step) ?? []) : []));
   const finalFailure = sequels.length > 0 ? fault?.name : undefined;
-  return { reason: reason ?? sequels[0] ?? forced, needsForce, finalFailure, lost, cancelled };
+  const isRepair = choice.force === true && choice.isBulk !== true && !isStuck;
+  return { reason: reason ?? sequels[0] ?? forced, needsForce, finalFailure, cancelled, ...(isRepair ? { repeated: lost } : { lost }) };
+}
+
+/** The choice, with the calls that its force starts over. */
+export function withRepeatedCalls(state: State, letter: DeadLetterRow, choice: RedriveChoice): RedriveChoice {
+  const { repeated = [] } = judgeRedrive(state, letter, choice);
+  return repeated.length === 0 ? choice : { ...choice, retry: [...(choice.retry ?? []), ...repeated] };
 }
 
 /** What a child has to retry when its parent's resume has named it. */
@@ -118,7 +127,8 @@ function sequelOf({ log, stored }: FailedRun, failure: LoggedStep): string | und
   return isCancelledCall(failure) ? undefined : `the run went on without ${failure.name}`;
 }
 
-type Descendants = { lost: string[]; cancelled: string[]; forced?: string | undefined; redriven?: string | undefined };
+/** `isStuck` means that a job which would start over was only set aside or cancelled, not deleted. */
+type Descendants = { lost: string[]; cancelled: string[]; isStuck: boolean; forced?: string | undefined; redriven?: string | undefined };
 
 /** Looks at the descendants that a resume would reach. The search is bounded, and each call checks its own child again. */
 function judgeDescendants(
@@ -127,7 +137,7 @@ function judgeDescendants(
   named: readonly string[],
   budget = { steps: 2 * limits.stepsMax },
 ): Descendants {
-  const found: Descendants = { lost: [], cancelled: [] };
+  const found: Descendants = { lost: [], cancelled: [], isStuck: false };
   const family = budget.steps > 0 ? letter.steps && familyOf(state, letter.sequence) : undefined;
   if (family === undefined) return found;
   const run = failedRun(state, letter.sequence);
@@ -146,8 +156,10 @@ function judgeDescendants(
     found.forced ??= own ? `its descendant ${child.jobId} has to be resumed first, with force: ${own}` : below?.forced;
     found.redriven ??= child.job !== 0 || family.late.includes(name) ? child.jobId : below?.redriven;
     if (named.includes(name)) continue;
-    if (below ? below.lost.length > 0 : mustStartOver(state, family, name, run.log.namespace)) found.lost.push(name);
-    else if (below?.cancelled.length) found.cancelled.push(name);
+    if (below ? below.lost.length > 0 : mustStartOver(state, family, name, run.log.namespace)) {
+      found.lost.push(name);
+      found.isStuck ||= below ? below.isStuck || below.cancelled.length > 0 : isAbandoned(state, child.jobId, run.log.namespace);
+    } else if (below?.cancelled.length) found.cancelled.push(name);
   }
   return found;
 }
@@ -187,11 +199,12 @@ function finalText(name: string): string {
 /** What somebody who redrives the job should know. Whoever forces it has already checked whether it was undone. */
 export function redriveWarning(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice = {}): string | undefined {
   if (choice.isByParent === true || !supports(state, "families")) return undefined;
-  const { reason, finalFailure, lost = [], cancelled = [], redriven } = judgeRedrive(state, letter, choice);
+  const { reason, finalFailure, lost = [], repeated = [], cancelled = [], redriven } = judgeRedrive(state, letter, choice);
   const sentences = [
     reason && choice.force !== true && undoneText(jobId, reason),
     finalFailure && finalText(finalFailure),
     lost.length + cancelled.length > 0 && startOverAdvice(jobId, [...lost, ...cancelled]),
+    repeated.length > 0 && `A descendant that is gone starts over and repeats its work: ${repeated.slice(0, NAMED_MAX).join(", ")}`,
     redriven && repeatText(redriven),
     outdatedHook(state, jobId, letter),
     isStepTooLarge(letter.error) && STEP_TOO_LARGE,
