@@ -10,7 +10,8 @@ export type StoredSecret = { readonly revision: number; readonly atMs: number; r
 
 /** The current rows of the secrets that a payload references, by name. Unknown names are left out. */
 export function secretRowsFor(state: State, { specJson }: Definition): [string, StoredSecret][] | undefined {
-  if (state.secrets === 0 || !hasText(specJson, '$secret"')) return undefined;
+  // The first search is quick, because it starts with a rare byte. Only the second decides what a pod's start stores (H14).
+  if (state.secrets === 0 || !hasText(specJson, "$secret") || !hasText(specJson, '"$secret"')) return undefined;
   const { namespace, payload } = specFrom(specJson);
   return secretNamesIn(payload).flatMap((name): [string, StoredSecret][] => {
     const stored = state.cold.get(coldKeys.secret(namespace, name));

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { tokenText } from "../../src/base/token.ts";
 import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
@@ -153,6 +154,13 @@ test("the next worker masks the secrets that the pod started with", () => {
   assert.deepEqual(toldOf(pool).secrets, { changed: "old", deleted: "old", rekeyed: "new" });
   pool.result(pool.only("job"), "completed");
   assert.deepEqual(pool.cold.under("pod"), []);
+});
+
+test("H14: text that only ends like a reference stores no secrets for its pod, as in every release", () => {
+  const pool = new Pool();
+  pool.one({ kind: "secret", key: undefined, namespace: "default", name: "any", by: "admin", sealed: "x", from: "" });
+  pool.bound("job", { hasPayload: true }, { payload: ["echo $secret"] });
+  assert.equal(pool.cold.get(coldKeys.podSecrets(pool.state.lastSequence)), undefined);
 });
 
 test("a token has ended once its attempt has, but not before a restored cluster is resumed", () => {
