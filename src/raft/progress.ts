@@ -32,7 +32,8 @@ export class Progress {
   private floorRound = 0;
   private floorMatch = 0;
   private floorSet = false;
-  private readonly sinceRound: number;
+  /** Only answers to later rounds show what it holds now. */
+  sinceRound: number;
 
   /** `nowMs` is when it became a peer, after the heartbeat `sinceRound`: until it can have been heard, it counts as heard then. */
   constructor(id: NodeId, next: number, learner: boolean, nowMs: number, sinceRound: number) {

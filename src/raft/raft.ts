@@ -286,6 +286,12 @@ export class Raft {
     return false;
   }
 
+  /** The peer may have lost its data, so it has to answer again. */
+  forgetAnswers(id: NodeId): void {
+    const progress = this.core.progress.get(id);
+    if (progress !== undefined) progress.sinceRound = this.core.round;
+  }
+
   /**
    * Hands the leadership to `to`: takes no proposals, brings `to` up to date and tells it to campaign. Gives up after an election timeout.
    */

@@ -181,6 +181,10 @@ test("a member that was demoted has answered only when it answers a heartbeat of
   made.start(away);
   made.run(1_000);
   assert.equal(peer().hasAnswered, true);
+  leader.core.forgetAnswers(away);
+  assert.equal(peer().hasAnswered, false);
+  made.run(1_000);
+  assert.equal(peer().hasAnswered, true);
 });
 
 test("a wiped node that has copied the log up to where it was the only voter doesn't elect itself, even after a restart", () => {

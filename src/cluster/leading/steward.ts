@@ -170,6 +170,8 @@ export class Steward implements Vitals {
     const now = this.raft.membership().membership;
     // What is asked for may be so only here, or not any more (S4).
     const target = planRequest(now, request, this) ?? { ...now, voters: now.voters[0] ?? [] };
+    // A demoted member may be wiped next. If it was a learner already, Raft sees no change, and would trust its old answers (H8).
+    if (request.kind === "demote") this.raft.forgetAnswers(request.id);
     const askedAtMs = waiting.dueAtMs - limits.proposalTimeoutMs;
     const why = "force" in request && request.force ? undefined : this.whyNeeded(target, askedAtMs);
     if (why === undefined) return this.propose(waiting, target);
