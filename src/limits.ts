@@ -150,6 +150,8 @@ export const limits = {
   misfireMaxDefault: 100,
   missedPerRangeMax: 10_000,
   queueAfterMs: 10_000,
+  /** How long a job waits for an earlier one with its key, if that one's nodes start nothing (H46f). */
+  keyOrderStallMs: 30_000,
   /** While due times wait, the next entry comes after so long at most; after so long without any nobody has looked after them. */
   servedBeatMs: 2_000,
   servedGapMs: 10_000,

@@ -6,21 +6,39 @@ import { isExclusive } from "../jobs/key-order.ts";
 import type { State } from "../jobs/state.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { limits } from "../limits.ts";
 import { jobOf } from "./line-index.ts";
 import type { Line, RunLine } from "./line.ts";
 import type { Lines } from "./lines.ts";
+import type { Pools } from "./pools.ts";
 import { add } from "./reserved.ts";
+
+const HELD_KEYS_MAX = 1_000_000;
 
 export class KeyOrder {
   private readonly state: State;
   private readonly lines: Lines;
+  private readonly pools: Pools;
   /** The keys of items in flight that don't start a run. Such a run is on its way to being queued, and is in no line meanwhile. */
   private readonly keyOfItem = new Map<number, KeyId>();
   private readonly inFlight = new Map<KeyId, number>();
+  /** When this leader last gave each session a run. */
+  private readonly startAtMs = new Map<number, number>();
+  /** Since when a key has been free, with a run that only the order holds back. Forgetting a key only prolongs its wait. */
+  private readonly heldSinceMs = new Map<KeyId | undefined, number>();
 
-  constructor(state: State, lines: Lines) {
+  constructor(state: State, lines: Lines, pools: Pools) {
     this.state = state;
     this.lines = lines;
+    this.pools = pools;
+  }
+
+  started({ key }: RunLine, session: number, nowMs: number): void {
+    const { startAtMs, state } = this;
+    if (key !== undefined) this.heldSinceMs.delete(key);
+    startAtMs.set(session, nowMs);
+    if (startAtMs.size <= 2 * state.nodes.rows.length) return;
+    for (const each of startAtMs.keys()) if (state.nodes.withSession(each) === undefined) startAtMs.delete(each);
   }
 
   proposed(item: number): void {
@@ -47,25 +65,34 @@ export class KeyOrder {
   holdsBack(line: RunLine, isReading: boolean, nowMs: number): boolean {
     const { lines } = this;
     const { first } = line;
-    const counts = (other: Line): boolean => this.competes(line, other, nowMs);
+    const sinceMs = Math.max(this.heldSinceMs.get(line.key) ?? nowMs, lines.waitingSinceMs(lines.head(line)));
+    const counts = (other: Line): boolean => this.competes(line, other, sinceMs, nowMs);
     if (isReading || !lines.splitBefore(line, counts)) {
       lines.shares.closeFlow(line.flow);
       return true;
     }
     if (line.first !== first) return true;
     if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts)) return false;
+    if (this.heldSinceMs.size >= HELD_KEYS_MAX) this.heldSinceMs.clear();
+    if (!this.heldSinceMs.has(line.key)) this.heldSinceMs.set(line.key, nowMs);
     // It couldn't use a node that it has reserved.
     line.claim = undefined;
     lines.parkKey(line);
     return true;
   }
 
-  /** A run that can't start even on an idle cluster holds nobody back. A node that a new leader hasn't heard from yet still counts. */
-  private competes({ flow, key }: RunLine, other: Line, nowMs: number): boolean {
+  /**
+   * A run that can't start even on an idle cluster holds nobody back. A node that is full or silent counts until it has stalled, because
+   * its handlers may be waiting for the later job (H46f).
+   */
+  private competes({ flow, key }: RunLine, other: Line, sinceMs: number, nowMs: number): boolean {
     const { shared, needs } = other;
     if (other.flow.share !== flow.share || other.flow.priority !== flow.priority || other.flow.hasSteps) return false;
     if (!isExclusive(shared) || this.lines.lacksRoom(other) || this.state.keys.opensAtMs(key as KeyId, shared) > nowMs) return false;
     const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
-    return this.state.nodes.rows.some((node) => node.session !== 0 && mayRun(node, needs) && isLarge(node));
+    const isMoving = ({ session }: NodeRow): boolean =>
+      nowMs - Math.max(sinceMs, this.startAtMs.get(session) ?? 0) < limits.keyOrderStallMs;
+    const mayTake = (node: NodeRow): boolean => node.session !== 0 && mayRun(node, needs) && isLarge(node) && isMoving(node);
+    return this.state.nodes.rows.some(mayTake) || this.pools.hasRoomFor(needs);
   }
 }

@@ -9,6 +9,7 @@
 
 import { keepsKeyOrder } from "../jobs/key-order.ts";
 import { stepsObstacle } from "../jobs/steps.ts";
+import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
@@ -117,7 +118,13 @@ export class Lines {
 
   private rankOf(item: number, inFront = false): Rank {
     const arrival = this.state.keys.arrivals[jobOf(this.state, item)] as number;
-    return { sinceMs: this.waitingSinceMs(item), arrival: arrival || UNNUMBERED + (inFront ? -1 : 1) * ++this.joined };
+    const sinceMs = Math.max(this.waitingSinceMs(item), inFront || !this.takesTurns(item) ? 0 : this.nowMs);
+    return { sinceMs, arrival: arrival || UNNUMBERED + (inFront ? -1 : 1) * ++this.joined };
+  }
+
+  /** A schedule joins the back of its key line. If it went by its time, one that is behind would always be first. */
+  private takesTurns(item: number): boolean {
+    return this.state.liveOfItem(item) === 0 && !this.state.jobs.has(item, jobFlags.oneShot);
   }
 
   /** Takes the runs that go before the line's first one out of the backlogs. Returns false if they are too many for this plan. */
@@ -209,6 +216,7 @@ export class Lines {
     if (key === undefined) return !line.flow.share.isFair || this.sinceAt(place) <= this.sinceAt(line.last);
     const row = this.keyLines.rowOf[place] as number;
     if (row === 0 || this.keyLines.keyOf(row) !== key) return false;
+    if (this.takesTurns(this.places.item[place] as number)) return true;
     const [before, now] = [this.keyLines.heaps.rankAt(place), this.rankOf(this.places.item[place] as number)];
     return before.sinceMs === now.sinceMs && (now.arrival < 0 || before.arrival === now.arrival);
   }

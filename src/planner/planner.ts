@@ -111,7 +111,7 @@ export class Planner {
     this.lookedAfterSinceMs = servedSinceMs;
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
-    this.order = new KeyOrder(state, lines);
+    this.order = new KeyOrder(state, lines, this.pools);
     const heads = { head: lines.head.bind(lines), turnOf: lines.turnOf.bind(lines), waitingSinceMs: this.headSinceMs.bind(this) };
     this.claims = new Claims(state, heads, this.pools, this.reserved);
     const items = { due, mayOverrun, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
@@ -371,6 +371,7 @@ export class Planner {
     if (session === 0) return 0;
     this.claims.started(line);
     this.lines.turns.proposed(line, this.nowMs);
+    this.order.started(line, session, this.nowMs);
     this.taken.push(session);
     this.takenBy.push(line);
     return session;

@@ -25,6 +25,12 @@ export const keyOrder: readonly Mutant[] = [
   mutant("H46e", "a job that no node can run blocks its key", units, {
     file: order, find: " && mayRun(node, needs)", put: "",
   }),
+  mutant("H46f", "a job waits forever for nodes that have stalled", units, {
+    file: order, find: " && isMoving(node)", put: "",
+  }),
+  mutant("H46f", "a long backlog counts as a stall", units, {
+    file: order, find: "startAtMs.set(session, nowMs);", put: "",
+  }),
   mutant("H9d", "a schedule replays the times that passed while it waited for a limit", "test/library/key-order.test.ts", {
     file: "src/planner/planner.ts", find: "!hasWaitedForLimit(line, dueMs)", put: "true",
   }),

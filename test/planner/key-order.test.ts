@@ -7,7 +7,7 @@ import { resultOutcome, ResultWriter } from "../../src/jobs/items.ts";
 import { limits } from "../../src/limits.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
-import { at } from "../jobs/machine.ts";
+import { at, everySecond } from "../jobs/machine.ts";
 import { KeyOrderCheck } from "../sim/key-order.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";
@@ -59,6 +59,38 @@ test("H46e: a job waits for an earlier one whose nodes are busy, but not for one
   }
 });
 
+test("H46f: a job stops waiting for an earlier one whose nodes start nothing, but not while they work off a backlog", () => {
+  for (const isStuck of [true, false]) {
+    const shop = new Shop({ version: 6 });
+    shop.machine.up("worker", { tags: ["busy"], slots: 1 });
+    shop.add("other", 4, on("busy"));
+    shop.run(1);
+    shop.add("first", 1, key("a", on("busy")));
+    shop.add("second", 1, key("a"));
+    shop.leader.settle();
+    if (!isStuck) {
+      assert.equal(shop.run(5, limits.keyOrderStallMs - 1_000), "other other other first second");
+      continue;
+    }
+    for (const starts of ["other", "other second"]) {
+      shop.leader.pass(limits.keyOrderStallMs / 2);
+      shop.leader.settle();
+      assert.equal(shop.starts.join(" "), starts);
+    }
+  }
+});
+
+test("a schedule that is behind takes turns with the other schedules of its key", () => {
+  for (const version of [5, 6]) {
+    const shop = new Shop({ version });
+    const policy = key("a", { overlap: "allow" });
+    shop.add("often", 1, policy, everySecond);
+    shop.add("rarely", 1, policy, { kind: "every", everyMs: 20_000, anchorMs: shop.machine.clockMs - 1 });
+    shop.run(8, 2_000);
+    assert.match(shop.run(5, 2_000), /rarely/);
+  }
+});
+
 function play(seed: number): number {
   const random = seeded(seed);
   const below = (count: number): number => Math.floor(count * random());
@@ -97,8 +129,10 @@ function play(seed: number): number {
 }
 
 test("H46a, H46b: random jobs start in their key's order, through backlogs, lost entries, reused rows and restarts", (t) => {
-  const { openKeyLinesMax } = limits;
-  t.after(() => Object.assign(limits, { openKeyLinesMax }));
+  const { openKeyLinesMax, keyOrderStallMs } = limits;
+  t.after(() => Object.assign(limits, { openKeyLinesMax, keyOrderStallMs }));
+  // These nodes can stay full for any time, which ends the order (H46f).
+  Object.assign(limits, { keyOrderStallMs: Infinity });
   let counted = 0;
   for (const seed of seeds(sized(8, 60), { failed: [1_098_641] })) {
     Object.assign(limits, { openKeyLinesMax: seed % 2 === 0 ? 1 : openKeyLinesMax });
