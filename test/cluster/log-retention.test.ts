@@ -26,3 +26,15 @@ test("H53a: the log stays while a member gains, and for ten minutes if it falls 
 test("the log has a limit even for a member that gains, and any member that is heard gets a part of that", () => {
   assert.deepEqual([minutesKept(101, 17), minutesKept(99, 1), minutesKept(0, 1, { recentActive: false })], [0, 90, 11]);
 });
+
+test("H53a: urgent wipes make a member start its copy again only once", () => {
+  const log = { bytes: 1, firstIndex: 1, lastIndex: 10_000 };
+  const peer = { id: "b", match: 0, state: "snapshot", recentActive: true } as PeerStatus;
+  const retention = new LogRetention({ log, maxBytes: 1, peers: () => [peer], freeBytes: () => Infinity });
+  retention.isOverruled = true;
+  retention.checks("b", 100, 0);
+  assert.equal(retention.droppableIndex(200, 0), 200);
+  log.firstIndex = 201;
+  retention.checks("b", 300, 0);
+  assert.equal(retention.droppableIndex(400, 0), 300);
+});

@@ -101,11 +101,11 @@ export class Wiper {
   }
 
   private async rollLog(): Promise<void> {
-    const { log, retention, system } = this.parts;
+    const { state, log, retention, system } = this.parts;
     const graceEndMs = system.monotonicMs() + erasureLimits.logGraceMs;
     log.roll();
     while (log.isRolling) {
-      retention.isOverruled = system.monotonicMs() >= graceEndMs;
+      retention.isOverruled = supports(state, "oneRemoval") && system.monotonicMs() >= graceEndMs;
       await this.rewriter.checkpoint(erasureLimits.waitMs);
     }
     retention.isOverruled = false;

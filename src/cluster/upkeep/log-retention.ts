@@ -1,6 +1,6 @@
 // Decides how much of its log a leader keeps for other members (H53). A follower that is slow gets a fixed amount. One that was sent a
 // snapshot gets much more, for as long as it gains, because it would otherwise start again and again. Both give way to a disk that is
-// filling up, and to a wipe that can't wait.
+// filling up, and to a wipe that can't wait. A member that joins gives way to only one wipe, or a series of them would keep it out.
 
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -24,6 +24,8 @@ export class LogRetention {
   isOverruled = false;
   private readonly parts: RetentionParts;
   private readonly joiners = new Map<string, Joiner>();
+  /** Those that have had to start their copy again. */
+  private readonly restarted = new Set<string>();
 
   constructor(parts: RetentionParts) {
     this.parts = parts;
@@ -31,6 +33,7 @@ export class LogRetention {
 
   /** Called for as long as a member stores the end of its snapshot, or checks it. */
   checks(peer: string, index: number, nowMs: number): void {
+    if ((this.joiners.get(peer)?.index ?? index) + 1 < this.parts.log.firstIndex) this.restarted.add(peer);
     this.joiners.set(peer, { index, leastLag: Number.POSITIVE_INFINITY, gainedAtMs: nowMs });
   }
 
@@ -39,11 +42,12 @@ export class LogRetention {
     const { log, maxBytes } = this.parts;
     const peers = this.parts.peers();
     this.follow(peers, nowMs);
-    const mayKeep = !this.isOverruled && this.parts.freeBytes() >= limits.diskReserveEndBytes + spaceLimits.logMarginBytes;
+    const hasRoom = this.parts.freeBytes() >= limits.diskReserveEndBytes + spaceLimits.logMarginBytes;
+    const mayKeep = !this.isOverruled && hasRoom;
     const heard = peers.filter((peer) => peer.recentActive && followsLog(peer)).map(({ match }) => match);
     const slow = heard.filter((match) => (mayKeep && log.bytes <= maxBytes) || match + limits.caughtUpEntries >= index);
-    const joining = mayKeep && log.bytes <= maxBytes * spaceLimits.logForJoinerTimes ? [...this.joiners.values()] : [];
-    return Math.min(index, ...slow, ...joining.map((joiner) => joiner.index));
+    const joining = hasRoom && log.bytes <= maxBytes * spaceLimits.logForJoinerTimes ? [...this.joiners] : [];
+    return Math.min(index, ...slow, ...joining.flatMap(([id, joiner]) => (mayKeep || this.restarted.has(id) ? joiner.index : [])));
   }
 
   /** The members that would need a snapshot, or another one, if the log were dropped now. */
@@ -66,8 +70,11 @@ export class LogRetention {
         joiner.index = peer.match;
         if (lastIndex - peer.match < joiner.leastLag) [joiner.leastLag, joiner.gainedAtMs] = [lastIndex - peer.match, nowMs];
       }
-      const isHopeless = joiner.index + 1 < firstIndex || nowMs - joiner.gainedAtMs > spaceLimits.joinerPatienceMs;
-      if (peer === undefined || this.isCaughtUp(peer) || isHopeless) this.joiners.delete(id);
+      if (peer === undefined || this.isCaughtUp(peer) || nowMs - joiner.gainedAtMs > spaceLimits.joinerPatienceMs)
+        this.restarted.delete(id);
+      else if (joiner.index + 1 < firstIndex) this.restarted.add(id);
+      else continue;
+      this.joiners.delete(id);
     }
   }
 }

@@ -280,7 +280,8 @@ export class OperationRunner {
   private addRelatives(partial: PartialStep, selector: JobSelector, job: number, max: number): boolean {
     const { runs, deleted } = partial;
     const { deletionOrder: order } = selector;
-    for (const each of this.state.ties.has(job, "parent") ? [...selector.deletedAncestors(job), job] : [job]) {
+    const isChild = this.state.ties.has(job, "parent") && supports(this.state, "families");
+    for (const each of isChild ? [...selector.deletedAncestors(job), job] : [job]) {
       if (deleted.has(each)) continue;
       if (order !== undefined && this.state.jobs.has(each, jobFlags.followed)) {
         this.addAhead(partial, job, order.dependentsOf(each, max - runs.count, deleted) ?? []);
