@@ -117,6 +117,8 @@ export const introducedIn = {
   /** Of the jobs with one concurrency key that are due at the same time, the one created first starts first. */
   keyOrder: 6,
   ratesByValue: 6,
+  /** A list by name can tell a deleted job from a new one with its id. */
+  rowsInCursors: 6,
   /** Finished jobs are counted by status, namespace, queue and type, and completion reads them in the order of their files. */
   endedCounts: 6,
   /** Workers report the step in progress, and members pass it on. */

@@ -18,6 +18,8 @@ export const erasureLimits = {
   jobsPerRequest: 100,
   /** One request lists this many relatives, and erases this many. */
   relativesMax: 5_000,
+  /** Unless it is thorough, it reads this many jobs of groups to find the summary of an item whose group is unknown. */
+  groupJobsSearchedMax: 5_000,
   relativesPerEntry: 500,
   /** A search for parents that have no record reads this many rows, and this many jobs near each child. */
   parentRowsMax: 100_000,

@@ -240,6 +240,7 @@ test("H54b: a label's runs include those of many earlier jobs with an id, and th
   play.bury();
   assert.equal((await play.runs({ label })).length, 143);
   play.lost.add(2);
+  assert.equal((await play.runs({ label })).length, 142, "0.5.0 gave up history without a record of that");
   play.machine.one({ kind: "giveUpHistory", key: undefined, ranges: [], records: [{ from: 2, to: 3 }] });
   assert.equal((await play.runs({ label })).length, 142);
 });

@@ -3,8 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
+import { PawlError } from "../../src/base/errors.ts";
 import { executionId } from "../../src/base/token.ts";
 import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
+import { Queries } from "../../src/cluster/answers/queries.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
 import type { ErasurePlans } from "../../src/jobs/erasure-commands.ts";
@@ -13,6 +15,8 @@ import { BLOCK_JOBS, definitionOf } from "../../src/jobs/tables/definitionrows.t
 import { traceTerm } from "../../src/jobs/traces.ts";
 import { startAbout } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
+import { erasureLimits } from "../../src/limits/erasure.ts";
+import { realSystem } from "../../src/system.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
 import { HOUR, hourly } from "./machine.ts";
@@ -233,6 +237,26 @@ test("missing bodies refuse only a thorough erasure", async (t) => {
   const { plans, warnings } = await planned(play, ITEM);
   assert.deepEqual([plans[0]?.jobs.length, /may have missed/.test(String(warnings))], [1, true]);
   await assert.rejects(planned(play, ITEM, true), { code: "history_incomplete" });
+});
+
+test("only a thorough erasure looks through any number of groups", async (t) => {
+  const { groupJobsSearchedMax } = erasureLimits;
+  t.after(() => Object.assign(erasureLimits, { groupJobsSearchedMax }));
+  Object.assign(erasureLimits, { groupJobsSearchedMax: 0 });
+  const play = finishedGroup(5);
+  assert.match(String((await planned(play, ITEM)).warnings), /summaries may not be listed/);
+  assert.equal((await planned(play, ITEM, true)).plans[0]?.jobId, SUMMARY);
+});
+
+test("a member that still copies history shows a child without its ancestors", async () => {
+  const play = new BodyPlay(6);
+  play.create("parent");
+  const jobId = `${executionId(play.machine.state.idSpace, play.run("parent"))}:child`;
+  play.create(jobId);
+  const find = (): never => assert.fail(new PawlError("history_incomplete", "not copied yet"));
+  const queries = new Queries(play.machine.state, { ...historyOf(play.machine), find }, coldOf(play.machine), realSystem);
+  const answer = await queries.answer({ kind: "job", jobId, withActions: true });
+  assert.equal(answer.kind === "job" && answer.job?.jobId, jobId);
 });
 
 test("H50e: a summary that was erased before an upgrade still leads to its items", async () => {

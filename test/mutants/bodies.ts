@@ -36,8 +36,8 @@ export const bodies: readonly Mutant[] = [
   }),
   mutant("H54b", "a label's runs end at a lost record", reads, {
     file: "src/cluster/answers/search/run-index.ts",
-    find: "range?.to ?? 0",
-    put: "0 * (range?.to ?? 0)",
+    find: "ordinal + 1, ",
+    put: "",
   }),
   mutant("H54c", "completion offers the labels of erased and replaced jobs", reads, {
     file: "src/cluster/answers/search/suggestions.ts",

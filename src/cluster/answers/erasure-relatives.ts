@@ -20,6 +20,7 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { bodiesIncomplete, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
+import { erasureLimits } from "../../limits/erasure.ts";
 import { planJob, recordOfRun, rowsUnder, type ErasureSources } from "./erasure-plans.ts";
 import { LostParents, redriveChain } from "./lost-parents.ts";
 import { Owners } from "./owners.ts";
@@ -51,6 +52,9 @@ export function lookUp(state: State, jobId: string): Job | undefined {
 export class RelativeSearch {
   /** A lost record hid some job's parent. */
   hasLostParent = false;
+  /** There were too many groups to look through for some job's summary. */
+  hasSkippedGroups = false;
+  private readonly groupJobsMax: number;
   private readonly sources: ErasureSources;
   private readonly lostParents: LostParents;
   /** By the item's id, from the table and from the index terms that were `searched`. */
@@ -60,7 +64,8 @@ export class RelativeSearch {
   /** Only their summaries are remembered, because there can be millions of items. */
   private readonly wanted: Set<string>;
 
-  constructor(sources: ErasureSources, starts: readonly Kin[]) {
+  constructor(sources: ErasureSources, starts: readonly Kin[], isThorough: boolean) {
+    this.groupJobsMax = isThorough ? Number.POSITIVE_INFINITY : erasureLimits.groupJobsSearchedMax;
     this.sources = sources;
     this.lostParents = new LostParents(sources);
     this.wanted = new Set(starts.map(({ jobId }) => jobId));
@@ -167,9 +172,10 @@ export class RelativeSearch {
     const term = termOf("label", hash === undefined ? GROUP_LABEL : `${GROUP_LABEL}=${hash}`);
     if (!this.searched.has(term)) {
       this.searched.add(term);
-      const found = await placesWith(state, read, [term], Number.POSITIVE_INFINITY);
-      if (found?.isWhole !== true) throw bodiesIncomplete();
-      await this.learn(found.places, (place) => {
+      const found = await placesWith(state, read, [term], this.groupJobsMax);
+      if (found?.isWhole === false) throw bodiesIncomplete();
+      this.hasSkippedGroups ||= found === undefined;
+      await this.learn(found?.places ?? [], (place) => {
         const jobId = state.bodies.body(place)?.jobId ?? "";
         if (jobId === "" && state.segments.get(segmentOf(place)) !== undefined) throw bodiesIncomplete();
         // A summary that is being redriven has no links.

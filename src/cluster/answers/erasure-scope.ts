@@ -22,6 +22,8 @@ const UNSEARCHED =
   "this member lacks some bodies or history, so it may have missed relatives and jobs past their keep; see `pawl cluster bodies`";
 const NO_PARENT = "the history that leads to some jobs' parents was lost, or left out by a restore; erase those parents by id";
 const UNLABELED = "a label can't find jobs whose keep passed while a member ran 0.5.0, and there may be some; erase those by id or prefix";
+const UNSEARCHED_GROUPS =
+  "if these jobs are items of groups, their summaries may not be listed; a thorough erasure of their ids takes them";
 const TOO_MANY = "these jobs have more relatives than can be listed; a thorough erasure of their ids takes them all";
 
 /** Throws PawlError("history_incomplete") if this node lacks one of the records or bodies. */
@@ -66,7 +68,7 @@ async function findRelatives(
   warnings: Set<string>,
 ): Promise<{ relatives: Relative[]; isCut: boolean }> {
   const { state, read } = sources;
-  const search = new RelativeSearch(sources, starts);
+  const search = new RelativeSearch(sources, starts, scope.isThorough);
   const [seen, relatives] = [new Set(starts.map(({ jobId }) => jobId)), [] as Relative[]];
   const reused = new Set<string>();
   let looked = 0;
@@ -92,6 +94,7 @@ async function findRelatives(
     }
   }
   if (search.hasLostParent) warnings.add(NO_PARENT);
+  if (search.hasSkippedGroups) warnings.add(UNSEARCHED_GROUPS);
   for (const id of reused)
     if (!seen.has(id)) warnings.add(`${id} is related only through an id that was used again, so it stays; check it, and erase it by id`);
   return { relatives, isCut: false };

@@ -1,6 +1,7 @@
 // Shows a job's ancestors and a run's children. The links go when a job finishes, so this goes by what lasts: a child's id begins with its
 // parent's first run. Anybody can choose such an id, so a job in another namespace is never taken for a relative.
 
+import { PawlError } from "../../base/errors.ts";
 import { executionId, parseExecutionId } from "../../base/token.ts";
 import type { AncestorView } from "../../definition/actions.ts";
 import { splitChildId } from "../../definition/job-names.ts";
@@ -29,6 +30,11 @@ import { orElse } from "../../base/values.ts";
 type Sources = { readonly state: State; readonly history: HistoryReader; readonly cold: ColdPages; readonly owners: Owners };
 type Call = Pick<ChildView, "jobId" | "name" | "startAtMs">;
 
+/** A member that is still copying history must answer for the job itself. */
+function ignoreMissingHistory(error: unknown): undefined {
+  if (!(error instanceof PawlError) || error.code !== "history_incomplete") throw error;
+}
+
 /** Serves one read, in which siblings share what is found out about their parent. */
 export class FamilyViews {
   private readonly sources: Sources;
@@ -44,7 +50,7 @@ export class FamilyViews {
   async withAncestors(job: JobView): Promise<JobView> {
     const ancestors: AncestorView[] = [];
     while (ancestors.length < limits.childDepthMax) {
-      const parent = await this.parentOf(ancestors.at(-1)?.jobId ?? job.jobId, job.spec.namespace);
+      const parent = await this.parentOf(ancestors.at(-1)?.jobId ?? job.jobId, job.spec.namespace).catch(ignoreMissingHistory);
       if (parent === undefined) break;
       ancestors.push(parent);
     }

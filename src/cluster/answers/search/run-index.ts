@@ -54,7 +54,8 @@ export class RunChains {
     const ordinal = heads.pop() ?? 0;
     if (ordinal < this.floor) return { rows: [], next: this.floor > 1 ? this.floor : undefined };
     const row = sources.history.record(ordinal);
-    if (row === undefined) this.floor = Math.max(this.floor, floorOf(sources.state));
+    // The state doesn't know the gaps that 0.5.0 gave up.
+    if (row === undefined) this.floor = Math.max(this.floor, ordinal + 1, floorOf(sources.state));
     else if (row.previous !== 0) {
       const at = lastUpTo(heads, row.previous);
       if (heads[at] !== row.previous) heads.splice(at + 1, 0, row.previous);
