@@ -125,9 +125,24 @@ class RequestsTest(unittest.TestCase):
         pages = [{"erased": ["a"], "left": left, "cursor": "next"}, {"erased": ["b"], "cursor": None}]
         jobs, requests = self.connect(*((200, {"refused": [], **page}) for page in pages))
         with self.assertLogs("pawl", "WARNING"):
-            self.assertEqual(jobs.erase(label="user=42").left, {"c": "summary"})
+            result = jobs.erase(label="user=42")
+        self.assertEqual(result.left, {"c": "summary"})
+        self.assertEqual(repr(result), "ErasedJobs(erased=['a', 'b'], refused={}, left={'c': 'summary'})")
         self.assertEqual(astuple(jobs.erase("b", thorough=True, dry_run=True)), (["b"], {}))
         self.assertEqual(json.loads(requests[2].body), {"job_id": "b", "thorough": True, "dry_run": True})
+
+    def test_a_bulk_result_prints_only_the_additions_that_it_has(self):
+        done = {"status": "done", "done": 1, "refused": 0, "refusals": []}
+        jobs, _ = self.connect((200, done), (200, {**done, "released_summaries": {"count": 1, "job_ids": ["s"]}}))
+        self.assertEqual(repr(jobs.jobs().cancel()), "JobSetChange(changed=1, refused=0, refusals=[])")
+        self.assertIn("released_summaries=ReleasedSummaries(count=1, ids=['s'])", repr(jobs.jobs().cancel()))
+
+    def test_an_unknown_field_is_recognized_by_its_reason(self):
+        refusal = {"type": "urn:pawl:problem:invalid", "code": "invalid", "field": "select.alerts"}
+        cases = ("unknown_field", "no", "upgrade_pending"), ("other", "unknown", "invalid"), (None, "unknown", "upgrade_pending")
+        for reason, detail, code in cases:
+            jobs, _ = self.connect((400, {**refusal, "reason": reason, "detail": detail}))
+            self.assertRaisesRegex(pawl.Rejected, code, jobs.jobs().cancel)
 
     def test_an_error_has_its_reason_also_from_a_batch(self):
         error = {"code": "conflict", "reason": "why"}

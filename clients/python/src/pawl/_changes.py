@@ -28,7 +28,7 @@ _NEW_SETTINGS = ("rate", "burst", "queue", "large_values")
 def _needs_upgrade(error: PawlError) -> bool:
     if error.field in _NEW_SETTINGS:
         return False
-    return error.code == "upgrade_pending" or (error.code == "invalid" and error.field in _NEW_NAMES and "unknown" in error.message)
+    return error.code == "upgrade_pending" or (error.code == "invalid" and error.field in _NEW_NAMES and error._is_unknown_field())
 
 
 def on_new_route(call: str, send: Callable[[], T]) -> T:

@@ -9,7 +9,7 @@ from typing import Any
 
 from ._changes import on_new_route
 from ._client import Client
-from ._details import with_extras
+from ._details import repr_with_extras, with_extras
 
 _log = logging.getLogger("pawl")
 _LEFT = "relatives or jobs past their keep still have their data; see `left` in the result, or pass thorough=True"
@@ -21,6 +21,8 @@ class ErasedJobs:
 
     erased: list[str]
     refused: dict[str, str]
+
+    __repr__ = repr_with_extras
 
     @property
     def left(self) -> dict[str, str]:

@@ -39,6 +39,10 @@ class PawlError(Exception):
             self.reason = reason
         return self
 
+    def _is_unknown_field(self) -> bool:
+        """Servers up to 0.5.0 send no reasons."""
+        return "unknown" in self.message if self.reason is None else self.reason == "unknown_field"
+
     def __str__(self) -> str:
         return f"{self.message} ({self.code})"
 

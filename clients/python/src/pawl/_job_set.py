@@ -108,6 +108,8 @@ class JobSetChange:
     refused: int
     refusals: list[JobSetRefusal]
 
+    __repr__ = repr_with_extras
+
     # These aren't fields, so that equality, `astuple` and `asdict` give what they always have.
     @property
     def warnings(self) -> dict[str, str]:
@@ -117,13 +119,13 @@ class JobSetChange:
     @property
     def released_summaries(self) -> ReleasedSummaries:
         """The summaries that run because the call cancelled their last items."""
-        released = vars(self).get("_released", {})
-        return ReleasedSummaries(released.get("count", 0), released.get("job_ids", []))
+        return vars(self).get("_released_summaries") or ReleasedSummaries(0, [])
 
-    def _with(self, warnings: dict[str, str], released: object = None) -> JobSetChange:
+    def _with(self, warnings: dict[str, str], released: Any = None) -> JobSetChange:
         for message in warnings.values():
             log.warning("%s", message)
-        return with_extras(self, warnings=warnings or None, released=released)
+        summaries = ReleasedSummaries(released["count"], released["job_ids"]) if released else None
+        return with_extras(self, warnings=warnings or None, released_summaries=summaries)
 
 
 class Connection(Protocol):
@@ -328,6 +330,6 @@ def on_new_members(call: str) -> Iterator[None]:
         yield
     except Rejected as error:
         what = NEW_OPTIONS.get(error.field or "", f"{call}()")
-        if error.code != "invalid" or not (error.field in ("action", *NEW_OPTIONS) or (error.field in NEW_FIELDS and "unknown" in error.message)):
+        if error.code != "invalid" or not (error.field in ("action", *NEW_OPTIONS) or (error.field in NEW_FIELDS and error._is_unknown_field())):
             raise
         raise Rejected("upgrade_pending", f"{what} needs a newer version of Pawl; upgrade every member of the cluster") from None
