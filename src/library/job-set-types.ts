@@ -130,6 +130,11 @@ export type JobSetChange = {
   readonly releasedSummaries?: { readonly count: number; readonly ids: readonly string[] };
 };
 
+type DryRunOption = {
+  /** Changes nothing, and counts the selected jobs in `changed`. The real call can still refuse some of them. */
+  readonly dryRun?: boolean | undefined;
+};
+
 type RedriveSettings = {
   readonly steps?: "resume" | "fresh" | undefined;
   /** Also redrives jobs whose work may have been undone. */
@@ -147,11 +152,13 @@ export type JobSet<Payload = unknown> = {
     filter?: ((JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter) & JobSetListOptions,
   ): AsyncIterable<JobSetEntry<Payload>>;
   /** Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them. */
-  redrive(options?: DeadLetterSetFilter & RedriveSettings): Promise<JobSetChange>;
+  redrive(options?: DeadLetterSetFilter & RedriveSettings & DryRunOption): Promise<JobSetChange>;
   /** Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status. */
-  wake(filter?: JobSetFilter<"retrying" | "sleeping" | "scheduled">): Promise<JobSetChange>;
+  wake(filter?: JobSetFilter<"retrying" | "sleeping" | "scheduled"> & DryRunOption): Promise<JobSetChange>;
   /** Cancels unfinished jobs, but no alerts, and with a `status` no recurring jobs. Running attempts go on, unless `running` is true. */
-  cancel(options?: JobSetFilter<Exclude<keyof JobSetCounts, "failed">> & { readonly running?: boolean | undefined }): Promise<JobSetChange>;
+  cancel(
+    options?: JobSetFilter<Exclude<keyof JobSetCounts, "failed">> & { readonly running?: boolean | undefined } & DryRunOption,
+  ): Promise<JobSetChange>;
   /** Takes dead letters off the list, without running them. The `reason` is stored with each run. */
-  setAside(options?: DeadLetterSetFilter & { readonly reason?: string | undefined }): Promise<JobSetChange>;
+  setAside(options?: DeadLetterSetFilter & { readonly reason?: string | undefined } & DryRunOption): Promise<JobSetChange>;
 };

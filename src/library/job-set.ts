@@ -14,6 +14,7 @@ import { API, type ClusterLink } from "./link.ts";
 import type { JobDefinition } from "./types.ts";
 
 const REFUSALS: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable"]);
+const LIST_OPTIONS = ["error", "id", "details", "order", "limit", "after"];
 
 type Operation = {
   readonly operation_id: string;
@@ -36,24 +37,25 @@ export function scopeOf(given: readonly JobDefinition[]): SetScope {
 
 export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): JobSet<never> {
   const reader = new JobSetReader(link, scope, life);
-  const operate = async (action: string, select: object, options: object = {}): Promise<JobSetChange> => {
+  const operate = async (action: string, isDry: boolean, select: object, options: object = {}): Promise<JobSetChange> => {
     const begun = await life.call(async () => {
-      const body = { action, select: { ...(await reader.scopeFields()), ...select }, ...options };
+      const body = { action, select: { ...(await reader.scopeFields()), ...select }, ...options, ...(isDry && { dry_run: true }) };
       return link.json<Operation>({ method: "POST", path: `${API}/operations`, body, change: true }).catch(explainOlderMember);
     });
     return logged(link, await finished(link, life, begun));
   };
-  const decide = async (filter: SetFilter, method: "POST" | "DELETE", rest: string, body?: object): Promise<JobSetChange> => {
+  const decide = async (
+    filter: SetFilter,
+    isDry: boolean,
+    method: "POST" | "DELETE",
+    rest: string,
+    body?: object,
+  ): Promise<JobSetChange> => {
     const found = await reader.list({ ...filter, status: "failed" }).next();
-    if (found.done === true) return { changed: 0, refused: 0, refusals: [] };
+    if (found.done === true || isDry) return { changed: found.done ? 0 : 1, refused: 0, refusals: [] };
     const path = `${API}/dead-letters/${encodeURIComponent(found.value.id)}${rest}`;
     const request = life.call(() => link.json<{ warning?: string }>({ method, path, body, change: true }));
     return logged(link, await asChange(found.value.id, request));
-  };
-  // Released programs may pass these, so they aren't refused.
-  const warnOfSecond = (method: string, second: unknown): void => {
-    const names = isObject(second) ? Object.keys(second).join(", ") : "";
-    if (names !== "") link.warnOnce(`${method}()`, `${method}() takes one argument, so it goes ahead and ignores ${names}`);
   };
   return {
     counts(options: unknown) {
@@ -63,45 +65,55 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       return reader.counts(completed === true);
     },
     list(filter = {}, second?: unknown) {
-      warnOfSecond("list", second);
-      checkFilter(
-        filter,
-        [...unfinishedStatuses, "failed", "completed", "cancelled"],
-        ["error", "id", "details", "order", "limit", "after"],
-      );
+      warnOfSecond(link, "list", second);
+      checkFilter(filter, [...unfinishedStatuses, "failed", "completed", "cancelled"], LIST_OPTIONS);
       checkListOptions(filter);
       if ("error" in filter && filter.status !== "failed") throw invalid("error", 'only applies with status: "failed"');
       return reader.list(filter);
     },
     async redrive(options = {}, second?: unknown) {
-      warnOfSecond("redrive", second);
-      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry"]);
+      const isDry = isDryRun(link, "redrive", options, second);
+      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "dryRun"]);
       const choice = { steps: options.steps, force: options.force || undefined, retry: options.retry };
-      if (options.id !== undefined) return decide(options, "POST", "/redrive", choice);
+      if (options.id !== undefined) return decide(options, isDry, "POST", "/redrive", choice);
       if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
-      return operate("redrive", { labels: options.labels, error: options.error }, choice);
+      return operate("redrive", isDry, { labels: options.labels, error: options.error }, choice);
     },
     async wake(filter = {}, second?: unknown) {
-      warnOfSecond("wake", second);
-      checkFilter(filter, ["retrying", "sleeping", "scheduled"], []);
-      return operate("wake", { labels: filter.labels, status: filter.status });
+      const isDry = isDryRun(link, "wake", filter, second);
+      checkFilter(filter, ["retrying", "sleeping", "scheduled"], ["dryRun"]);
+      return operate("wake", isDry, { labels: filter.labels, status: filter.status });
     },
     async cancel(options = {}, second?: unknown) {
-      warnOfSecond("cancel", second);
-      checkFilter(options, unfinishedStatuses, ["running"]);
+      const isDry = isDryRun(link, "cancel", options, second);
+      checkFilter(options, unfinishedStatuses, ["running", "dryRun"]);
       if (typeof (options.running ?? false) !== "boolean") throw invalid("running", "expected true or false");
       // Whoever clears a queue doesn't mean to stop watching it, and whoever drains it doesn't mean to end its schedules.
       const kinds = { alerts: false, ...(options.status && { recurring: false }), ...(options.running && { deleted: true }) };
       const select = { labels: options.labels, counted_as: options.status, ...kinds };
-      return operate("cancel", select, { running: options.running ? "cancel" : "leave" });
+      return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave" });
     },
     async setAside(options = {}, second?: unknown) {
-      warnOfSecond("setAside", second);
-      checkFilter(options, ["failed"], ["error", "id", "reason"]);
-      if (options.id !== undefined) return decide(options, "DELETE", options.reason ? `?reason=${encodeURIComponent(options.reason)}` : "");
-      return operate("put_aside", { labels: options.labels, error: options.error }, { reason: options.reason });
+      const isDry = isDryRun(link, "setAside", options, second);
+      checkFilter(options, ["failed"], ["error", "id", "reason", "dryRun"]);
+      if (options.id !== undefined)
+        return decide(options, isDry, "DELETE", options.reason ? `?reason=${encodeURIComponent(options.reason)}` : "");
+      return operate("put_aside", isDry, { labels: options.labels, error: options.error }, { reason: options.reason });
     },
   };
+}
+
+/** Released programs may pass a second argument, so it isn't refused. */
+function warnOfSecond(link: ClusterLink, method: string, second: unknown): void {
+  const names = isObject(second) ? Object.keys(second).join(", ") : "";
+  if (names !== "") link.warnOnce(`${method}()`, `${method}() takes one argument, so it goes ahead and ignores ${names}`);
+}
+
+/** A dry run that is asked for in a second argument, as with `erase`, must not change anything either. */
+function isDryRun(link: ClusterLink, method: string, first: unknown, second: unknown): boolean {
+  const { dryRun, ...others } = isObject(second) ? second : {};
+  warnOfSecond(link, method, others);
+  return Boolean(dryRun || (isObject(first) && first["dryRun"]));
 }
 
 function logged(link: ClusterLink, change: JobSetChange): JobSetChange {

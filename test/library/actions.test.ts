@@ -149,8 +149,35 @@ test("a set warns of the arguments that it ignores", async (t) => {
   await Promise.all([{}].map(set.cancel));
   assert.equal(warn.mock.callCount(), 0);
   await set.counts({ labels: { team: "a" } });
-  await Reflect.apply(set.cancel, set, [{}, { dryRun: true }]);
-  assert.match(warn.mock.calls.map((call) => call.arguments).join(), /counts.*ignores labels.*cancel.*ignores dryRun/);
+  await Reflect.apply(set.cancel, set, [{}, { running: true }]);
+  assert.match(warn.mock.calls.map((call) => call.arguments).join(), /counts.*ignores labels.*cancel.*ignores running/);
+});
+
+test("a set's dry run counts the jobs and changes none, in either argument", async (t) => {
+  const { pawl, resize, broken } = await start(t);
+  broken.add("bad");
+  const { id } = await pawl.enqueue(resize, "bad");
+  await pawl.advance("3h");
+  await pawl.enqueue(resize, "bad");
+  await pawl.advance("1s");
+  const set = pawl.jobs(resize);
+  const before = await set.counts();
+  const calls = [
+    [set.cancel, {}],
+    [set.wake, {}],
+    [set.redrive, {}],
+    [set.redrive, { id }],
+    [set.setAside, {}],
+    [set.setAside, { id }],
+  ] as const;
+  for (const [call, filter] of calls) {
+    assert.equal((await Reflect.apply(call, set, [filter, { dryRun: true }])).changed, 1);
+    assert.equal((await call({ ...filter, dryRun: true })).changed, 1);
+    await pawl.advance("1s");
+    assert.deepEqual(await set.counts(), before, call.name);
+  }
+  await set.cancel({ dryRun: false });
+  assert.equal((await set.counts()).retrying, 0);
 });
 
 test("summarizing again warns once an item's result is gone", async (t) => {
