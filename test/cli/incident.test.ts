@@ -117,6 +117,21 @@ test("a key leads to its job's id, and a type to its queue", async (t) => {
   assert.equal((await pawl("group cancel digest week")).stdout, "cancelled 2 jobs\n");
 });
 
+test("a child's name leads to its own id, while it runs and afterward", async (t) => {
+  const label = library.defineWorkflow("label", { run: (_: number, { sleep }) => sleep("dry", "1m") });
+  const parcel = library.defineWorkflow("parcel", { run: (id: number, { call }) => call("front / back", label, id) });
+  const order = library.defineWorkflow("order", { run: (id: number, { call }) => call("parcel", parcel, id) });
+  const app = await Application.start([label, parcel, order]);
+  const pawl = await terminalOf(t, app);
+  await app.pawl.enqueue(order, 1, { key: "1009" });
+  for (const time of ["1s", "5m"] as const) {
+    await app.pawl.advance(time);
+    assert.match((await pawl("job why", "order 1009 / parcel")).stderr, /\nthe id of order 1009 \/ parcel is \S+:parcel\n$/);
+    assert.match((await pawl("job why", "order 1009 / parcel / front / back")).stderr, /back is \S+::[\da-f]{32}\n$/);
+    assert.match((await pawl("job why", "order 1009 / typo")).stderr, /the id of order 1009 is default:order:1009\n$/);
+  }
+});
+
 test("a redrive's dry run agrees with the real command, whatever has happened to the family", async (t) => {
   for (const past of ["child's hook", "parent's hook", "refund", "child redriven", "child set aside"]) {
     const hook = { onFailure: () => undefined };

@@ -37,19 +37,31 @@ export async function suggestIds(typed: string, client: Client, { stderr }: Io):
   }
 }
 
-/** Returns names by id. A group's key finds its items, and a child's name finds its workflow. */
-async function jobsCalled(typed: string, filter: JobFilter, { jobs }: Client): Promise<Map<string, string>> {
+/** Returns names by id. A group's key finds its items. */
+async function jobsCalled(typed: string, filter: JobFilter, client: Client): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   let cursor: string | undefined;
   for (let pages = 0; pages < PAGES_MAX && found.size === 0; pages++) {
-    const page = await bestEffort(jobs.page({ ...filter, ...(cursor !== undefined && { cursor }) }));
+    const page = await bestEffort(client.jobs.page({ ...filter, ...(cursor !== undefined && { cursor }) }));
     for (const { job_id: id, job_type: type } of page?.items ?? []) {
       const name = jobName(id, type);
       const isMeant = [name, name.replace(/ #\d+$/, "")].some((each) => each === typed || each === `${type} ${typed}`);
-      if (id !== typed && (isMeant || typed.startsWith(`${name} / `))) found.set(id, name);
+      if (id !== typed && (isMeant || typed.startsWith(`${name} / `))) found.set(...(await descend(typed, id, name, client)));
     }
     cursor = page?.cursor;
     if (cursor === undefined) break;
   }
   return found;
+}
+
+/** Follows the calls in a name like "order 1009 / parcel / label". Returns the id and name of the last job that it finds. */
+async function descend(typed: string, id: string, name: string, client: Client): Promise<[id: string, name: string]> {
+  if (!typed.startsWith(`${name} / `)) return [id, name];
+  const runId = (await bestEffort(client.jobs.get(id)))?.execution_id;
+  const run = runId ? await bestEffort(client.executions.get(runId)) : undefined;
+  // A call's own name can contain a slash, so the longest one wins.
+  const [call] = [...(run?.steps ?? []), ...(run?.waits ?? []), ...(run?.children ?? [])]
+    .filter((each) => each.job_id !== undefined && `${typed} / `.startsWith(`${name} / ${each.name} / `))
+    .sort((a, b) => b.name.length - a.name.length);
+  return call?.job_id === undefined ? [id, name] : descend(typed, call.job_id, `${name} / ${call.name}`, client);
 }
