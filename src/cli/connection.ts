@@ -11,6 +11,7 @@ import { textOfFile } from "../base/textfile.ts";
 import { tokenInFile } from "../config/admin-token.ts";
 import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
+import { reasonOf } from "../protocol/error-reasons.ts";
 import { withAdvice } from "./connect/tls-fallback.ts";
 import { findLogin } from "./auth/login-file.ts";
 import { allNearby, distinct, isReadable, serverVariable } from "./connect/local-clusters.ts";
@@ -130,13 +131,14 @@ export function whoseToken(error: unknown, { token, tokenFrom, loginName }: Toke
   if (error instanceof PawlError && error.code === "unavailable") {
     return new PawlError(error.code, withAdvice(error.message), { cause: error, outcome: error.outcome });
   }
-  if (!(error instanceof PawlError) || error.code !== "unauthorized" || token === "" || !error.message.includes("token")) return error;
+  if (!(error instanceof PawlError) || token === "" || reasonOf(error) !== "bad_token") return error;
+  const details = { reason: error.reason, cause: error };
   if (loginName !== undefined) {
-    return new PawlError(error.code, `your login as ${loginName} has expired or was ended; run \`pawl login\``, { cause: error });
+    return new PawlError(error.code, `your login as ${loginName} has expired or was ended; run \`pawl login\``, details);
   }
   const { tokenMinChars: least } = limits;
   const short = token.length < least ? `, and has only ${token.length} characters (tokens have at least ${least})` : "";
-  return new PawlError(error.code, `${error.message}; the token came from ${tokenFrom}${short}`, { cause: error });
+  return new PawlError(error.code, `${error.message}; the token came from ${tokenFrom}${short}`, details);
 }
 
 function givenToken(options: ConnectionOptions, env: Env): Token | undefined {

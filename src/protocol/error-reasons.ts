@@ -16,6 +16,7 @@ const STORED_REASONS: readonly Row[] = [
   ["needs_steps", "conflict", /say whether to resume or to start fresh$/],
   ["needs_fresh", "conflict", /^\S+ can't resume, because .* start fresh$/],
   ["needs_restart", "conflict", /, or use restart to run every step again$/],
+  ["bad_token", "unauthorized", /^this token is |^send the header Authorization/],
 ];
 
 const OLDER_REASONS: readonly Row[] = [
