@@ -95,6 +95,20 @@ test("--from TIME first cancels the backup's runs, then runs only what was due s
   ]);
 });
 
+test("--dry-run lists what would be stopped, and only reads", async (t) => {
+  const fake = await restored(t, [recurring("a"), recurring("gone")], [{ execution_id: "x-1", job_id: "a", scheduled_at: at(1) }]);
+  const file = fileOf(t, { cluster_id: "old", jobs: [{ job_id: "a", next_run: at(12) }], waiting: [] });
+  const preview = (...flags: string[]) => ranWith(["cluster", "resume", "--dry-run", ...flags], { env: fake.env });
+  const { code, stdout, stderr } = await preview("--from", file);
+  assert.equal(code, 0);
+  assert.match(stdout, /^would cancel operation 3\nwould cancel run x-1 of a\ngone: would be paused, because .*\nwould check 1 job /);
+  assert.match(stderr, /doesn't count the runs/);
+  assert.deepEqual(JSON.parse((await preview("--from", at(10), "--json")).stdout).would_check, ["a", "gone"]);
+  assert.equal((await preview("--from", fileOf(t, { cluster_id: "new", jobs: [], waiting: [] }))).code, 1);
+  assert.equal((await preview()).code, 2);
+  assert.deepEqual(changes(fake), []);
+});
+
 test("a repeated command sends the same idempotency keys, a different one for each request", async (t) => {
   const keys: string[] = [];
   const { env } = await restored(t, [recurring("a"), oneOff("late", 10)], [], keys);

@@ -71,3 +71,23 @@ test("advice follows an error's reason, whatever its wording", () => {
   assert.match(refusalText({ code: "conflict", message }), /--resume/);
   assert.equal(refusalText({ code: "conflict", message, reason: "newer" }), message);
 });
+
+test("a dry run of named jobs only looks them up, and says so", async (t) => {
+  const job = { job_id: "a", status: "paused" };
+  const { env, asked } = await fakeServer(t, { "GET /api/v1/jobs/a": { body: job } });
+  for (const command of [...operations, "job rm --final --running --dependants", "job trigger --restart"]) {
+    const { code, stdout, stderr } = await ranWith(`${command} missing a a --dry-run`.split(" "), { env });
+    assert.deepEqual([code, stdout], [4, "selected a (paused)\n"], command);
+    assert.match(stderr, /only looked up.*\nfound 1 of 2 jobs; failed: missing\n$/s);
+    const one = await ranWith(`${command} a --dry-run --json`.split(" "), { env });
+    assert.deepEqual([one.code, JSON.parse(one.stdout)], [0, { job_id: "a", status: "selected", job_status: "paused", dry_run: true }]);
+  }
+  assert.ok(asked.every(({ method }) => method === "GET"));
+});
+
+test("a refused token's source is named, whatever the server's wording", async (t) => {
+  const body = { type: "urn:pawl:problem:unauthorized", status: 401, code: "unauthorized", reason: "bad_token", detail: "no" };
+  const { env } = await fakeServer(t, { "GET /api/v1/jobs": { status: 401, body } });
+  const { error } = JSON.parse((await ranWith(["job", "ls", "--json"], { env })).stderr);
+  assert.deepEqual([error.message, error.reason], ["no; the token came from PAWL_TOKEN", "bad_token"]);
+});

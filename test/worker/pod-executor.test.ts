@@ -40,7 +40,7 @@ function writeKubeconfig(folder: string, server: string, user: object = {}): str
  * Starts an executor and a scripted API server. By default, the pod finishes as soon as its scheduling gate is removed. The server answers
  * every watch with 410 (expired), so the executor sees changes only when it lists the pods again.
  */
-async function scripted(t: TestContext, script: Script): Promise<{ executor: Executor; writes: string[] }> {
+async function scripted(t: TestContext, script: Script): Promise<{ executor: Executor; writes: string[]; flags: string[] }> {
   const writes: string[] = [];
   const pod = (): object => (writes.includes("PATCH pod") ? finished : gated);
   const server = createServer(({ method, url = "" }, response) => {
@@ -58,7 +58,7 @@ async function scripted(t: TestContext, script: Script): Promise<{ executor: Exe
   const kubeconfig = writeKubeconfig(folder, `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   const { executor } = podExecutor({ templatesFile, kubeconfig, pool: "p", env: {}, startTimeoutMs: 60_000 }, hurried, logger);
   t.after(() => executor.close?.());
-  return { executor, writes };
+  return { executor, writes, flags: ["--kubernetes-templates", templatesFile, "--kubeconfig", kubeconfig] };
 }
 
 async function attempt(
@@ -213,4 +213,14 @@ test("the worker refuses wrong Kubernetes flags", async () => {
     "remove-pods --kubernetes-templates t": /name a cluster with --kubeconfig/,
   };
   for (const [flags, expected] of Object.entries(refusals)) assert.match((await ranWith(["worker", ...flags.split(" ")])).stderr, expected);
+});
+
+test("remove-pods --dry-run lists the pods, and leaves them", async (t) => {
+  const { writes, flags } = await scripted(t, {});
+  const remove = async (...more: string[]): Promise<string> => (await ranWith(["worker", "remove-pods", ...flags, ...more])).stdout;
+  assert.equal(await remove("--dry-run"), "jobs/pod\n");
+  assert.deepEqual(JSON.parse(await remove("--dry-run", "--json")), { would_remove: 1, pods: ["jobs/pod"] });
+  assert.equal(writes.length, 0);
+  assert.equal(await remove(), "removed 1 pod\n");
+  assert.ok(writes.includes("DELETE pod"));
 });

@@ -12,11 +12,12 @@ import { inProgressText, runsLeft } from "../operations/wait-for-runs.ts";
 import { counted, plain } from "../output.ts";
 import { writePrivately } from "../auth/private-file.ts";
 import { fetchBacklog, backlogSince, readBacklog, type Backlog } from "../rollback/backlog.ts";
-import { takeOver } from "../rollback/takeover.ts";
+import { previewTakeover, takeOver } from "../rollback/takeover.ts";
 import { showDone } from "../format/results.ts";
+import { withTimes } from "../format/timestamps.ts";
 
 type PauseOptions = GlobalOptions & { readonly reason?: string; readonly wait?: string; readonly save?: string };
-type ResumeOptions = GlobalOptions & { readonly from?: string };
+type ResumeOptions = GlobalOptions & { readonly from?: string; readonly dryRun?: boolean };
 
 const RESUME_HELP = `
 After \`pawl restore --paused\`, --from continues where the earlier cluster stopped:
@@ -48,6 +49,7 @@ export function addPause(cluster: Command, context: Context): void {
     .command("resume")
     .description("let a paused cluster start runs again")
     .option("--from <file or time>", "after a restore, continue where the earlier cluster stopped")
+    .option("--dry-run", "with --from: list what would be cancelled or paused, and change nothing")
     .addHelpText("after", RESUME_HELP)
     .action((options: ResumeOptions) => resume(options, context));
 }
@@ -88,8 +90,10 @@ async function refuseOperations({ operations }: Client): Promise<void> {
 
 async function resume({ from, ...options }: ResumeOptions, context: Context): Promise<void> {
   const { io, out } = context;
+  if (options.dryRun && from === undefined) throw new PawlError("invalid", "--dry-run needs --from");
   const client = context.connect(options);
   if (from === undefined) return showDone(await client.cluster.resume(), options, context);
+  if (options.dryRun) return showPreview(await backlogAt(from, client, context), client, options, context);
   context.onSignal(["SIGINT", "SIGTERM"], () => {
     io.stderr.write("\ninterrupted; repeat the command to finish\n");
     context.exitNow(exitCodes.unknown);
@@ -101,6 +105,17 @@ async function resume({ from, ...options }: ResumeOptions, context: Context): Pr
   const repeats = cancelled === 0 ? "" : `, and cancelled ${counted(cancelled, "run")} that would have run twice`;
   out.line(`${wasPaused ? "resumed" : "already running"}; added ${counted(added, "run")}${repeats}`);
   if (wasPaused) out.line("other overdue runs start by themselves, and aren't counted here");
+}
+
+async function showPreview(backlog: Backlog, client: Client, { json }: GlobalOptions, context: Context): Promise<void> {
+  const { io, out } = context;
+  const preview = await previewTakeover(backlog, client, context);
+  if (json) return out.json({ dry_run: true, ...preview });
+  for (const id of preview.would_cancel.operations) out.line(plain(`would cancel operation ${id}`));
+  for (const run of preview.would_cancel.runs) out.line(plain(`would cancel run ${run.execution_id} of ${run.job_id}`));
+  for (const { job_id: id, text } of preview.problems) out.line(`${plain(id)}: ${withTimes(plain(text), out.time)}`);
+  out.line(`would check ${counted(preview.would_check.length, "job")} for missing runs`);
+  io.stderr.write("this dry run doesn't count the runs to add. The real command can cancel more runs, and find more problems\n");
 }
 
 async function backlogAt(from: string, client: Client, { io }: Context): Promise<Backlog> {

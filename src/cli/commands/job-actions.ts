@@ -31,6 +31,8 @@ const actions = [
   ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
 ] as const;
 
+const ONLY_LOOKED_UP = "this dry run only looked up the jobs. The real command can still be refused, or affect related jobs\n";
+const REDRIVE_PREVIEW = "`pawl dead-letter redrive --dry-run` also checks whether they can run again\n";
 /** Each hint costs a search. */
 const HINTS_MAX = 5;
 const perJobErrors: readonly string[] = ["not_found", "conflict", "forbidden", "has_dependants", "superseded", "invalid", "unprocessable"];
@@ -90,6 +92,14 @@ async function changeNamed(action: JobAction, named: readonly string[], options:
   const failures: Failure[] = [];
   for (const id of ids) {
     try {
+      if (options.dryRun) {
+        const { status } = await client.jobs.get(id);
+        const selected = { job_id: id, status: "selected", job_status: status, dry_run: true };
+        results.push(selected);
+        if (!options.json) context.out.line(plain(`selected ${id} (${status})`));
+        else if (named.length === 1) context.out.json(selected);
+        continue;
+      }
       const done = await change(action, id, options, client);
       results.push(done);
       if (!options.json || named.length === 1) (action === "cancel" ? showDeleted : showDone)(done, options, context);
@@ -106,10 +116,12 @@ async function changeNamed(action: JobAction, named: readonly string[], options:
     }
   }
   if (options.json && named.length > 1) context.out.json(results);
+  if (options.dryRun && !options.json) context.io.stderr.write(action === "redrive" ? ONLY_LOOKED_UP + REDRIVE_PREVIEW : ONLY_LOOKED_UP);
   const last = failures.at(-1);
   if (last === undefined) return;
   context.exit(exitCodeOf(last.error));
-  if (!options.json) context.io.stderr.write(`${plain(summary(action, ids, results.length, failures))}\n`);
+  const verb = options.dryRun ? "found" : pastTense[action];
+  if (!options.json) context.io.stderr.write(`${plain(summary(verb, ids, results.length, failures))}\n`);
 }
 
 /** A pause only keeps a job from getting new runs, so it holds nothing of a one-off job that has its run. */
@@ -126,9 +138,9 @@ function repeatNote({ repeats, execution_id: runId }: Done): string {
 }
 
 /** Returns a line like "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
-function summary(action: JobAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
+function summary(verb: string, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
   const idsOf = (outcome: string): string[] => failures.filter(({ error }) => error.outcome === outcome).map(({ id }) => id);
   const lists = Object.entries({ failed: idsOf("rejected"), unknown: idsOf("unknown"), "not attempted": ids.slice(tried) });
   const rest = lists.filter(([, list]) => list.length > 0).map(([what, list]) => `; ${what}: ${list.join(", ")}`);
-  return `${pastTense[action]} ${tried - failures.length} of ${ids.length} jobs${rest.join("")}`;
+  return `${verb} ${tried - failures.length} of ${ids.length} jobs${rest.join("")}`;
 }

@@ -57,7 +57,7 @@ export function addBulkFlags(command: Command): Command {
   if (startsRuns(command.name())) command.option("--skip-paused", "with a filter or --all: leave out paused jobs");
   return command
     .option("--all", "all jobs")
-    .option("--dry-run", "with a filter or --all: only count the jobs, and name some")
+    .option("--dry-run", "only show which jobs are selected, and change nothing")
     .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
@@ -65,12 +65,7 @@ export function addBulkFlags(command: Command): Command {
 export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
   const isSelected = options.all === true || selectsJobs(options);
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
-  const given = {
-    "a filter": isSelected || options.error,
-    "--dry-run": options.dryRun,
-    "--rate": options.rate,
-    "--skip-paused": options.skipPaused,
-  };
+  const given = { "a filter": isSelected || options.error, "--rate": options.rate, "--skip-paused": options.skipPaused };
   const [extra] = Object.entries(given).find(([, value]) => value !== undefined && value !== false) ?? [];
   if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `give either job names or ${extra}, not both`);
   return jobId === undefined;

@@ -133,13 +133,8 @@ export function addWorker(program: Command, context: Context): void {
     });
   withPoolFlags(worker.command("remove-pods"))
     .description("delete all of a pool's Kubernetes pods, even running ones, after you have uninstalled its workers")
-    .action(async (_: unknown, command: Command) => {
-      const flags = withEnv(command.optsWithGlobals(), context.io);
-      const settings = podSettingsOf(flags, context.io);
-      const removed = await (await import("../../worker/kubernetes/executor.ts")).removeAllPods(settings);
-      if (flags.json === true) context.out.json({ removed });
-      else context.out.line(`removed ${removed} ${removed === 1 ? "pod" : "pods"}`);
-    });
+    .option("--dry-run", "list the pods without deleting them")
+    .action((_: unknown, command: Command) => removePods(command.optsWithGlobals(), context));
   worker
     .command("check")
     .description("test your own HTTP worker against a temporary cluster")
@@ -150,6 +145,16 @@ export function addWorker(program: Command, context: Context): void {
     .action(async (words: string[], _: unknown, command: Command) => {
       await (await import("../worker-check/run.ts")).checkWorker(words, command.optsWithGlobals(), context);
     });
+}
+
+async function removePods({ dryRun = false, ...flags }: Flags & { readonly dryRun?: boolean }, { io, out }: Context): Promise<void> {
+  const settings = podSettingsOf(withEnv(flags, io), io);
+  const pods = await (await import("../../worker/kubernetes/executor.ts")).removeAllPods(settings, dryRun);
+  if (flags.json === true) return out.json(dryRun ? { would_remove: pods.length, pods } : { removed: pods.length });
+  const count = `${pods.length} ${pods.length === 1 ? "pod" : "pods"}`;
+  if (!dryRun) return out.line(`removed ${count}`);
+  for (const pod of pods) out.line(pod);
+  io.stderr.write(`found ${count} to remove\n`);
 }
 
 async function work(flags: Flags, context: Context): Promise<void> {

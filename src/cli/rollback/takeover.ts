@@ -14,7 +14,7 @@ import { plain } from "../output.ts";
 import { isActiveJob, jobsWhere, metUpstreams, waitingRuns, type Backlog, type WaitingRun } from "./backlog.ts";
 import { catchUp } from "./catch-up.ts";
 import { GapFiller, type PendingWork } from "./gap-filler.ts";
-import { findHazards, type RestoredJob } from "./hazards.ts";
+import { findHazards, type JobHazard, type RestoredJob } from "./hazards.ts";
 import { RunAdder, type ReportProblem } from "./run-adder.ts";
 
 export type TakeoverProblem = { readonly job_id: string; readonly text: string };
@@ -23,6 +23,17 @@ export type TakeoverResult = {
   readonly cancelled: number;
   readonly added: number;
   readonly problems: readonly TakeoverProblem[];
+};
+type TakeoverPreview = {
+  readonly would_cancel: { readonly operations: readonly string[]; readonly runs: readonly WaitingRun[] };
+  readonly would_check: readonly string[];
+  readonly problems: readonly TakeoverProblem[];
+};
+type Repeats = {
+  readonly runs: readonly WaitingRun[];
+  readonly hazards: readonly JobHazard[];
+  readonly kept: ReadonlySet<string>;
+  readonly isFinished: (run: WaitingRun) => boolean;
 };
 
 const PARTLY_DONE = "had stored steps, and the restored cluster can't continue it; check what it did before you run it again";
@@ -47,6 +58,19 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   return { wasPaused: Boolean(cluster.paused), cancelled, added: adder.added, problems };
 }
 
+/** Only reads. Which runs are missing shows only once the cluster has resumed, so this names just the jobs to check. */
+export async function previewTakeover(backlog: Backlog, client: Client, { io }: Context): Promise<TakeoverPreview> {
+  const cluster = await client.cluster.status();
+  await requireRestored(cluster, backlog, client);
+  const { paused } = cluster;
+  if (!paused) io.stderr.write(ALREADY_RUNNING);
+  const operations = paused ? await earlierOperations(paused.at, client) : [];
+  const { runs, hazards } = paused ? await findRepeats(backlog, paused.at, client) : { runs: [], hazards: [] };
+  const problems = hazards.map(({ job_id: id, text, mustPause }) => ({ job_id: id, text: mustPause ? `would be ${text}` : text }));
+  const pending = await pendingByJob(backlog, client, (id, text) => void problems.push({ job_id: id, text }));
+  return { would_cancel: { operations, runs }, would_check: [...pending.keys()], problems };
+}
+
 async function requireRestored({ cluster_id: id, paused }: Cluster, backlog: Backlog, { executions }: Client): Promise<void> {
   if (id === backlog.cluster_id) {
     throw new PawlError("conflict", "this is the cluster that was saved, not a restored one; resume it without --from");
@@ -61,22 +85,31 @@ async function requireRestored({ cluster_id: id, paused }: Cluster, backlog: Bac
   throw new PawlError("conflict", "the cluster is running, and its history shows no restore; to run missed runs, use `pawl job backfill`");
 }
 
-/** Cancels or pauses anything that would repeat work (T1). Returns the number of cancelled runs. */
-async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client, report: ReportProblem): Promise<number> {
-  for (const { operation_id: id, status, began_at: at } of await client.operations.list()) {
-    if (status === "running" && at < restoredAt) await client.operations.cancel(id);
-  }
+async function earlierOperations(restoredAt: string, { operations }: Client): Promise<string[]> {
+  const all = await operations.list();
+  return all.filter(({ status, began_at: at }) => status === "running" && at < restoredAt).map(({ operation_id: id }) => id);
+}
+
+async function findRepeats(backlog: Backlog, restoredAt: string, client: Client): Promise<Repeats> {
   // The backlog lists the runs that were still waiting when the old cluster was paused. So if a waiting run from the backup isn't listed,
   // the old cluster must have finished that run.
   const kept = new Set(backlog.waiting.map(({ execution_id: id }) => id));
   const isFinished = ({ execution_id: id, scheduled_at: at }: WaitingRun): boolean => !kept.has(id) && at < restoredAt;
-  const interrupted = new Set((await waitingRuns(client)).filter(isFinished).map(({ job_id: id }) => id));
+  const runs = (await waitingRuns(client)).filter(isFinished);
+  const interrupted = new Set(runs.map(({ job_id: id }) => id));
   // A backup contains no history, so any run with the status "unknown" must have been recorded during the restore.
   for await (const { job_id: id, execution_id: run } of client.executions.list({ status: "unknown" })) if (run) interrupted.add(id);
   const jobs: RestoredJob[] = [];
   for (const job of await jobsWhere(isActiveJob, client)) jobs.push({ ...job, met: await metUpstreams(job, client) });
+  return { runs, hazards: findHazards(backlog, { jobs, restoredAt, interrupted }), kept, isFinished };
+}
+
+/** Cancels or pauses anything that would repeat work (T1). Returns the number of cancelled runs. */
+async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client, report: ReportProblem): Promise<number> {
+  for (const id of await earlierOperations(restoredAt, client)) await client.operations.cancel(id);
+  const { hazards, kept, isFinished } = await findRepeats(backlog, restoredAt, client);
   const paused = new Set<string>();
-  for (const { job_id: id, text, mustPause } of findHazards(backlog, { jobs, restoredAt, interrupted })) {
+  for (const { job_id: id, text, mustPause } of hazards) {
     try {
       if (mustPause) await client.jobs.pause(id).then(() => paused.add(id));
       report(id, text);

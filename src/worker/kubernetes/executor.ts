@@ -50,23 +50,25 @@ export function podExecutor(settings: KubernetesSettings, system: System, logger
   return { executor, tags: [...templates.keys()].map(templateTag) };
 }
 
-/** Removes all of a pool's pods, even running ones, and returns how many there were. */
-export async function removeAllPods(settings: KubernetesSettings): Promise<number> {
+/** Removes all of a pool's pods, even running ones, and returns their names. A dry run only lists them. */
+export async function removeAllPods(settings: KubernetesSettings, isDryRun: boolean): Promise<string[]> {
   const { api, templates } = load(settings);
   const problems: string[] = [];
-  let count = 0;
+  const names: string[] = [];
   for (const namespace of kubernetesNamespacesOf(templates)) {
     try {
       const { pods } = await api.list(namespace, settings.pool);
-      for (const pod of pods) await removePod(api, pod);
-      count += pods.length;
+      for (const pod of pods) {
+        if (!isDryRun) await removePod(api, pod);
+        names.push(`${namespace}/${pod.metadata.name}`);
+      }
     } catch (error) {
       problems.push(`pods may be left in ${namespace}: ${requestFailure(error).message}`);
     }
   }
   api.close();
   if (problems.length > 0) throw new PawlError("io", problems.join("; "));
-  return count;
+  return names;
 }
 
 function load({ kubeconfig, env, templatesFile }: KubernetesSettings): { api: KubernetesApi; templates: PodTemplates } {
