@@ -34,6 +34,7 @@ export const pairings: readonly Pairing[] = [
     ],
     rest: [
       "example/shop",
+      "meaning/combinations",
       ...under("python", "cases cluster manual package"),
       ...under("library", "package cluster applications"),
       ...under(
@@ -67,7 +68,7 @@ export const pairings: readonly Pairing[] = [
     packages: "released",
     always: under("meaning", "library server scheduler"),
     rotating: [],
-    rest: ["meaning/types"],
+    rest: under("meaning", "types combinations"),
   },
 ];
 
