@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { cancelText } from "../../src/dashboard/actions/consequences.ts";
 import { Problem, fetchApi, change } from "../../src/dashboard/app/api.ts";
 
 function mockFetch(t: TestContext, response: () => Response): void {
@@ -41,4 +42,17 @@ test("a change is refused in the end if no leader is elected", async (t) => {
 
 test("any other error is shown immediately", async (t) => {
   assert.deepEqual(await changeAgainst(t, "overloaded", 1), { outcome: "overloaded", requests: 1 });
+});
+
+test("a member that reports no effects may still run a hook", () => {
+  assert.match(cancelText(undefined), /unless it has a hook/);
+});
+
+test("a member that can't leave out children lists all failures", async (t) => {
+  t.mock.method(globalThis, "fetch", async (url: string) =>
+    url.includes("child=") ? Response.json({ code: "invalid", field: "child" }, { status: 400 }) : Response.json(url),
+  );
+  assert.equal((await fetchApi("/dead-letters?child=false&limit=5")).body, "/api/v1/dead-letters?limit=5");
+  assert.equal((await fetchApi("/dead-letters/errors?by=type&child=false")).body, "/api/v1/dead-letters/errors?by=type");
+  await assert.rejects(fetchApi("/dead-letters?child=true"), Problem);
 });

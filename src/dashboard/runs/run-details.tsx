@@ -87,6 +87,13 @@ export function runFacts(run: Execution): readonly FactRow[] {
   const { next_attempt_at: next, attempts = [] } = run;
   const first = attempts.find(({ attempt }) => attempt === 1)?.start_time ?? (run.attempt > 1 ? undefined : run.start_time);
   const lateMs = first === null || first === undefined || isForPast(run) ? undefined : Date.parse(first) - Date.parse(run.scheduled_at);
+  const started: FactRow = [
+    run.attempt > 1 ? "First started" : "Started",
+    <>
+      <Time at={first} seconds none={isOpen(run) ? "not yet" : "never"} />
+      {lateMs === undefined || lateMs < SECOND_MS ? "" : `, ${duration(lateMs)} later`}
+    </>,
+  ];
   return [
     [
       run.kind === "trigger" ? "Started manually" : run.kind === "backfill" ? "Backfill for" : run.kind === "redrive" ? "Was due" : "Due",
@@ -100,13 +107,7 @@ export function runFacts(run: Execution): readonly FactRow[] {
         ) : null}
       </>,
     ],
-    [
-      run.attempt > 1 ? "First started" : "Started",
-      <>
-        <Time at={first} seconds none={run.attempt > 0 ? "no longer known" : isOpen(run) ? "not yet" : "never"} />
-        {lateMs === undefined || lateMs < SECOND_MS ? "" : `, ${duration(lateMs)} later`}
-      </>,
-    ],
+    ...(first || run.attempt === 0 ? [started] : []),
     ...(run.end_time === null ? [] : [["Ended", <Time at={run.end_time} seconds />] as const]),
     ...(next === undefined || awaitedEvent(run)
       ? []
