@@ -134,7 +134,7 @@ function estimateMemory(workload: Workload, read: Read, aged: readonly AgedSize[
   const finished = Math.min(workload.oneShotsPerDay * workload.retentionDays, (aged.at(-1) as AgedSize).jobs);
   const buffersMib = interpolate([[0, idle], ...aged.map(({ jobs, memoryMib }): Point => [jobs, memoryMib])], finished) - idle;
   // Even a light load takes more than an idle node does. `edge` has the lightest that was measured.
-  const leastMib = read("edge", "own memory after the restart, highest");
+  const leastMib = read("edge", "own memory while they fire, highest");
   const filterBytes = workload.oneShotsPerDay * workload.retentionDays * read("aged-growth", "10,000,000 jobs: filter of ids, per job");
   const filterMib = Math.min(filterBytes, limits.filterMaxBytes) / MIB;
   return filterMib + Math.max(leastMib, interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib, buffersMib));
@@ -160,7 +160,7 @@ function finishedJobBytes(payloadBytes: number, read: Read, { jobBytes }: AgedSi
   return fixedBytes + ((jobBytes - fixedBytes) * payloadBytes) / PAYLOAD_BYTES;
 }
 
-/** Returns the worst lateness among the benchmarks that apply to the workload's rate and size. */
+/** Returns the worst lateness among the benchmarks that apply to the workload's rate and size, or that within its peak. */
 function estimateLateness(workload: Workload, read: Read): number {
   const rate = perSecond(workload);
   const firing = "lateness p95 while firing";
@@ -168,6 +168,7 @@ function estimateLateness(workload: Workload, read: Read): number {
   const fleet = `pawl, three nodes: Fleet at ${enqueueRate > 100 ? "1,157" : "100"} jobs/s, from enqueue to the handler, p95`;
   return Math.max(
     read("quiet", "lateness p95"),
+    (0.95 * 1_000 * workload.peak) / read("burst", "drained"),
     enqueueRate > 0 ? read(FLEET, fleet) : 0,
     rate > read("quiet", "due") ? read("sustained", "lateness p95") : 0,
     workload.jobs > MILLION ? read("scale-3", firing) : 0,
@@ -190,7 +191,7 @@ const columns: readonly (readonly [head: string, cell: (needs: Needs) => string]
   ["Machines", ({ clusters }) => (clusters === 1 ? String(NODES) : `${clusters * NODES}, in ${clusters} clusters`)],
   ["Memory per node", ({ memoryMib }) => sizeText(memoryMib)],
   ["Disk per node", ({ diskMib }) => sizeText(diskMib)],
-  ["Lateness p95", ({ latenessMs }) => `${shown(latenessMs)} ms`],
+  ["Lateness p95", ({ latenessMs, peakSeconds }) => (peakSeconds === 0 ? `${shown(latenessMs)} ms` : `${roughly(latenessMs / 1_000)} s`)],
   ["Peak clears in", ({ peakSeconds }) => (peakSeconds === 0 ? "no peak" : `${roughly(Math.max(1, peakSeconds))} s`)],
   ["Node restart", ({ restartSeconds }) => `${roughly(restartSeconds)} s`],
 ];
@@ -201,7 +202,10 @@ const examples: readonly (readonly [string, Workload])[] = [
   ["1 million jobs, hourly", { ...none, jobs: MILLION, runsPerDay: MILLION * 24 }],
   ["50 million jobs, daily", { ...none, jobs: 50 * MILLION, runsPerDay: 50 * MILLION }],
   ["1 million one-off jobs a day, all at 9:00", { ...none, jobs: MILLION, oneShotsPerDay: MILLION, peak: MILLION }],
-  ["100 million one-off jobs a day, of 1 KB", { ...none, jobs: MILLION, oneShotsPerDay: 100 * MILLION, payloadBytes: PAYLOAD_BYTES }],
+  [
+    "100 million one-off jobs a day, of 1 KB (too many to keep for 30 days)",
+    { ...none, jobs: MILLION, oneShotsPerDay: 100 * MILLION, payloadBytes: PAYLOAD_BYTES },
+  ],
 ];
 
 /** Builds the table in docs/capacity.md. */

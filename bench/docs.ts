@@ -8,7 +8,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { benches, runsOf } from "./benches.ts";
 import { type Figure, shown, verdict } from "./figure.ts";
-import { factsMarkdown, tableMarkdown } from "./peers/table.ts";
+import { comparedName, labelled, plainUnit, rowKind } from "./labels.ts";
+import { factsMarkdown, fleetAimsMarkdown, tableMarkdown } from "./peers/table.ts";
 import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, RECORDS, readComparison, readRecord } from "./record.ts";
 import type { BenchRecord, ComparisonRecord } from "./record.ts";
 import { withFigures } from "./summary.ts";
@@ -19,9 +20,10 @@ const file = join(here, "..", "docs", "benchmarks", "results.md");
 const partsFile = join(here, "..", "docs", "benchmarks", "parts.md");
 
 const SIDE_NAMES: Readonly<Record<string, string>> = { pawl: "Pawl", client: "Pawl's API client", floor: "bare server", bullmq: "BullMQ" };
-const THREAD_NAMES: Readonly<Record<string, string>> = {
-  core: "scheduler thread", face: "API thread", storage: "storage threads", v8: "V8 threads",
-};
+/** A table with more figures than this, or with a single row, gets a row for each figure instead. */
+const COLUMNS_MAX = 8;
+/** The profile of `sustained` names places in the source, so it stays in the record. */
+const PROFILE_FIGURE = "own time";
 
 type Records = (name: string) => BenchRecord | undefined;
 
@@ -34,10 +36,11 @@ export function renderedSummary(): string {
 export function rendered(records: Records = readRecord, comparison = readComparison(COMPARISON)): string {
   return filled(readFileSync(join(here, "results.md"), "utf8"), records)
     .replace("{{fleet}}", () => comparisonOf(readComparison(FLEET)))
+    .replace("{{fleet aims}}", () => fleetAimsMarkdown(readComparison(FLEET)?.figures ?? []))
     .replace("{{polling fleet}}", () => comparisonOf(readComparison(POLLING_FLEET)))
     .replace("{{records}}", () => comparisonOf(readComparison(RECORDS)))
-    .replace("{{application}}", () => comparisonOf(readComparison(APPLICATION)))
-    .replace("{{comparison}}", () => comparisonOf(comparison));
+    .replace("{{application}}", () => comparisonOf(readComparison(APPLICATION), ["handling"]))
+    .replace("{{comparison}}", () => comparisonOf(comparison, ["bulk", "handling", "ticking"]));
 }
 
 /** docs/benchmarks/parts.md as it must be. */
@@ -45,25 +48,19 @@ export function renderedParts(records: Records = readRecord): string {
   return filled(readFileSync(join(here, "parts.md"), "utf8"), records);
 }
 
-/** Leaves out the sides of another build (`--build`). */
-function comparisonOf(record: ComparisonRecord | undefined): string {
+/** Leaves out the sides of another build (`--build`). `settings` are those that apply to this workload. */
+function comparisonOf(record: ComparisonRecord | undefined, settings: readonly string[] = []): string {
   if (record === undefined) return "*Not measured yet.*";
   const sides = record.sides.filter(({ name }) => !name.startsWith("other-")).map((side) => ({ ...side, name: sideName(side.name) }));
-  const figures = record.figures.map((each) => ({ ...each, of: sideName(each.of), unit: inPlainWords(each.unit) }));
+  const figures = record.figures.map((each) => {
+    return { ...each, of: sideName(each.of), figure: comparedName(each.figure), unit: plainUnit(each.unit) };
+  });
   const table = tableMarkdown(figures, sides.map(({ name }) => name), record.own.map(sideName));
-  return [caption(record), table, factsMarkdown(sides)].join("\n\n");
+  return [caption(record), table, factsMarkdown(sides, ["versions", "durability", ...settings])].join("\n\n");
 }
 
 function sideName(recorded: string): string {
   return recorded.replace(/^[^,]+/, (name) => SIDE_NAMES[name] ?? name);
-}
-
-/** Records name threads as the source does. */
-function inPlainWords(recorded: string): string {
-  return recorded
-    .replace(/^(core|face|storage|v8)(?=,| held| loop| waiting|$)/, (name) => THREAD_NAMES[name] ?? name)
-    .replace("thread held", "thread blocked")
-    .replace(/\bus\b/, "µs");
 }
 
 function filled(text: string, records: Records): string {
@@ -74,7 +71,8 @@ function filled(text: string, records: Records): string {
 }
 
 function machine(records: Records): string {
-  const all = benches.flatMap(runsOf).flatMap(({ name }) => records(name) ?? []);
+  const names = [...benches.flatMap(runsOf).map(({ name }) => name), FLEET, POLLING_FLEET, RECORDS, APPLICATION, COMPARISON];
+  const all = names.flatMap((name) => records(name) ?? []);
   const byMachine = Map.groupBy(all, ({ machine: on }) =>
     `${on.processor}, ${on.cores} cores, ${on.memoryGib} GiB, ${on.system}, Node ${on.node}`);
   const [usual, ...others] = [...byMachine].toSorted(([, a], [, b]) => b.length - a.length);
@@ -86,7 +84,7 @@ function machine(records: Records): string {
 
 function figuresOf(name: string, record: BenchRecord | undefined): string {
   if (record === undefined) return `*Not measured yet: \`${name}\`.*`;
-  const figures = record.figures.map((each) => ({ ...each, figure: inPlainWords(each.figure), unit: inPlainWords(each.unit) }));
+  const figures = record.figures.filter(({ figure }) => figure !== PROFILE_FIGURE).map(labelled);
   const alone = figures.filter((each) => each.of === undefined);
   const tables = [...groups(figures.filter((each) => each.of !== undefined))].map(tableOf);
   return [caption(record), ...(alone.length === 0 ? [] : [listOf(alone)]), ...tables].join("\n\n");
@@ -115,18 +113,22 @@ function groups(figures: readonly Figure[]): ReadonlyMap<string, ReadonlyMap<str
 }
 
 function headOf({ figure, unit, aim }: Figure): string {
-  return `${figure === unit ? figure : `${figure}, ${unit}`}${aim === undefined ? "" : ` (aim: ${aim})`}`;
+  const notes = [unit === "×" ? "ratio" : unit, aim === undefined ? "" : `aim: ${aim}`].filter((note) => note !== "");
+  return notes.length === 0 ? figure : `${figure} (${notes.join("; ")})`;
 }
 
 function tableOf([columns, rows]: readonly [string, ReadonlyMap<string, readonly Figure[]>]): string {
   const heads = columns.split("\n");
-  const lines = [...rows].map(([of, row]) => line([of, ...row.map((each) => marked(each, shown(each.value)))]));
-  return [line(["", ...heads]), line(["", ...heads].map(() => "---")), ...lines].join("\n");
+  const body = [...rows].map(([of, row]) => [of, ...row.map((each) => marked(each, shown(each.value)))]);
+  const [head = [], ...rest] = heads.length > COLUMNS_MAX || rows.size === 1
+    ? ["figure", ...heads].map((name, at) => [name, ...body.map((row) => row[at] ?? "")])
+    : [[rowKind(body[0]?.[0] ?? ""), ...heads], ...body];
+  return [head, head.map(() => "---"), ...rest].map(line).join("\n");
 }
 
 function listOf(figures: readonly Figure[]): string {
   const lines = figures.map((each) => {
-    return line([each.figure, marked(each, `${shown(each.value)} ${each.unit}`), each.aim ?? "", verdict(each) ?? ""]);
+    return line([each.figure, marked(each, `${shown(each.value)} ${each.unit}`.trimEnd()), each.aim ?? "", verdict(each) ?? ""]);
   });
   return [line(["figure", "value", "aim", "result"]), line(["---", "---", "---", "---"]), ...lines].join("\n");
 }

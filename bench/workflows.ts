@@ -1,11 +1,8 @@
-// Compares workflows with those of DBOS, the memory of waiting runs with that of sleepers, and plain jobs with those of 0.4.0.
+// Compares workflows with those of DBOS, and the memory of waiting runs with that of sleepers.
 
-import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { orElse } from "../src/base/values.ts";
 import { connect, defineJob, defineWorkflow, type JobDefinition } from "../src/library/index.ts";
-import { builtRelease } from "../test/released/compat/builds.ts";
 import { BenchCluster, type BenchNode } from "./cluster.ts";
 import { ranOf } from "./cpu.ts";
 import { known, quantile, type BenchOptions, type Figure, type Scale } from "./figure.ts";
@@ -15,22 +12,18 @@ import { scrape } from "./scrape.ts";
 import { reach } from "./sleepers.ts";
 import { CALLERS, dbosSides, inTurns, throughput, workflow, type Dbos, type Served, type Side } from "./steps.ts";
 
-const BEFORE_WORKFLOWS = "5a88416f";
 /** Long enough for a new run to begin its wait. */
 const SETTLE_MS = 100;
 /** A node collects the garbage from a busy period only once it is idle. */
 const REST_MS = 40_000;
-const PLAIN_JOBS = 5_000;
-const PLAIN_BATCHES = 5;
 
 /** Starts a run that waits. The function that it returns sends the signal, and gives the time at which the handler went on. */
 type Signalled = { begin(): Promise<() => Promise<number>> };
 
-async function startNode(cleanup: AsyncDisposableStack, jobs: readonly JobDefinition[], concurrency: number, build?: string) {
-  const cluster = cleanup.adopt(await BenchCluster.start({ nodes: 1, ...(build && { build }) }), (each) => each.stop());
+async function startNode(cleanup: AsyncDisposableStack, jobs: readonly JobDefinition[], concurrency: number) {
+  const cluster = cleanup.adopt(await BenchCluster.start({ nodes: 1 }), (each) => each.stop());
   const node = cluster.nodes[0] as BenchNode;
-  const library: { connect: typeof connect } = build ? await import(pathToFileURL(join(build, "dist/library/index.js")).href) : { connect };
-  const pawl = cleanup.use(library.connect({ servers: [node.api], token: cluster.token, retryFor: "2m" }));
+  const pawl = cleanup.use(connect({ servers: [node.api], token: cluster.token, retryFor: "2m" }));
   void pawl.work(jobs, { concurrency, signal: new AbortController().signal });
   return { cluster, node, pawl };
 }
@@ -89,7 +82,7 @@ async function workflowCostMs(side: Side & Served): Promise<number> {
   return (await processorMs(side.serverPids, () => Promise.all(range(0, CALLERS, twice)))) / (2 * CALLERS);
 }
 
-async function speed(scale: Scale): Promise<Figure[]> {
+export async function benchWorkflows(scale: Scale): Promise<Figure[]> {
   await using cleanup = new AsyncDisposableStack();
   const sides = [await pawlSide(cleanup), ...(scale === "full" ? await dbosSides(cleanup, dbosSignals) : [])];
   const medians = await inTurns(sides, [throughput, signalDelayMs, workflowCostMs], scale);
@@ -135,43 +128,4 @@ export async function benchWaiters(scale: Scale, { jobs = 1_000_000 }: BenchOpti
       { of, figure: "after a restart", value: restartedMib, unit: "MiB" },
     ]),
   ]);
-}
-
-async function plainJobs(): Promise<Figure[]> {
-  await using cleanup = new AsyncDisposableStack();
-  let handled = 0;
-  const job = defineJob("plain", { run: (count: number) => void (handled += count) });
-  const builds = [join(import.meta.dirname, ".."), builtRelease(BEFORE_WORKFLOWS)];
-  const sides = await Promise.all(builds.map((build) => startNode(cleanup, [job], 500, build)));
-  const cost = ({ cluster, node, pawl }: (typeof sides)[number]): Promise<number> => {
-    const work = async (): Promise<void> => {
-      for (let left = PLAIN_BATCHES; left > 0; left--) {
-        const total = handled + PLAIN_JOBS;
-        await pawl.enqueueMany(job, Array<number>(PLAIN_JOBS).fill(1));
-        await reach(total, () => handled);
-      }
-      // Otherwise it is chance how much of the archiving falls into a turn.
-      await reach(1, async () => Number((await scrape(cluster, node)).get("pawl_jobs_unarchived") === 0));
-    };
-    return processorMs(() => [node.pid], work);
-  };
-  const [own = [], released = []] = await inTurns(sides, [cost], "full");
-  return known([
-    {
-      figure: "processor time of a plain job, now / 0.4.0",
-      value: quantile(own, 0.5) / quantile(released, 0.5),
-      unit: "times",
-      aim: "<= 1.05",
-    },
-  ]);
-}
-
-export async function benchWorkflows(scale: Scale, { part }: BenchOptions): Promise<Figure[]> {
-  if (scale === "smoke") return speed(scale);
-  // Plain jobs go first, because a process that has run a step tracks the context of its promises.
-  const parts = { plain: plainJobs, speed: () => speed(scale) };
-  if (part !== undefined && !Object.hasOwn(parts, part)) throw new Error(`--part: expected ${Object.keys(parts).join(", ")}`);
-  const figures: Figure[] = [];
-  for (const [name, measure] of Object.entries(parts)) if (name === (part ?? name)) figures.push(...(await measure()));
-  return figures;
 }

@@ -2,7 +2,7 @@
 
 import { shown } from "../figure.ts";
 import type { Facts } from "./side.ts";
-import type { Figure } from "./works.ts";
+import { type Figure, median } from "./works.ts";
 
 const FACTS = [
   ["versions", "versions"], ["durability", "durability"], ["bulk", "bulk submit"], ["handling", "handling"], ["ticking", "every second"],
@@ -28,15 +28,40 @@ export function tableText(figures: readonly Figure[], sides: readonly string[], 
 
 /** The same for a page. */
 export function tableMarkdown(figures: readonly Figure[], sides: readonly string[], own: readonly string[]): string {
-  const [head = [], ...rows] = rowsOf(figures, sides, own);
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`.replaceAll(/\|  (?=\|)/g, "| ");
-  return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
+  const [, ...rows] = rowsOf(figures, sides, own);
+  const named = rows.map(([name = "", ...cells]) => name === ""
+    ? ["↳ Pawl's advantage: one node, three nodes", ...cells.map((cell) => cell.replace(" ", ", ").replaceAll(/x([\d.,]*\d)/g, "$1×"))]
+    : [name.replace(/, ([^,]+)$/, " ($1)"), ...cells]);
+  return markdown(["figure", ...sides], named);
 }
 
-export function factsMarkdown(sides: readonly Facts[]): string {
-  const head = ["scheduler", ...FACTS.map(([, name]) => name)];
-  const rows = sides.map((facts) => [facts.name, ...FACTS.map(([key]) => facts[key])]);
-  return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+export function factsMarkdown(sides: readonly Facts[], keys: readonly string[]): string {
+  const columns = FACTS.filter(([key]) => keys.includes(key));
+  const rows = sides.map((facts) => [facts.name, ...columns.map(([key]) => facts[key])]);
+  return markdown(["scheduler", ...columns.map(([, name]) => name)], rows);
+}
+
+const FLEET_AIMS = [
+  ["time to the handler, p50", "from enqueue to the handler, p50", { "one node": 1, "three nodes": 3 }],
+  ["time to the handler, p95", "from enqueue to the handler, p95", { "one node": 1, "three nodes": 3 }],
+  ["all processor time", "with producers and workers", { "one node": 0.8, "three nodes": 1 }],
+] as const;
+
+/** Pawl's figures at the fleet's full rate, divided by BullMQ's. */
+export function fleetAimsMarkdown(figures: readonly Figure[]): string {
+  const rows = FLEET_AIMS.flatMap(([name, recorded, aims]) => Object.entries(aims).flatMap(([nodes, aim]) => {
+    const row = figures.filter(({ figure }) => figure === `Fleet at 1,157 jobs/s, ${recorded}`);
+    const [mine, theirs] = [`pawl, ${nodes}`, "bullmq"].map((side) => row.find(({ of }) => of === side));
+    if (mine?.rounds === undefined || theirs === undefined) return [];
+    const paired = mine.rounds.map((value, at) => value / Number(theirs.rounds?.[at]));
+    const judged = [mine.value / theirs.value, median(paired)].map((value) => (value > aim ? `**${shown(value)}**` : shown(value)));
+    return [[`${name}, ${nodes}`, `<= ${aim}`, ...judged, `${shown(Math.min(...paired))} to ${shown(Math.max(...paired))}`]];
+  }));
+  return markdown(["Pawl divided by BullMQ", "aim", "from the medians above", "round by round, median", "round by round, range"], rows);
+}
+
+function markdown(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`.replaceAll(/\|  (?=\|)/g, "| ")).join("\n");
 }
 
 function rowsOf(figures: readonly Figure[], sides: readonly string[], own: readonly string[]): readonly (readonly string[])[] {

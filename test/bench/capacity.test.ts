@@ -48,3 +48,8 @@ test("an application's jobs are as late as in the fleet's benchmark at that rate
   const measured = readRecord("peers-fleet")?.figures.find((each) => nameOf(each) === name);
   assert.equal(estimateNeeds({ ...idle, oneShotsPerDay: 100_000_000 }).latenessMs, measured?.value);
 });
+
+test("the jobs of a peak are late by the time that they wait for each other", () => {
+  const { latenessMs, peakSeconds } = estimateNeeds({ ...idle, oneShotsPerDay: 1_000_000, peak: 1_000_000 });
+  assert.ok(latenessMs > 900 * peakSeconds);
+});

@@ -32,7 +32,7 @@ test("a record is told with its date, commit and load; figures of things alike a
   const text = [rendered, renderedParts].map((page) => page((name) => (name === "loop" ? made : undefined))).join();
   assert.ok(text.includes("*loop: 2026-11-21, commit abc, P, 7 s, load 0.5 → 1.*"));
   assert.ok(text.includes("| turn | **7 ms** | < 5 | missed |"));
-  assert.ok(text.includes("| | p95, ms |\n| --- | --- |\n| minute 1 | 1.25 |\n| minute 2 | 12,345 |"), text);
+  assert.ok(text.includes("| period | p95 (ms) |\n| --- | --- |\n| minute 1 | 1.25 |\n| minute 2 | 12,345 |"), text);
   assert.ok(text.includes("P, 2 cores, 8 GiB, Linux 6.1, Node 24.0.0."));
   assert.ok(text.includes("*Not measured yet: `history`.*"));
 });
@@ -58,7 +58,8 @@ test("the comparison is told as a table with a column for each side, and how man
   const sides = ["Pawl", "other"].map((name) => ({ name, ...facts }));
   const figures = [figure("Pawl", 300), figure("other", 100)];
   const text = rendered(() => undefined, { ...about, bench: "peers", own: ["Pawl"], sides, figures });
-  assert.ok(text.includes("| | Pawl | other |\n| --- | --- | --- |\n| bulk, jobs/s | 300 | 100 |\n| | | x3.0 |"), text);
+  assert.ok(text.includes("| figure | Pawl | other |\n| --- | --- | --- |\n| bulk (jobs/s) | 300 | 100 |"), text);
+  assert.ok(text.includes("| ↳ Pawl's advantage: one node, three nodes | | 3.0× |"), text);
   assert.ok(text.includes("| other | v | d | b | h | t |"));
 });
 
@@ -67,4 +68,8 @@ test("every benchmark is on a page, and the summary quotes the failover trial", 
   for (const { name } of benches.flatMap(runsOf)) assert.ok(pages.includes(`\n*${name}: `), name);
   const [, p50, p99] = /due after the kill \| (\d+) ms \| \**(\d+) ms/.exec(pages) ?? [];
   assert.ok(renderedSummary().includes(`${p50} ms at p50, ${p99} ms at p99`));
+});
+
+test("every table of the results names its first column and its rows", () => {
+  assert.doesNotMatch(rendered(), /^\| +\|/m);
 });
