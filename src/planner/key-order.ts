@@ -13,6 +13,7 @@ import type { Lines } from "./lines.ts";
 import type { Pools } from "./pools.ts";
 import { add } from "./reserved.ts";
 
+const STALLED = -1;
 const HELD_KEYS_MAX = 1_000_000;
 
 export class KeyOrder {
@@ -22,7 +23,7 @@ export class KeyOrder {
   /** The keys of items in flight that don't start a run. Such a run is on its way to being queued, and is in no line meanwhile. */
   private readonly keyOfItem = new Map<number, KeyId>();
   private readonly inFlight = new Map<KeyId, number>();
-  /** When this leader last gave each session a run. */
+  /** When this leader last gave each session a run, or STALLED if a job has waited for it in vain since. */
   private readonly startAtMs = new Map<number, number>();
   /** Since when a key has been free, with a run that only the order holds back. Forgetting a key only prolongs its wait. */
   private readonly heldSinceMs = new Map<KeyId | undefined, number>();
@@ -90,9 +91,11 @@ export class KeyOrder {
     if (other.flow.share !== flow.share || other.flow.priority !== flow.priority || other.flow.hasSteps) return false;
     if (!isExclusive(shared) || this.lines.lacksRoom(other) || this.state.keys.opensAtMs(key as KeyId, shared) > nowMs) return false;
     const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
-    const isMoving = ({ session }: NodeRow): boolean =>
-      nowMs - Math.max(sinceMs, this.startAtMs.get(session) ?? 0) < limits.keyOrderStallMs;
+    const isMoving = ({ session }: NodeRow): boolean => {
+      if (nowMs - Math.max(sinceMs, this.startAtMs.get(session) ?? 0) >= limits.keyOrderStallMs) this.startAtMs.set(session, STALLED);
+      return this.startAtMs.get(session) !== STALLED;
+    };
     const mayTake = (node: NodeRow): boolean => node.session !== 0 && mayRun(node, needs) && isLarge(node) && isMoving(node);
-    return this.state.nodes.rows.some(mayTake) || this.pools.hasRoomFor(needs);
+    return this.pools.hasRoomFor(needs) || this.state.nodes.rows.some(mayTake);
   }
 }

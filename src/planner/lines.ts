@@ -118,12 +118,13 @@ export class Lines {
 
   private rankOf(item: number, inFront = false): Rank {
     const arrival = this.state.keys.arrivals[jobOf(this.state, item)] as number;
-    const sinceMs = Math.max(this.waitingSinceMs(item), inFront || !this.takesTurns(item) ? 0 : this.nowMs);
+    // A schedule that has just had its turn goes last. If it went by its time, one that is behind would always be first.
+    const goesLast = !inFront && this.isSchedule(item) && this.state.jobs.liveCount[item] !== 0;
+    const sinceMs = Math.max(this.waitingSinceMs(item), goesLast ? this.nowMs : 0);
     return { sinceMs, arrival: arrival || UNNUMBERED + (inFront ? -1 : 1) * ++this.joined };
   }
 
-  /** A schedule joins the back of its key line. If it went by its time, one that is behind would always be first. */
-  private takesTurns(item: number): boolean {
+  private isSchedule(item: number): boolean {
     return this.state.liveOfItem(item) === 0 && !this.state.jobs.has(item, jobFlags.oneShot);
   }
 
@@ -216,7 +217,7 @@ export class Lines {
     if (key === undefined) return !line.flow.share.isFair || this.sinceAt(place) <= this.sinceAt(line.last);
     const row = this.keyLines.rowOf[place] as number;
     if (row === 0 || this.keyLines.keyOf(row) !== key) return false;
-    if (this.takesTurns(this.places.item[place] as number)) return true;
+    if (this.isSchedule(this.places.item[place] as number)) return true;
     const [before, now] = [this.keyLines.heaps.rankAt(place), this.rankOf(this.places.item[place] as number)];
     return before.sinceMs === now.sinceMs && (now.arrival < 0 || before.arrival === now.arrival);
   }

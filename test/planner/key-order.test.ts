@@ -77,7 +77,22 @@ test("H46f: a job stops waiting for an earlier one whose nodes start nothing, bu
       shop.leader.settle();
       assert.equal(shop.starts.join(" "), starts);
     }
+    shop.leader.apply(undefined, shop.machine.resultsOf(shop.running().slice(-1), "completed"));
+    shop.add("third", 1, key("a"));
+    shop.leader.settle();
+    assert.equal(shop.starts.at(-1), "third", "only one job waits for a stall");
   }
+});
+
+test("a schedule that waits for its key keeps its place through a failover", () => {
+  const shop = new Shop({ version: 6 });
+  shop.add("holder", 1, key("a"));
+  shop.add("schedule", 1, key("a"), { kind: "every", everyMs: 60_000, anchorMs: shop.machine.clockMs + 100 });
+  shop.run(1);
+  shop.leader.pass(200);
+  shop.add("later", 3, key("a"));
+  shop.restart();
+  assert.equal(shop.run(2), "schedule later");
 });
 
 test("a schedule that is behind takes turns with the other schedules of its key", () => {
