@@ -125,7 +125,7 @@ function outageIn(error: unknown): PawlError | undefined {
 }
 
 /** The job's concurrency key, if that orders it. */
-function orderKeyOf({ concurrency_key: key, max_concurrent: limit }: WireFields): string | undefined {
+export function orderKeyOf({ concurrency_key: key, max_concurrent: limit }: WireFields): string | undefined {
   return typeof key === "string" && (limit ?? 1) === 1 ? key : undefined;
 }
 

@@ -3,7 +3,7 @@
 import { isObject } from "../base/values.ts";
 import type { ClientCall } from "../client/caller.ts";
 import { eraseAll, type EraseSelection } from "../client/erasures.ts";
-import { checkNames, explainOldServer, invalid } from "./errors.ts";
+import { explainOldServer, invalid } from "./errors.ts";
 import type { Lifetime } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
 import type { ErasedJobs, EraseOptions } from "./retention-types.ts";
@@ -14,18 +14,23 @@ type InOrder = (job: unknown, key: JobKey | undefined, send: (id: string) => Pro
 /** `inOrder` finds the id of a single job, and waits for the earlier calls about it. */
 export function erase(link: ClusterLink, life: Lifetime, [job, second, third]: readonly unknown[], inOrder: InOrder): Promise<ErasedJobs> {
   const [key, given] = isObject(second) ? [undefined, second] : [second as JobKey | undefined, third];
-  const options: EraseOptions = isObject(given) ? given : {};
+  const own: EraseOptions = isObject(given) ? given : {};
+  // A dry run that is asked for beside the label or id must not erase anything.
+  const options = { ...own, dryRun: Boolean(own.dryRun || (isObject(job) && job["dryRun"])) };
   if (!isObject(job) || !("label" in job)) return inOrder(job, key, (id) => send(link, { job_id: id }, options));
   return life.call(async () => {
-    // A dry run that is asked for beside the label must not erase anything.
-    const { label, dryRun, thorough } = job as EraseOptions & { readonly label: unknown };
+    const { label, thorough } = job as EraseOptions & { readonly label: unknown };
     if (typeof label !== "string" || !label.includes("=")) throw invalid("label", 'expected a name and a value, like "user=42"');
-    return send(link, { label, namespace: await link.namespace() }, { dryRun, thorough, ...options });
+    return send(link, { label, namespace: await link.namespace() }, { thorough, ...options });
   });
 }
 
 async function send(link: ClusterLink, selection: EraseSelection, options: EraseOptions): Promise<ErasedJobs> {
-  checkNames(options, ["thorough", "dryRun"]);
+  // 0.5.0 ignored all options. Only a misspelled dry run is refused, because an erasure can't be undone.
+  for (const name of Object.keys(options).filter((each) => each !== "thorough" && each !== "dryRun")) {
+    if (/^dry/i.test(name)) throw invalid(name, "unknown option; did you mean dryRun?");
+    link.options.warn(`erase() ignores the option ${name}; its options are thorough and dryRun`);
+  }
   const json = <T>(call: ClientCall): Promise<T> => link.json<T>(call).catch(explainOldServer("erase"));
   const flags = { thorough: options.thorough || undefined, dry_run: options.dryRun || undefined };
   const { erased, refused, left, warnings } = await eraseAll(json, { ...selection, ...flags });

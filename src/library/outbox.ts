@@ -4,9 +4,10 @@
 
 import { PawlError, messageOf } from "../base/errors.ts";
 import { outboxReceipt } from "../base/outbox-receipts.ts";
-import { isObject } from "../base/values.ts";
+import { isObject, orElse } from "../base/values.ts";
 import { worthRetrying } from "../client/caller.ts";
 import { libraryLimits } from "../limits/library.ts";
+import { orderKeyOf } from "./batches.ts";
 import type { JobChanges, ReplaceParameters, WireJob } from "./changes.ts";
 import { checkDatabase, isOrmPool, isBuilder, sqlOn, withSenderLock, type RunSql } from "./databases.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
@@ -237,7 +238,7 @@ function concurrentGroups(rows: readonly Row[]): Row[][] {
       groups.push([row], []);
       continue;
     }
-    const keys = Array.from(row.text.matchAll(/"concurrency_key"\s*:\s*"([^"]*)/g), ([, key = ""]) => key);
+    const keys = orderKeysIn(row.text);
     const isBatched = !row.isFollowed && !row.text.includes('"idempotency_key"');
     const earlier = keys.map((key) => lastWithKey.get(key));
     if (earlier.some((last) => last?.group === groups.length && !(isBatched && last.isBatched))) groups.push([]);
@@ -245,6 +246,12 @@ function concurrentGroups(rows: readonly Row[]): Row[][] {
     for (const key of keys) lastWithKey.set(key, { group: groups.length, isBatched });
   }
   return groups;
+}
+
+/** A signal's row has its job in `start`. A row that can't be read is refused later. */
+function orderKeysIn(text: string): string[] {
+  const row: unknown = text.includes('"concurrency_key"') && orElse(() => JSON.parse(text), undefined);
+  return isObject(row) ? [row, row["start"]].filter(isObject).flatMap((job) => orderKeyOf(job) ?? []) : [];
 }
 
 function parseRow(text: string): Readonly<Record<string, unknown>> {

@@ -28,6 +28,7 @@ test("H50e: erasing a workflow names its descendants, and a dry run changes noth
   await pawl.advance();
   assert.deepEqual(told(await pawl.erase(id, { ...thorough, dryRun: true })), ["k", "leaf", "other", "own"]);
   await assert.rejects(pawl.erase(id, { dry_run: true } as never), { code: "invalid" });
+  await pawl.erase({ id, dryRun: true } as never, { reason: "asked" } as never);
   assert.equal((await pawl.client.jobs.get(id)).removed, undefined);
   assert.deepEqual(told(await pawl.erase(top, "k")), ["k", "leaf is left: child", "other is left: child", "own is left: child"]);
   assert.deepEqual(told(await pawl.erase(top, "k", thorough)), ["k", "leaf", "other", "own"]);

@@ -156,6 +156,14 @@ class StopsTest(WorkflowCase):
             self.assertEqual(self.warning_of(self.start(program)), "")
         waited.assert_not_called()
 
+    def test_a_handler_behind_a_lock_frees_its_slot_for_a_child_with_a_near_deadline(self):
+        async def program(attempt):
+            await asyncio.gather(attempt.call_async("child", threaded, "sleeper", deadline="3s"), asyncio.Semaphore(0).acquire())
+
+        with mock.patch("pawl._workflow.Parking.is_loop_stalled", return_value=False), mock.patch.object(pawl.Attempt, "heartbeat") as waited:
+            self.assertIn("behind a lock", self.why(self.start(program)))
+        waited.assert_not_called()
+
     def test_a_wrapped_wait_suspends_at_once_or_else_at_the_timeout(self):
         def bridged(work):
             future = asyncio.get_running_loop().create_future()

@@ -40,6 +40,7 @@ POLL_FIRST_SECONDS = 0.05
 POLL_MAX_SECONDS = 1.0
 #: How long a handler may be behind a lock or queue before its run is suspended.
 BLOCKED_SECONDS = 5.0
+NEAR_DEADLINE_SECONDS = 60.0
 UNASKED_RETRIES_MAX = 3
 REASON_MAX_CHARS = 512
 
@@ -523,7 +524,9 @@ class WorkflowSteps(Steps):
             return self._suspension(self._calls.mismatch())
         if self._blocked_since is None:
             return self._suspension(BUSY_NOTE) if seconds_left <= 0 else None
-        if self._attempt._runs_alone and parking.is_loop_stalled():
+        # A child with a near deadline may need this slot.
+        is_urgent = any(wait["kind"] == "call" and wait["due_at"] < now + NEAR_DEADLINE_SECONDS for wait in self._waits.values())
+        if is_urgent or (self._attempt._runs_alone and parking.is_loop_stalled()):
             return self._suspension(BLOCKED_NOTE)
         self._attempt.heartbeat()
         return self._suspension(BLOCKED_NOTE) if seconds_left <= 0 or now >= self._blocked_since + BLOCKED_SECONDS else None
