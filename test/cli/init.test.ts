@@ -155,6 +155,17 @@ test("changed settings restart the service, and never overwrite an edit (R2)", a
   assert.match(admin.read("web1/pawl.toml"), /\[shell\]/);
 });
 
+test("a longer grace period updates the service, unless that was edited", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const [plain, edited, web1, unit] = [machineOf(t), machineOf(t), join(admin.out, "web1"), "/etc/systemd/system/pawl.service"];
+  for (const machine of [plain, edited]) await installFrom(machine, web1);
+  appendFileSync(edited.path(unit), "# mine\n");
+  appendFileSync(join(web1, "environment"), "PAWL_NODE_GRACE_SECONDS=90\n");
+  await installFrom(plain, web1);
+  assert.match(plain.read(unit) ?? "", /^TimeoutStopSec=125$/m);
+  assert.ok((await installFrom(edited, web1)).left.includes(`Kept your changes to ${unit}.`));
+});
+
 test("an install whose service didn't start is completed by the next one, with other settings too (R3)", async (t) => {
   const admin = await adminOf(t, ...THREE);
   const [machine, web1] = [machineOf(t), join(admin.out, "web1")];

@@ -10,6 +10,7 @@ import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import { makeTemporaryFolder } from "../../base/temporary.ts";
+import { orElse } from "../../base/values.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { apiUrlsOf, loadConfig, shellUserOf, type Config } from "../../config/config.ts";
 import { checkIdentity, hasJoined } from "../../config/identity.ts";
@@ -87,14 +88,16 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   }
 }
 
-export function formFor(kind: ManagerKind, { jobsUser, config }: MachineFolder, { program }: Machine): ServiceFile {
-  return serviceFileFor(kind, {
-    ...program,
-    ...(program.isPacked && { argv: [places.program] }),
-    jobsUser,
-    graceMs: config.worker.graceMs,
-    backupFolders: config.backup?.folders,
-  });
+/** An edited service keeps its stop timeout, because 0.5.0 left that to its users. Changing it would be a conflict (R2). */
+export function formFor(kind: ManagerKind, { jobsUser, config }: MachineFolder, machine: Machine): ServiceFile {
+  const { program } = machine;
+  const setup = { ...program, ...(program.isPacked && { argv: [places.program] }), jobsUser, backupFolders: config.backup?.folders };
+  const usual = serviceFileFor(kind, setup);
+  const wanted = serviceFileFor(kind, { ...setup, graceMs: config.worker.graceMs });
+  // Only root can read the receipt, but anyone can print the service.
+  const conflicts = (form: ServiceFile): boolean =>
+    orElse(() => changeOf(form, readReceipt(machine, places.receipt), machine).kind === "conflict", false);
+  return conflicts(wanted) && !conflicts(usual) ? usual : wanted;
 }
 
 /** Runs all checks and returns the steps, without changing anything (R1). */
