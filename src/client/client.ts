@@ -343,7 +343,9 @@ function deadLetterCalls(caller: Caller, json: Json) {
       }),
     /** A thousand at most, each once. */
     redriveAll: (jobs: readonly { job_id: string; execution_id?: string | undefined }[], options?: RedriveOptions) =>
-      change<AllRedriven>("POST", `${all}/redrive`, options, { jobs, steps: options?.steps, retry: options?.retry, force: options?.force }),
+      change<AllRedriven>("POST", `${all}/redrive`, options, {
+        jobs, steps: options?.steps, retry: options?.retry, force: options?.force || undefined,
+      }),
     /** Nothing more is to be done about the failure. */
     putAside: (jobId: string, reason: string, options: ChangeOptions & { execution_id?: string | undefined } = {}) =>
       change<Changed<"put_aside">>("DELETE", path(jobId, queryOf({ reason, execution_id: options.execution_id })), options),

@@ -5,6 +5,7 @@ import type * as schemas from "../api/schemas.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions, ExecutionStatus, JobStatus } from "./types.ts";
 import type { Input, Override, Shape } from "../protocol/derive.ts";
+import { cancelEffectNames, type CancelEffects } from "../definition/actions.ts";
 import { limits } from "../limits.ts";
 import { completed, type OperationPreview } from "./surveys.ts";
 
@@ -42,11 +43,21 @@ export function operationCalls(json: <T>(call: ClientCall) => Promise<T>): Opera
       json({ method: "POST", path: PATH, body: operation, change: true, idempotencyKey: options?.idempotencyKey }),
     preview: ({ action, select, steps, force, dependants }) =>
       completed<OperationPreview>(
-        (cursor) => json({ method: "POST", path: `${PATH}/preview`, body: { action, select, steps, force, dependants, cursor } }),
-        (known, part) => ({ ...part, sample: [...known.sample, ...part.sample].slice(0, limits.previewSampleMax) }),
+        (cursor) =>
+          json({ method: "POST", path: `${PATH}/preview`, body: { action, select, steps, force: force || undefined, dependants, cursor } }),
+        (known, part) => ({
+          ...part,
+          sample: [...known.sample, ...part.sample].slice(0, limits.previewSampleMax),
+          ...(known.cancel_effects && { cancel_effects: addEffects(known.cancel_effects, part.cancel_effects) }),
+        }),
       ),
     list: () => json({ method: "GET", path: PATH }),
     get: (id) => json({ method: "GET", path: one(id) }),
     cancel: (id, options) => json({ method: "POST", path: one(id, "/cancel"), change: true, idempotencyKey: options?.idempotencyKey }),
   };
+}
+
+function addEffects(one: CancelEffects, other: CancelEffects = {}): CancelEffects {
+  const sums = cancelEffectNames.map((name) => [name, (one[name] ?? 0) + (other[name] ?? 0)] as const);
+  return Object.fromEntries(sums.filter(([, sum]) => sum > 0));
 }
