@@ -46,6 +46,7 @@ test("any other error is shown immediately", async (t) => {
 
 test("a member that reports no effects may still run a hook", () => {
   assert.match(cancelText(undefined), /unless it has a hook/);
+  assert.match(cancelText({}), /^No hook runs/);
 });
 
 test("a member that can't leave out children lists all failures", async (t) => {

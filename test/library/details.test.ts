@@ -111,6 +111,16 @@ test("details never mix a job with another of its runs", async () => {
   await assertDetails(again.id, { status: "scheduled", outcome: undefined });
 });
 
+test("a payload that was edited during a run isn't shown as that run's", async () => {
+  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  const [during, before] = [await pawl.enqueue(mail, "slow"), await pawl.enqueue(mail, "slow", { in: "2m" })];
+  await pawl.advance("1m");
+  for (const { id } of [during, before]) await pawl.client.jobs.update(id, { payload: "edited" });
+  await pawl.advance("1h");
+  await assertDetails(during.id, { result: 4, payload: "edited", superseded: true });
+  await assertDetails(before.id, { result: 6, payload: "edited", superseded: undefined });
+});
+
 test("a job shows the hook that it waits for, and the hook names its job", async () => {
   const charge = defineJob("charge", {
     retry: { attempts: 1 },

@@ -63,6 +63,7 @@ export class FollowUps {
   private readonly kept: KeptCounts;
   private readonly retentionDays: number;
   private readonly summaries = new Kept<string, { readonly changes: number; readonly summary: FailureSummary }>(SUMMARIES_KEPT);
+  private counting: Promise<unknown> | undefined;
 
   constructor({ state, cold, slices, kept, retentionDays }: Parts) {
     this.state = state;
@@ -76,10 +77,13 @@ export class FollowUps {
     return namespaces === undefined ? this.state.deadLetters : this.count({ namespaces }, caller);
   }
 
-  /** Undefined until another query has counted a large backlog, because the live statistics can't wait for that. */
+  /** Undefined while a large backlog is first counted, because the live statistics can't wait for that. */
   async childLettersIn(namespaces: readonly string[] | undefined): Promise<number | undefined> {
     const isQuick = this.kept.letters.isCaughtUp || this.state.deadLetters <= limits.pageMax;
-    return isQuick ? this.count({ namespaces, isChild: true }, undefined) : undefined;
+    if (isQuick) return this.count({ namespaces, isChild: true }, undefined);
+    // The queries that wait for this count report its errors.
+    this.counting ??= this.count({}, undefined).catch(() => (this.counting = undefined));
+    return undefined;
   }
 
   private async count(filter: LetterPlaces, caller: Caller | undefined): Promise<number> {

@@ -282,7 +282,7 @@ export class Queries {
   private async withSteps(read: Read, execution: ExecutionView, rights: Rights): Promise<ExecutionView> {
     const { state } = this;
     const sequence = parseExecutionId(state.idSpace, execution.executionId) ?? 0;
-    const cancelEffects = execution.endAtMs === undefined ? effectsOfRun(state, sequence) : undefined;
+    const cancelEffects = execution.endAtMs === undefined ? (effectsOfRun(state, sequence) ?? {}) : undefined;
     const run = { ...execution, ...showStepLog(state, sequence, rights, execution.jobId), ...(cancelEffects && { cancelEffects }) };
     const children = await new FamilyViews(this.lists(), read).childrenOf(run, sequence);
     return children.length === 0 ? run : { ...run, children };

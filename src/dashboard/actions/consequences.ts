@@ -48,7 +48,8 @@ export function effectsText(effects: CancelEffects = {}, isOne = true): string {
 
 /** Missing effects prove nothing, because an older member never reports any. */
 export function cancelText(effects: CancelEffects | undefined): string {
-  return effectsText(effects) || "The work that it has already done isn't undone, unless it has a hook for that.";
+  if (effects === undefined) return "The work that it has already done isn't undone, unless it has a hook for that.";
+  return effectsText(effects) || "No hook runs, so the work that it has already done isn't undone.";
 }
 
 /** What to know before a redrive of one dead letter, or "" if it needs no question. */

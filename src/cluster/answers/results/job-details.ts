@@ -10,6 +10,7 @@ import { isPayloadChanged } from "../../../jobs/apply/steplife.ts";
 import { countedAs } from "../../../jobs/counted.ts";
 import { specOf, type Definition } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
+import { readChanges } from "../../../jobs/past.ts";
 import { countedStatuses } from "../../../jobs/places.ts";
 import type { AwaitedJob, OutcomeView } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -85,7 +86,7 @@ function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | und
   const details = {
     status: (asked && live ? statusOf(live.status) : counted) ?? statusOf(job.status),
     payload: rights.may("jobs:payload", namespace) ? (former ? specOf(former) : job.spec).payload : undefined,
-    isSuperseded: hasLostId || former !== undefined,
+    isSuperseded: hasLostId || (live ? former !== undefined : isPayloadNewer(job, run)),
     createdAtMs: job.createdAtMs,
     dueAtMs: run?.scheduledAtMs ?? (job.spec.schedule.kind === "at" ? job.spec.schedule.atMs : nextDueAtMs),
     startedAtMs: run?.startAtMs,
@@ -152,6 +153,11 @@ function formerDefinition(state: State, row: number, slot: number): Definition |
   const version = state.live.version[slot] as number;
   const own = version === state.jobs.revision[row] ? undefined : findDefinition(state, row, version);
   return own && undoOf(own.specJson, definitionOf(state, row).specJson) ? own : undefined;
+}
+
+function isPayloadNewer(job: JobView, run: ExecutionView | undefined): boolean {
+  const { turns = [] } = readChanges(job, job.revision) ?? {};
+  return turns.some(({ atMs, undo }) => atMs > (run?.startAtMs ?? Infinity) && undo?.some(([field]) => field === "payload"));
 }
 
 /** The stored job says nothing about this run: it has moved on, or the run's outbox row hasn't arrived. */
