@@ -1,8 +1,8 @@
 // Programs that combine features in ways that newer rules could block.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import type { Client } from "pawl/client";
 import { GiveUp, JobFailed, connect, defineJob, defineWorkflow, type Pawl } from "pawl/jobs";
 import { until } from "../../support/processes.ts";
@@ -12,10 +12,10 @@ const soon = { timeout: 3 * WAIT_MS };
 
 async function awaitsLaterJob(pawl: Pawl): Promise<void> {
   const shared = { concurrencyKey: "order" };
-  const earlier = defineJob("earlier", { run: (_: void) => 1 });
-  const later = defineJob("later", { run: (_: void) => 2 });
+  const earlier = defineJob("earlier", { run: () => 1 });
+  const later = defineJob("later", { run: () => 2 });
   const outer = defineJob("outer", {
-    async run(_: void) {
+    async run() {
       await pawl.enqueue(earlier, undefined, shared);
       return (await pawl.enqueue(later, undefined, shared)).result();
     },
@@ -47,7 +47,14 @@ async function repairsParent(pawl: Pawl, { deadLetters, jobs }: Client): Promise
 /** The first schedule's runs take twice its interval, so it falls ever further behind. */
 async function sharesKey(pawl: Pawl): Promise<void> {
   const starts: string[] = [];
-  const report = defineJob("report", { run: (name: string) => (starts.push(name), setTimeout(2_000)) });
+  const report = defineJob("report", {
+    timeout: "2s",
+    retry: { attempts: 1 },
+    async run(name: string, { signal }) {
+      starts.push(name);
+      await once(signal, "abort");
+    },
+  });
   const settings = { concurrencyKey: "reports", overlap: "allow", every: "1s" } as const;
   void pawl.work([report]);
   await pawl.set(report, "behind", { ...settings, key: "behind" });
