@@ -19,6 +19,7 @@ import { readRecords, resume } from "./seen2.ts";
 import { readV3 } from "./seen3.ts";
 import { readV4, restoreV4 } from "./seen4.ts";
 import { readV5 } from "./seen5.ts";
+import { readV6 } from "./seen6.ts";
 import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
@@ -31,6 +32,7 @@ const addedInV2 = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "qu
 const addedInV3 = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 const addedInV4 = ["traceparent"];
 const addedInV5 = ["rate", "burst", "keep", "give_up_on_timeout", "lost_if_evicted"];
+const addedInV6 = ["large_values"];
 
 type Recorded = {
   readonly alone: ApiSnapshot & {
@@ -51,6 +53,9 @@ type Recorded = {
   /** The expected results of `readV5`, on the data and on the backup. Recorded only for version 5 and later. */
   readonly fifth?: unknown;
   readonly fifthRestored?: unknown;
+  /** Likewise for `readV6`. */
+  readonly sixth?: unknown;
+  readonly sixthRestored?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
@@ -72,9 +77,9 @@ function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows 
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
 function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): object {
-  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5].slice(0, number).flat();
+  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5, addedInV6].slice(0, number).flat();
   // `readV4` sets the debounced jobs again, and a body with a `keep` is gone by then.
-  const untouched = filterMapRows(jobs, (row) => (/:(?:debounced|note:kept)$/.test(String(row["job_id"])) ? undefined : row));
+  const untouched = filterMapRows(jobs, (row) => (/:(?:debounced|note:kept|kept-.+)$/.test(String(row["job_id"])) ? undefined : row));
   const defined = filterMapRows(untouched, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: filterMapRows(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
@@ -90,7 +95,7 @@ test("the README names the commit of each version", () => {
 });
 
 for (const version of versions) {
-  const { alone, member, credentials, records, resumed, third, fourth, restored, fifth, fifthRestored } = recorded(
+  const { alone, member, credentials, records, resumed, third, fourth, restored, fifth, fifthRestored, sixth, sixthRestored } = recorded(
     version,
     "data",
   ) as Recorded;
@@ -109,6 +114,7 @@ for (const version of versions) {
     if (third !== undefined) assertCompatible(version, "data of a node, what version 3 added", third, await readV3(node));
     if (fourth !== undefined) assertCompatible(version, "data of a node, what version 4 added", fourth, await readV4(node));
     if (fifth !== undefined) assertCompatible(version, "data of a node, what version 5 added", fifth, await readV5(node));
+    if (sixth !== undefined) assertCompatible(version, "data of a node, what version 6 added", sixth, await readV6(node));
 
     await node.end("SIGKILL");
     const later = await openLater(node);
@@ -121,6 +127,7 @@ for (const version of versions) {
       const node = await nodeOn(t, version, "restored");
       assertCompatible(version, "data of a backup", restored, await restoreV4(node));
       if (fifth !== undefined) assertCompatible(version, "data of a backup, what version 5 added", fifthRestored, await readV5(node));
+      if (sixth !== undefined) assertCompatible(version, "data of a backup, what version 6 added", sixthRestored, await readV6(node));
     });
   }
 

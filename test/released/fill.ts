@@ -1,4 +1,4 @@
-// Fills a release's data directory with every kind of job, execution and record. The node is started three times along the way. Its clock
+// Fills a release's data directory with every kind of job, execution and record. The node is restarted along the way. Its clock
 // is set to the night when DST ends in Berlin. On that night, 02:30 local time occurs twice: at 00:30 UTC and at 01:30 UTC.
 
 import { Ledger } from "../support/ledger.ts";
@@ -8,6 +8,7 @@ import { fillAge, type Age, type Credentials } from "./fill2.ts";
 import { fillV3 } from "./fill3.ts";
 import { fillV4 } from "./fill4.ts";
 import { fillV5 } from "./fill5.ts";
+import { fillPastDays, fillV6 } from "./fill6.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
@@ -119,10 +120,12 @@ export type Filled<T> = { readonly seen: T; readonly credentials: Partial<Record
 export async function fillSingleNode<T>(node: DatedNode, version: Version, inspect: (node: DatedNode) => Promise<T>): Promise<Filled<T>> {
   const filler = new Filler(node);
   const credentials: Partial<Record<Age, Credentials>> = {};
+  if (version.number > 5) await fillPastDays(filler);
   await node.start(on("00:29:10"));
   await firstRun(filler);
   if (version.number > 1) credentials.early = await fillAge(filler, "early");
   if (version.number > 2) await fillV3(filler, "early");
+  if (version.number > 5) await fillV6(filler, "early");
   // Version 4 comes last, so that its backup has everything.
   if (version.number > 4) await fillV5(filler, "early");
   if (version.number > 3) await fillV4(filler, "early");
@@ -134,6 +137,7 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   await filler.see({ full: "completed 3" });
   if (version.number > 1) credentials.late = await fillAge(filler, "late");
   if (version.number > 2) await fillV3(filler, "late");
+  if (version.number > 5) await fillV6(filler, "late");
   if (version.number > 4) await fillV5(filler, "late");
   if (version.number > 3) await fillV4(filler, "late");
   await thirdRun(filler);

@@ -21,6 +21,7 @@ import { readRecords, resume } from "./seen2.ts";
 import { readV3 } from "./seen3.ts";
 import { readV4, restoreV4 } from "./seen4.ts";
 import { readV5 } from "./seen5.ts";
+import { readV6 } from "./seen6.ts";
 import { folderOf, versions, type Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
@@ -44,6 +45,7 @@ async function makeData(version: Version, build: string, folder: string, target:
   const [restored] = (await DatedNode.cluster(build, again, ["restored"])) as [DatedNode];
   const fourth = isV4 ? { fourth: await readV4(first), restored: await restoreV4(restored) } : {};
   const fifth = version.number > 4 ? { fifth: await readV5(first), fifthRestored: await readV5(restored) } : {};
+  const sixth = version.number > 5 ? { sixth: await readV6(first), sixthRestored: await readV6(restored) } : {};
   await restored.end("SIGKILL");
   await first.end("SIGKILL");
   const { next } = await openLater(first);
@@ -59,6 +61,7 @@ async function makeData(version: Version, build: string, folder: string, target:
     ...third,
     ...fourth,
     ...fifth,
+    ...sixth,
     member: { told: recovered.told, ...recovered.lasting },
   });
 }

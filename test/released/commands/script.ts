@@ -167,6 +167,29 @@ const sinceVersion5: readonly Row[] = [
   "queue set shop:mail --fair", "namespace set shop --keep-completed 1d", { line: "cluster bodies", compare: "code" },
 ];
 
+// oxfmt-ignore
+const sinceVersion6: readonly Row[] = [
+  "job add --id roomy --at 2096-01-01T00:00:00Z --type noop --label size=large --large-values", "job update delayed --large-values",
+  "job add --id restarted --at 2096-01-01T00:00:00Z --type noop --if-exists replace --restart --keep-signals",
+  "job trigger nobody --restart --keep-signals", "job trigger roomy --keep-signals",
+  "job ls --prefix roomy --next-run 2095-01-01T00:00:00Z/2097-01-01T00:00:00Z",
+  ...["trigger", "wake", "pause", "resume", "redrive", "rm"].map((verb) => `job ${verb} --label size=large --dry-run`),
+  "job redrive --prefix fails --error nothing --dry-run",
+  ...["--prefix roomy", "--label size=large", "--queue nobody --namespace shop --owner nobody", "--search roomy", "--match roomy"]
+    .map((filter) => `job export ${filter}`),
+  ...["--type noop --prefix upserted", "--label size=none --queue nobody --namespace shop --owner nobody",
+    "--search nobody", "--match nobody"]
+    .map((filter) => `job backfill ${filter} ${DAYS} --dry-run`),
+  "dead-letter ls --count", "dead-letter ls --skip-children --count", "dead-letter ls --only-children",
+  ...["redrive", "aside --reason known"].flatMap((verb) =>
+    ["--skip-children", "--only-children"].map((flag) => `dead-letter ${verb} --select size=large ${flag} --dry-run`)),
+  "group cancel noop nobody --dry-run", "job rm roomy --final", "job rm roomy --final", "job rm nobody --final",
+  "job erase roomy --dry-run", "job erase roomy --thorough", "job erase --label user=nobody --thorough --dry-run",
+  "schedule reset", "schedule reset nobody", "schedule reset nobody --namespace shop", "cluster expire --dry-run", "cluster expire",
+  "cluster free-space --through never", "cluster free-space --through 2026-01-01 --dry-run", "cluster free-space --through 2026-01-01",
+  ...["", " --through today"].map((flags): Call => ({ line: `cluster free-space${flags}`, compare: "code" })),
+];
+
 export const script: readonly Call[] = [
   ...emptyCluster,
   ...missing,
@@ -177,4 +200,5 @@ export const script: readonly Call[] = [
   ...cluster,
   ...sinceVersion4,
   ...sinceVersion5,
+  ...sinceVersion6,
 ].map((row) => (typeof row === "string" ? { line: row } : row));
