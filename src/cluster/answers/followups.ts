@@ -63,7 +63,7 @@ export class FollowUps {
   private readonly kept: KeptCounts;
   private readonly retentionDays: number;
   private readonly summaries = new Kept<string, { readonly changes: number; readonly summary: FailureSummary }>(SUMMARIES_KEPT);
-  private counting: Promise<unknown> | undefined;
+  private isCounting = false;
 
   constructor({ state, cold, slices, kept, retentionDays }: Parts) {
     this.state = state;
@@ -82,7 +82,8 @@ export class FollowUps {
     const isQuick = this.kept.letters.isCaughtUp || this.state.deadLetters <= limits.pageMax;
     if (isQuick) return this.count({ namespaces, isChild: true }, undefined);
     // The queries that wait for this count report its errors.
-    this.counting ??= this.count({}, undefined).catch(() => (this.counting = undefined));
+    if (!this.isCounting) this.count({}, undefined).catch(() => (this.isCounting = false));
+    this.isCounting = true;
     return undefined;
   }
 
