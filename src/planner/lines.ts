@@ -352,9 +352,12 @@ export class Lines {
 
   /** Parks the line's first item because its job is at its concurrency limit (L3). */
   park(line: RunLine): void {
+    const { key } = line;
     const item = this.head(line);
     this.shift(line);
     this.append(this.full, this.places.take(item));
+    // Polling brings this item back along with the runs that it held back, so they must get their turn now (H46g).
+    if (key !== undefined && this.state.keys.runningWith(key) === 0) this.reopen(key);
   }
 
   /** Parks the key line because its key is at its limit (L3), or an earlier run goes first (key-order.ts). */

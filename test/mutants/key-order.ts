@@ -31,6 +31,9 @@ export const keyOrder: readonly Mutant[] = [
   mutant("H46f", "a long backlog counts as a stall", units, {
     file: order, find: "startAtMs.set(session, nowMs);", put: "",
   }),
+  mutant("H46g", "a run that waits for its own job blocks its key", units, {
+    file: "src/planner/lines.ts", find: "this.state.keys.runningWith(key) === 0", put: "false",
+  }),
   mutant("H9d", "a schedule replays the times that passed while it waited for a limit", "test/library/key-order.test.ts", {
     file: "src/planner/planner.ts", find: "!hasWaitedForLimit(line, dueMs)", put: "true",
   }),

@@ -52,7 +52,7 @@ export const timelines: readonly string[] = [
   ...lettered("H42", "e"),
   ...lettered("H44", "f"),
   ...lettered("H45", "e"),
-  ...lettered("H46", "f"),
+  ...lettered("H46", "g"),
   ...lettered("H47", "e"),
   ...lettered("H48", "g"),
   ...lettered("H49", "f"),

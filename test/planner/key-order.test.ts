@@ -4,10 +4,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { resultOutcome, ResultWriter } from "../../src/jobs/items.ts";
+import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
-import { at, everySecond } from "../jobs/machine.ts";
+import { at, everySecond, HOUR } from "../jobs/machine.ts";
 import { KeyOrderCheck } from "../sim/key-order.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";
@@ -158,4 +159,53 @@ test("H46a, H46b: random jobs start in their key's order, through backlogs, lost
     }
   }
   assert.ok(counted > 200, `only ${counted} starts were checked`);
+});
+
+function setPaused(shop: Shop, isPaused: boolean): void {
+  const value = isPaused ? { by: "admin", atMs: shop.machine.clockMs, reason: "" } : undefined;
+  shop.change({ kind: "set", name: settingNames.halt, value, what: "settings" });
+}
+
+test("H46g: a manual run doesn't wait for its job's scheduled time, which is waiting for that run", () => {
+  const shop = new Shop({ version: 6 });
+  setPaused(shop, true);
+  const jobId = shop.add("job", 1, key("a", { overlap: "queue" }));
+  shop.leader.pass(1);
+  shop.change({ kind: "trigger", jobId });
+  setPaused(shop, false);
+  assert.equal(shop.run(3, limits.rereadMs), "job job");
+});
+
+/** Returns how many runs still wait after random changes, once there has been time for all of them. */
+function strandedAfter(seed: number): number {
+  const random = seeded(seed);
+  const pick = <T>(...choices: T[]): T => choices[Math.floor(choices.length * random())] as T;
+  const shop = new Shop({ version: 6, fair: pick(true, false) });
+  for (const tag of ["0", "1"]) shop.machine.up(`worker-${tag}`, { tags: [tag], slots: pick(1, 2) });
+  const ids = [shop.add("job")];
+  const add = (): void => {
+    const dueAtMs = shop.machine.clockMs + pick(0, 1, 500);
+    const policy = key(pick("a", "b"), {
+      ...on(pick("0", "1")),
+      overlap: pick("skip", "queue", "allow", "cancel_running"),
+      priority: pick("medium", "medium", "low"),
+      maxConcurrent: pick(1, 1, 1, 2),
+    });
+    ids.push(shop.add("job", 1, policy, random() < 0.7 ? at(dueAtMs) : { kind: "every", everyMs: HOUR, anchorMs: dueAtMs }));
+  };
+  const trigger = (): void => {
+    const jobId = pick(...ids);
+    if (shop.machine.job(jobId) !== 0) shop.change({ kind: "trigger", jobId });
+  };
+  const pass = (): void => shop.leader.pass(pick<number>(1, limits.rereadMs, limits.queueAfterMs, limits.claimAfterMs));
+  const pause = (): void => setPaused(shop, pick(true, false));
+  const steps = [add, add, trigger, trigger, pass, pass, pause, () => shop.leader.settle(), () => shop.run(1), () => shop.leader.elect()];
+  for (let step = 0; step < 40; step++) pick<() => unknown>(...steps)();
+  setPaused(shop, false);
+  shop.run(60, limits.rereadMs);
+  return shop.leader.planner?.waits(shop.machine.clockMs).queues.default?.count ?? 0;
+}
+
+test("H46g: no mix of manual runs, schedules and overlap policies stops a key", () => {
+  for (const seed of seeds(sized(4, 200), { failed: [47] })) assert.equal(strandedAfter(seed), 0, `replay with PAWL_SEED=${seed}`);
 });
