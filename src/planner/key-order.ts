@@ -12,8 +12,8 @@ import type { Line, RunLine } from "./line.ts";
 import type { Lines } from "./lines.ts";
 import type { Pools } from "./pools.ts";
 import { add } from "./reserved.ts";
+import { Stalls } from "./stalls.ts";
 
-const STALLED = -1;
 const HELD_KEYS_MAX = 1_000_000;
 
 export class KeyOrder {
@@ -23,23 +23,22 @@ export class KeyOrder {
   /** The keys of items in flight that don't start a run. Such a run is on its way to being queued, and is in no line meanwhile. */
   private readonly keyOfItem = new Map<number, KeyId>();
   private readonly inFlight = new Map<KeyId, number>();
-  /** When this leader last gave each session a run, or STALLED if a job has waited for it in vain since. */
-  private readonly startAtMs = new Map<number, number>();
-  /** Since when a key has been free, with a run that only the order holds back. Forgetting a key only prolongs its wait. */
-  private readonly heldSinceMs = new Map<KeyId | undefined, number>();
+  private readonly stalls: Stalls;
+  /** For each order, since when it has held back a run whose key was free. Forgetting one only prolongs that wait. */
+  private readonly heldSinceMs = new Map<string, number>();
 
   constructor(state: State, lines: Lines, pools: Pools) {
     this.state = state;
     this.lines = lines;
     this.pools = pools;
+    this.stalls = new Stalls(state.nodes);
   }
 
-  started({ key }: RunLine, session: number, nowMs: number): void {
-    const { startAtMs, state } = this;
-    if (key !== undefined) this.heldSinceMs.delete(key);
-    startAtMs.set(session, nowMs);
-    if (startAtMs.size <= 2 * state.nodes.rows.length) return;
-    for (const each of startAtMs.keys()) if (state.nodes.withSession(each) === undefined) startAtMs.delete(each);
+  started(line: RunLine, session: number, nowMs: number): void {
+    const { heldSinceMs, lines } = this;
+    const isKeyLine = line.key !== undefined && line.first !== 0;
+    if (isKeyLine && heldSinceMs.size > 0 && lines.keepsOrder(lines.head(line))) heldSinceMs.delete(orderOf(line));
+    this.stalls.started(session, line.needs, nowMs);
   }
 
   proposed(item: number): void {
@@ -66,7 +65,8 @@ export class KeyOrder {
   holdsBack(line: RunLine, isReading: boolean, nowMs: number): boolean {
     const { lines } = this;
     const { first } = line;
-    const sinceMs = Math.max(this.heldSinceMs.get(line.key) ?? nowMs, lines.waitingSinceMs(lines.head(line)));
+    const heldSinceMs = this.heldSinceMs.size === 0 ? undefined : this.heldSinceMs.get(orderOf(line));
+    const sinceMs = Math.max(heldSinceMs ?? nowMs, lines.waitingSinceMs(lines.head(line)));
     const counts = (other: Line): boolean => this.competes(line, other, sinceMs, nowMs);
     if (isReading || !lines.splitBefore(line, counts)) {
       lines.shares.closeFlow(line.flow);
@@ -75,7 +75,7 @@ export class KeyOrder {
     if (line.first !== first) return true;
     if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts)) return false;
     if (this.heldSinceMs.size >= HELD_KEYS_MAX) this.heldSinceMs.clear();
-    if (!this.heldSinceMs.has(line.key)) this.heldSinceMs.set(line.key, nowMs);
+    if (heldSinceMs === undefined) this.heldSinceMs.set(orderOf(line), nowMs);
     // It couldn't use a node that it has reserved.
     line.claim = undefined;
     lines.parkKey(line);
@@ -91,11 +91,14 @@ export class KeyOrder {
     if (other.flow.share !== flow.share || other.flow.priority !== flow.priority || other.flow.hasSteps) return false;
     if (!isExclusive(shared) || this.lines.lacksRoom(other) || this.state.keys.opensAtMs(key as KeyId, shared) > nowMs) return false;
     const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
-    const isMoving = ({ session }: NodeRow): boolean => {
-      if (nowMs - Math.max(sinceMs, this.startAtMs.get(session) ?? 0) >= limits.keyOrderStallMs) this.startAtMs.set(session, STALLED);
-      return this.startAtMs.get(session) !== STALLED;
-    };
+    const isClaimed = other.flow.yieldedAtMs > other.flow.startedAtMs && nowMs - other.flow.yieldedAtMs <= limits.claimLookMs;
+    const isMoving = (node: NodeRow): boolean => this.stalls.isMoving(node, { needs, isClaimed, sinceMs }, nowMs);
     const mayTake = (node: NodeRow): boolean => node.session !== 0 && mayRun(node, needs) && isLarge(node) && isMoving(node);
-    return this.pools.hasRoomFor(needs) || this.state.nodes.rows.some(mayTake);
+    return (!isClaimed && this.pools.hasRoomFor(needs)) || this.state.nodes.rows.some(mayTake);
   }
+}
+
+/** A key has a separate order in each queue and priority. */
+function orderOf({ key, flow }: RunLine): string {
+  return `${flow.share.queue.name} ${flow.priority} ${key}`;
 }

@@ -74,6 +74,8 @@ export class Planner {
   private sinceMs = 0;
   /** Whether somebody found no free slot in the last plan. */
   private isOut = false;
+  /** Whether the last plan used up its scans and planned nothing. Polling would bring back what it has parked (H46g). */
+  private isParking = false;
   private readonly intake: Intake;
   /** Whether the lines lack some runs that could start. Until they have them, a fair queue can't tell whose turn it is (H36). */
   isReading = false;
@@ -224,7 +226,7 @@ export class Planner {
     if (monotonicMs - this.lookedAgainAtMs < limits.rereadMs) return;
     this.lookedAgainAtMs = monotonicMs;
     this.asksAll = true;
-    this.lines.lookAgain();
+    if (!this.isParking) this.lines.lookAgain();
     this.deadlines.lookAgain();
   }
 
@@ -270,6 +272,7 @@ export class Planner {
     shares.begin();
     let left = budget;
     this.isOut = false;
+    this.isParking = false;
     const { asksAll } = this;
     this.asksAll = false;
     for (let looks = 0; left > 0 && looks < SCANS_PER_PLAN; looks++) {
@@ -282,6 +285,7 @@ export class Planner {
       // There may be more of them.
       this.asksAll ||= asksAll && (left <= 0 || (this.isOut && used > 0));
     }
+    this.isParking = budget > 0 && left === budget;
   }
 
   /** Returns how many items were written for the first one of a line: 0 when it has to wait, or stands there no longer. */

@@ -29,7 +29,19 @@ export const keyOrder: readonly Mutant[] = [
     file: order, find: " && isMoving(node)", put: "",
   }),
   mutant("H46f", "a long backlog counts as a stall", units, {
-    file: order, find: "startAtMs.set(session, nowMs);", put: "",
+    file: "src/planner/stalls.ts", find: "times.slot = nowMs;", put: "",
+  }),
+  mutant("H46f", "a schedule with the key restarts the wait for a stall", units, {
+    file: order, find: " && lines.keepsOrder(lines.head(line))", put: "",
+  }),
+  mutant("H46f", "starts that need no processor hide a stall", units, {
+    file: "src/planner/stalls.ts", find: ", ...lacking]", put: "]",
+  }),
+  mutant("H46f", "room that is claimed hides a stall", units, {
+    file: order, find: "!isClaimed && ", put: "",
+  }),
+  mutant("H46g", "polling undoes what a long plan has parked", units, {
+    file: "src/planner/planner.ts", find: "if (!this.isParking) ", put: "",
   }),
   mutant("H46g", "a run that waits for its own job blocks its key", units, {
     file: "src/planner/lines.ts", find: "this.state.keys.runningWith(key) === 0", put: "false",

@@ -12,6 +12,7 @@ import { at, everySecond, HOUR } from "../jobs/machine.ts";
 import { KeyOrderCheck } from "../sim/key-order.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";
+import { cpu } from "./crowd.ts";
 import { key, Shop } from "./shop.ts";
 
 const on = (tag: string): Partial<ClassSpec> => ({ placement: { tags: [tag], mode: "all" } });
@@ -84,6 +85,35 @@ test("H46f: a job stops waiting for an earlier one whose nodes start nothing, bu
     assert.equal(shop.starts.at(-1), "third", "only one job waits for a stall");
   }
 });
+
+for (const [name, slots, first, other] of [
+  ["a schedule with the same key", 1, on("busy"), key("a")],
+  ["jobs that need no processor", 4, { ...on("busy"), ...cpu(2) }, on("busy")],
+  ["a larger job's claim", 4, { ...on("busy"), ...cpu(1) }, { ...on("busy"), ...cpu(2) }],
+] as const) {
+  test(`H46f: a stall isn't hidden by ${name}`, () => {
+    const shop = new Shop({ version: 6 });
+    shop.machine.up("worker", { tags: ["busy"], slots });
+    shop.change({ kind: "set", name: settingNames.offer("worker"), value: { cpuMilli: 2_000, memoryMib: 1_024 }, what: "settings" });
+    shop.add("handler", 1, { ...on("busy"), ...cpu(1) });
+    shop.leader.settle();
+    const [handler] = shop.running();
+    const hasStartedWithin = (waitMs: number): boolean => {
+      for (let leftMs = waitMs; leftMs > 0; leftMs -= 500) {
+        shop.leader.pass(500);
+        const others = shop.running().filter((slot) => slot !== handler);
+        shop.leader.apply(undefined, shop.machine.resultsOf(others, "completed"));
+        shop.leader.settle();
+      }
+      return shop.starts.includes("second");
+    };
+    shop.add("other", 1, other, { kind: "every", everyMs: 5_000, anchorMs: shop.machine.clockMs });
+    hasStartedWithin(2 * limits.claimAfterMs);
+    shop.add("first", 1, key("a", first));
+    shop.add("second", 1, key("a"));
+    assert.deepEqual([hasStartedWithin(limits.keyOrderStallMs - 1_000), hasStartedWithin(3_000)], [false, true]);
+  });
+}
 
 test("a schedule that waits for its key keeps its place through a failover", () => {
   const shop = new Shop({ version: 6 });
@@ -174,6 +204,20 @@ test("H46g: a manual run doesn't wait for its job's scheduled time, which is wai
   shop.change({ kind: "trigger", jobId });
   setPaused(shop, false);
   assert.equal(shop.run(3, limits.rereadMs), "job job");
+});
+
+test("H46g: that also holds if parking the scheduled runs takes several plans", () => {
+  const shop = new Shop({ version: 6 });
+  setPaused(shop, true);
+  const ids = Array.from({ length: 150 }, (_, number) => shop.add("job", 1, key("a", { overlap: "queue", timeoutMs: 1e8 + number })));
+  shop.leader.pass(1);
+  for (const jobId of ids) shop.change({ kind: "trigger", jobId });
+  setPaused(shop, false);
+  for (let plans = 0; plans < 3; plans++) {
+    shop.leader.pass(limits.rereadMs);
+    shop.leader.settle();
+  }
+  assert.deepEqual(shop.starts, ["job"]);
 });
 
 /** Returns how many runs still wait after random changes, once there has been time for all of them. */
