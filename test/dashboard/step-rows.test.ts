@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobTypeSummary } from "../../src/client/types.ts";
-import { asideText, cancelText, effectsOfDeleting } from "../../src/dashboard/actions/consequences.ts";
+import { asideText, bulkRedriveText, cancelText, effectsOfDeleting } from "../../src/dashboard/actions/consequences.ts";
 import type { DeadLetter, Execution, Job, ListedJob } from "../../src/dashboard/app/types.ts";
 import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
-import { stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";
+import { hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";
 import { failuresHeadline } from "../../src/dashboard/ui/list-headlines.ts";
+import { STEP_TOO_LARGE } from "../../src/definition/large-values.ts";
 import { Read } from "../../src/cluster/answers/slices.ts";
 import { Application, library } from "../lifecycle/application.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
@@ -128,4 +129,22 @@ test("a child that outlasts its failed call isn't said to have run again", () =>
 
 test("the Failures page doesn't deny that its unlisted children have run out of attempts", () => {
   assert.doesNotMatch(failuresHeadline(0, 0, {}, true, 2).text, /None has run out/);
+});
+
+test("a call keeps its deadline and result, and a child that ended unseen has no duration", () => {
+  const call = { name: "label", job_id: "child", start_time: "2027-01-01T00:00:00Z" };
+  const until = "2027-01-02T00:00:00Z";
+  const rowOf = (state: string, more: object): StepRow => stepRows({ ...more, children: [{ ...call, state }] } as Execution)[0] as StepRow;
+  assert.equal(rowOf("running", { waits: [{ ...call, kind: "call", until }] }).until, until);
+  assert.equal(rowOf("completed", { steps: [{ ...call, kind: "step", value: "7" }] }).value, "7");
+  assert.deepEqual([hasDuration(rowOf("running", {})), hasDuration(rowOf("completed", {}))], [true, false]);
+});
+
+test("a wait that timed out isn't counted as completed", () => {
+  assert.equal(tallyText(stepRows({ steps: [{ name: "approval", kind: "sleep", wait: "signal" }] } as Execution)), "1 timed out");
+});
+
+test("a bulk restart warns of an oversized step, and doesn't take it for undone work", () => {
+  const text = bulkRedriveText([{ workflow: true, restart_warning: STEP_TOO_LARGE }], "fresh", false);
+  assert.match(text, /^1 job will run again.*its value wasn't stored/s);
 });

@@ -132,6 +132,7 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.sees(/Failures ?2 .*2 jobs need you\. 2 failed children aren't listed/);
   await page.press("CLI commands");
   await page.sees(/ls --skip-children.*redrive --all --skip-paused --skip-children/);
+  await leaveOutRefunded(page, `${(await client.jobs.get(saga.id)).execution_id}:label`);
   await page.open(`/jobs/${saga.id}`);
   await page.sees(/label failed .*, and refund ran afterward/);
   await page.press("Resume");
@@ -152,7 +153,7 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.sees(/was set aside/);
   await page.open(`/jobs/${plain.id}`);
   await page.press("Resume");
-  await page.sees(/repeats its work.*--retry label/);
+  await page.sees(/repeats its work.*that starts label over.*--retry label/);
   await page.press("Resume");
   await until("it sleeps", 20_000, async () => (await client.jobs.get(plain.id)).detail === "sleeping");
 
@@ -160,8 +161,21 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.write("At", "2099-01-01T12:00");
   await page.press("Save");
   await page.sees(/a new time adds another, which repeats every step/);
+  await client.jobs.update(plain.id, { description: "changed meanwhile" });
+  await page.press("Add a run");
+  await page.press("Reapply my changes");
+  await page.press("Save");
   await page.press("Add a run");
   await page.sees(/was updated/);
+}
+
+async function leaveOutRefunded(page: BrowserPage, childId: string): Promise<void> {
+  await page.open(`/failures?q=${childId}&job=${childId}`);
+  await page.sees(/\/ label.*503/);
+  await page.open(`/jobs?q=${childId}&status=failed`);
+  await page.tab.getByLabel("Select all shown").check();
+  await page.tab.getByRole("region", { name: "Selected jobs" }).getByText("Run again").click();
+  await page.sees(/Run again: .*may have been undone/);
 }
 
 async function recoverFromDeployment(page: BrowserPage, client: Client, server: string): Promise<void> {

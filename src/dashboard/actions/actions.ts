@@ -71,8 +71,12 @@ export type Action = {
   readonly target?: string;
   readonly command: (id: string, values?: DialogValues) => readonly string[];
   readonly call: (id: string, values?: DialogValues) => Promise<ActionResult>;
+  /** Shows a failure of `call` on the page, instead of in the dialog. */
+  readonly showFailure?: (failure: unknown) => Promise<void>;
   /** The batch version of `call`, if the API has one. Reports progress and returns an error message for each rejected id. */
   readonly callMany?: (ids: readonly string[], onProgress: (done: number) => void, values?: DialogValues) => Promise<readonly string[]>;
+  /** Uses `callMany` even for one job, because it leaves out jobs that `call` would run. */
+  readonly isBulk?: true;
 };
 
 export const jobPath = (id: string): string => `/jobs/${encodeURIComponent(id)}`;

@@ -4,6 +4,7 @@ import { waitKinds } from "../../definition/actions.ts";
 import type { ListedJob } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { managedWarning } from "../jobs/badges.ts";
+import { redriveMany, type SeenFailures } from "../runs/dead-letters.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
 import { redriveAction } from "./dead-letter-actions.ts";
 import { forDeletion, type BulkVerb, type Selection } from "./bulk-operations.ts";
@@ -19,11 +20,6 @@ const WARNINGS: Readonly<Record<string, string>> = {
   delete:
     "These jobs won't run again, and their queued and sleeping runs are cancelled. " +
     "Runs in progress can finish, but a workflow begins no further step.",
-};
-const rerun: Action = {
-  ...redriveAction(new Map(), "resume"),
-  label: "Run again",
-  about: "Steps that have succeeded don't run again. Work that may have been undone is left out. You can include it on the Failures page.",
 };
 const addRuns: Action = { ...jobActions.trigger, label: "Add a run", title: "Add a run of" };
 
@@ -41,6 +37,20 @@ function pauseFor(jobs: readonly ListedJob[]): Action {
   return jobs.some(({ running }) => running > 0) ? { ...jobActions.pause, about } : jobActions.pause;
 }
 
+/** The server checks for undone work only if the request names the failed runs. */
+function rerunOf(jobs: readonly ListedJob[]): RowsAction {
+  const seen: SeenFailures = new Map(jobs.map((job) => [job.job_id, { execution_id: job.execution_id, status: "failed", isPinned: true }]));
+  const action: Action = {
+    ...redriveAction(new Map(), "resume"),
+    label: "Run again",
+    about:
+      "Steps that have succeeded don't run again. Work that may have been undone is left out. You can include it on the Failures page.",
+    isBulk: true,
+    callMany: (ids, onProgress) => redriveMany(ids, seen, onProgress, "resume"),
+  };
+  return { action, jobs };
+}
+
 const triggerFor = (jobs: readonly ListedJob[]): Action => (jobs.every(isOneOff) ? addRuns : jobActions.trigger);
 
 /** Each action comes with those of the selected rows that offer it. */
@@ -56,7 +66,7 @@ export function actionsForRows(rows: readonly ListedJob[]): readonly RowsAction[
   const all: readonly RowsAction[] = [
     ...waitKinds.map((kind) => ({ action: wakeActions[kind], jobs: rows.filter((job) => waitOf(job) === kind) })),
     // A run with an unknown outcome needs a look first, and a recurring job runs again by itself.
-    { action: rerun, jobs: offering("redrive").filter(({ status }) => status === "failed") },
+    rerunOf(offering("redrive").filter(({ status }) => status === "failed")),
     change(jobActions.resume, offering("resume")),
     change(pauseFor(offering("pause")), offering("pause")),
     { action: trigger, jobs: offering("trigger") },

@@ -2,6 +2,7 @@
 // hold them against what then happens.
 
 import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/actions.ts";
+import { STEP_TOO_LARGE } from "../../definition/large-values.ts";
 import type { DeadLetter, ListedJob } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
@@ -65,7 +66,8 @@ export function redriveText(letter: Letter, steps: RedriveSteps): string {
 
 /** Whether a redrive of several leaves it out, unless it is forced. */
 function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
-  return (steps === "fresh" && letter.workflow ? (letter.restart_warning ?? letter.needs_force) : letter.may_be_undone) !== undefined;
+  const warning = letter.restart_warning === STEP_TOO_LARGE ? undefined : letter.restart_warning;
+  return (steps === "fresh" && letter.workflow ? (warning ?? letter.needs_force) : letter.may_be_undone) !== undefined;
 }
 
 /** A resume that can only fail again is left out even with force, because it would repeat the onFailure hook. */
@@ -85,6 +87,7 @@ export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps,
     `${running.length === 0 ? "No job" : count(running.length, "job")} will run again.`,
     steps === "resume" && running.length > 0 && "Steps that have succeeded aren't repeated.",
     steps === "fresh" && effectsText(sumOfEffects(running), false),
+    running.some((each) => each.workflow && each.restart_warning === STEP_TOO_LARGE) && `\n\n${STEP_TOO_LARGE}.`,
     caution && `\n\n${caution}.`,
     doubtful.length > 0 &&
       `\n\n${which} (${others.length > 0 ? "for example, " : ""}${reason})${isForced ? "" : ", and will be left out"}.`,

@@ -17,6 +17,7 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
   const undone = only?.needs_force;
   const caution = only && redriveText(only, steps);
   const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
+  const repeats = names && !retry ? ` If you resume here, that starts ${names.join(", ")} over.` : "";
   const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];
   return {
     name: "redrive",
@@ -24,7 +25,7 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
     permission: "jobs:trigger",
     ...(isUnknown && { warning: "A run with an unknown outcome may have done its work. Check that first, or the work may happen twice." }),
     ...(steps === "fresh" && { warning: "Every step runs again with a new key, including those that already succeeded." }),
-    ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) }),
+    ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) + repeats }),
     ...(seen.size > 1 && questionsForMany(seen, steps)),
     command: (id) => ["pawl", "dead-letter", "redrive", id, ...flags],
     call: async (id) => {
@@ -44,10 +45,11 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
   };
 }
 
-function questionsForMany(seen: SeenFailures, steps: "resume" | "fresh" | undefined): Pick<Action, "asks" | "describe"> {
+function questionsForMany(seen: SeenFailures, steps: "resume" | "fresh" | undefined): Pick<Action, "asks" | "describe" | "isBulk"> {
   const force = { name: "force", label: "I have checked. Include those that may have been undone", isCheckbox: true };
   const lettersOf = (ids: readonly string[]): Partial<DeadLetter>[] => ids.flatMap((id) => seen.get(id) ?? []);
   return {
+    isBulk: true,
     ...([...seen.values()].some((letter) => runsInBulk(letter, steps, true) && !runsInBulk(letter, steps, false)) && { asks: [force] }),
     describe: (ids, values) => withNames(bulkRedriveText(lettersOf(ids), steps, values["force"] === "on")),
   };

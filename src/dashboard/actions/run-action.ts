@@ -95,7 +95,7 @@ export async function submit(requested: PendingAction, values: DialogValues): Pr
   const isOpen = (): boolean => pendingAction.value === requested;
   const missing = action.asks?.find(({ name, isNeeded }) => isNeeded === true && (values[name] ?? "").trim() === "");
   if (missing !== undefined) return `${missing.label}: this field is required`;
-  if (ids.length > 1) {
+  if (ids.length > 1 || action.isBulk) {
     await run(requested, values);
     return undefined;
   }
@@ -103,6 +103,8 @@ export async function submit(requested: PendingAction, values: DialogValues): Pr
     notice.value = await action.call(ids[0] ?? "", values);
   } catch (error) {
     if (!isOpen()) notice.value = { text: `${action.label}: ${errorMessage(error)}`, isBad: true };
+    else if (action.showFailure) pendingAction.value = undefined;
+    await action.showFailure?.(error);
     return errorMessage(error);
   }
   if (isOpen()) pendingAction.value = undefined;
@@ -115,7 +117,7 @@ export async function run({ action, ids, after }: PendingAction, values?: Dialog
   notice.value = undefined;
   const errors: string[] = [];
   let last: ActionResult | undefined;
-  const many = ids.length > 1 ? action.callMany : undefined;
+  const many = ids.length > 1 || action.isBulk ? action.callMany : undefined;
   const left = many === undefined ? [...ids] : [];
   progress.value = { done: 0, of: ids.length };
   if (many !== undefined) errors.push(...(await many(ids, (done) => (progress.value = { done, of: ids.length }), values)));
@@ -138,7 +140,7 @@ export async function run({ action, ids, after }: PendingAction, values?: Dialog
 function resultNotice({ label }: Action, requested: number, errors: readonly string[], last: ActionResult | undefined): Notice {
   if (errors.length === 0 && requested === 1 && last !== undefined) return last;
   const shown = `${errors.slice(0, SHOWN_ERRORS).join("; ")}${errors.length > SHOWN_ERRORS ? "; and more" : ""}`;
-  if (requested === 1) return { text: `${label}: ${shown}`, isBad: true };
+  if (requested === 1 && errors.length > 0) return { text: `${label}: ${shown}`, isBad: true };
   const done = `${label}: done for ${count(requested - errors.length, "job")}.`;
   return errors.length === 0 ? { text: done } : { text: `${done} ${errors.length} rejected: ${shown}`, isBad: true };
 }

@@ -184,19 +184,22 @@ export function Edit() {
   const changes = base === undefined || fields === undefined ? {} : changesOf(base.was, fields);
   const back = to(base?.was["alert"] === undefined ? ["jobs", id] : ["alerts"]);
   const isChanged = Object.keys(changes).length > 0;
+  const showFailure = async (failure: unknown): Promise<void> => {
+    if (failure instanceof Problem && failure.status === 412)
+      await loadJob(id).then(setTheirs, (next: unknown) => setError(errorMessage(next)));
+    else setError(showFieldErrors(fieldErrorsOf(failure)));
+  };
   const save = async (): Promise<void> => {
     const invalid = validate(fields);
     setError(invalid);
     if (invalid !== undefined || base === undefined || !isChanged) return;
     try {
       const action = await updateAction(id, changes, base.etag);
-      if (action.asks !== undefined) return startAction(action, [id], () => navigateAfterSave(back));
+      if (action.asks !== undefined) return startAction({ ...action, showFailure }, [id], () => navigateAfterSave(back));
       notice.value = await action.call(id);
       navigateAfterSave(back);
     } catch (failure) {
-      if (failure instanceof Problem && failure.status === 412)
-        await loadJob(id).then(setTheirs, (next: unknown) => setError(errorMessage(next)));
-      else setError(showFieldErrors(fieldErrorsOf(failure)));
+      await showFailure(failure);
     }
   };
   /** Resolves a conflict by reapplying the user's edits to the latest version, or discarding them. */

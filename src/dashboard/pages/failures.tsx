@@ -27,6 +27,7 @@ import { failuresHeadline, hasFilters } from "../ui/list-headlines.ts";
 import { JobName, ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { Retrying, useJobTypes } from "../jobs/type-table.tsx";
+import { splitChildId } from "../../definition/job-names.ts";
 import { RunsAtRisk } from "../runs/runs-at-risk.tsx";
 
 const FACETS: readonly Facet[] = [
@@ -41,7 +42,8 @@ const idOf = ({ job_id: id }: DeadLetter): string => id;
 
 export function Failures() {
   const { query } = currentRoute.value;
-  const { error = "", like = "", pattern = "", children = "" } = Object.fromEntries(query);
+  const isChildId = splitChildId(query.get("q") ?? "") !== undefined;
+  const { error = "", like = "", pattern = "", children = isChildId ? "included" : "" } = Object.fromEntries(query);
   const chosen = { ...sharedFilters(query), error, error_like: like, error_pattern: pattern };
   const filters = { ...chosen, child: children === "included" ? "" : String(children === "only") };
   const folded = useQuery<DeadErrors>(

@@ -11,7 +11,8 @@ export function JobTypes() {
   const result = useJobTypes();
   const { body: types = [] } = result;
   const own = types.filter(({ job_type: type }) => splitAbilityType(type) === undefined);
-  const unserved = own.filter(({ workers }) => workers === 0).length;
+  const withoutWorker = types.filter(({ workers }) => workers === 0);
+  const unserved = new Set(withoutWorker.map(({ job_type: type }) => splitAbilityType(type)?.jobType ?? type)).size;
   return (
     <>
       <Head small title="Job types">

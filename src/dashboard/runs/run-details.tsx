@@ -16,7 +16,6 @@ import { Outputs } from "./output.tsx";
 import { RelatedSections, RunProgress, relatedRows } from "./related-runs.tsx";
 import { Steps } from "./steps.tsx";
 import { UnreadSignals } from "./unread-signals.tsx";
-import { withNames } from "../app/job-names.ts";
 
 type RunProps = { readonly run: Execution };
 
@@ -40,7 +39,7 @@ export function RunNotices({ run }: RunProps) {
         <p class={status === "failed" ? "why" : detail === "retrying" || detail === "warned" ? "why wary" : "why calm"}>
           {status === "running" ? "Previous attempt: " : null}
           <code>
-            {withNames(why)}
+            {why}
             {isOpen(run) ? null : <LastLine id={run.execution_id} error={why} attempt={run.attempt} />}
           </code>
         </p>

@@ -55,7 +55,7 @@ function storedRow(step: Item<"steps">, { sleep, waits, failed_step: failed }: E
   const attempts = kind === "failure" && failed?.name === name && failed.attempts > 1 ? `${failed.attempts} attempts` : undefined;
   const mark = wait === "signal" ? (kind === "sleep" ? "timed out" : "signal") : attempts;
   const error = kind === "failure" ? orElse(() => String(JSON.parse(value ?? "").message ?? ""), "") : undefined;
-  return { ...row, state: STEP_STATES[kind], mark, error, value: jobId === undefined ? value : undefined, end };
+  return { ...row, state: STEP_STATES[kind], mark, error, value: jobId === undefined || kind === "step" ? value : undefined, end };
 }
 
 function waitRow({ name, kind, topics, job_id: jobId, tries = 0, error, start_time: start, until }: Item<"waits">): StepRow {
@@ -71,11 +71,21 @@ function childRow(child: Item<"children">, call: StepRow | undefined): StepRow {
   // It was redriven, or its attempt outlasted the call.
   const hasGoneOn = call?.state === "failed" && !["failed", "unknown", "cancelled"].includes(state);
   const own = hasGoneOn ? { mark: "after this call failed", error } : { error: error ?? call?.error };
-  return { key: jobId, jobId, name, start, ...call, state, note, until, ...own };
+  return { key: jobId, jobId, name, start, ...call, state, note, until: until ?? (hasEnded(state) ? undefined : call?.until), ...own };
+}
+
+function hasEnded(state: string): boolean {
+  return ["completed", "failed", "unknown", "cancelled"].includes(state);
+}
+
+/** The run doesn't know when a child ended, if it had stopped waiting for it by then. */
+export function hasDuration({ state, start, end }: StepRow): boolean {
+  return start !== undefined && (end !== undefined || !hasEnded(state));
 }
 
 /** A sleep that is over counts as completed. */
-export function countedState({ state }: StepRow): string {
+export function countedState({ state, mark }: StepRow): string {
+  if (mark === "timed out") return mark;
   return state === "slept" ? "completed" : state;
 }
 

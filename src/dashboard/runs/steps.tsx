@@ -11,7 +11,7 @@ import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Bar, WIDTH } from "./attempts.tsx";
-import { countedState, stepRows, stretchesOf, tallyText, type StepRow } from "./step-rows.ts";
+import { countedState, hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "./step-rows.ts";
 
 type Span = { readonly fromMs: number; readonly toMs: number };
 
@@ -19,7 +19,7 @@ const BAR_MIN = 8;
 
 /** A row that hasn't ended lasts until now. */
 function spanOf(rows: readonly StepRow[]): Span | undefined {
-  const timed = rows.filter(({ start }) => start !== undefined);
+  const timed = rows.filter(hasDuration);
   const fromMs = Math.min(...timed.map(({ start = "" }) => Date.parse(start)));
   return timed[0] && { fromMs, toMs: Math.max(fromMs, ...timed.map(({ end }) => (end === undefined ? nowMs.value : Date.parse(end)))) };
 }
@@ -85,6 +85,7 @@ function Subject({ name, state, jobId, mark, note, error, value, until }: StepRo
     <>
       {jobId === undefined ? <NamedValue name={name} value={value} /> : <a href={to(["jobs", jobId])}>{name}</a>}{" "}
       {mark === undefined ? null : <span class="mark">{mark}</span>}
+      {jobId === undefined || value === undefined ? null : <NamedValue name="result" value={value} />}
       {error ? <p class="step-error">{withNames(error)}</p> : null}
       {(note ?? until) === undefined ? null : (
         <p class="soft">
