@@ -87,7 +87,7 @@ export async function benchReminders(scale: Scale, { jobs = 300_000 }: BenchOpti
   }
 }
 
-/** A recurring job that is loaded after its time isn't due until tomorrow, so its peak would never end. */
+/** A late load spoils the figures. A recurring job then isn't due until tomorrow, so its peak would never end. */
 class LoadedTooLate extends Error {}
 
 async function variantFigures(scale: Scale, loading: Loading, extraMs = 0): Promise<Figure[]> {
@@ -97,7 +97,7 @@ async function variantFigures(scale: Scale, loading: Loading, extraMs = 0): Prom
     const nodes = await cluster.leaderFirst();
     const atMs = dueAfterLoading(scale, count) + extraMs;
     const { lateMs, seconds, window, archiving } = await peak(cluster, nodes, { ...loading, atMs });
-    if (lateMs > 0 && scale === "full") throw new Error(`the last job was loaded ${lateMs} ms after it was due`);
+    if (lateMs > 0 && scale === "full") throw new LoadedTooLate(`the last job was loaded ${lateMs} ms after it was due`);
     return known([
       { figure: "due", value: count, unit: "jobs" },
       { figure: "drained", value: count / seconds, unit: "/s" },
