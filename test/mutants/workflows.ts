@@ -21,7 +21,7 @@ export const workflows: readonly Mutant[] = [
   mutant("H39a", "stored outcomes return in the order of their calls", simulator, {
     file: runtime, find: "await this.inOrder(outcome);", put: "",
   }),
-  mutant("H39b", "a run suspends although its log has outcomes that it hasn't seen", simulator, {
+  mutant("H39b", "a run suspends although its log has outcomes that it hasn't seen", "test/jobs/suspensions.test.ts", {
     file: storing, find: "seen !== stepCount(log) || ", put: "",
   }),
   mutant("H39c", "a step's first failure reaches the catch", steps, {
