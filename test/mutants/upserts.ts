@@ -45,7 +45,7 @@ export const upserts: readonly Mutant[] = [
     find: "isDeleted ? findDeleted(state, jobId) : found",
     put: "found",
   }),
-  mutant("H28d", "a replaced run becomes a dead letter", simulated, {
+  mutant("H28d", "a replaced run becomes a dead letter", state, {
     file: executions,
     find: "live.isReplaced(slot) && how !== ending.completed",
     put: "false",

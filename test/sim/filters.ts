@@ -9,7 +9,8 @@ import { demand } from "./oracle.ts";
 export function watchFilters(node: SimNode, { cold, store, log }: Assembled): void {
   const database = node.storage.store(stateName(log.stateNumber));
   const compare = (): void => {
-    const keys = database.keys().flatMap((key) => (key.startsWith("x/") ? key.slice(2) : []));
+    // A filter is right to deny a key that was never stored, or was deleted.
+    const keys = database.keys().flatMap((key) => (key.startsWith("x/") && !node.strayKeys.has(key) ? key.slice(2) : []));
     for (const filter of cold.filters) {
       const denied = keys.find((key) => key.startsWith(filter.prefix) && !filter.mayHave(key));
       demand(denied === undefined || node.mustBeFound !== "no", "I96", `${node.id} has ${denied}, but its filter denies that`);
