@@ -2,15 +2,17 @@
 
 import type { Assembled } from "../../src/cluster/assemble.ts";
 import { stateName } from "../../src/storage/state.ts";
+import { textOf } from "./faults/damage.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 
 /** Compares them with the rows now, and after each checkpoint. */
 export function watchFilters(node: SimNode, { cold, store, log }: Assembled): void {
   const database = node.storage.store(stateName(log.stateNumber));
+  // A filter is right to deny a row that damage made up, until the node itself stores that key.
+  const isStray = (key: string): boolean => node.strayRows.has(key) && node.strayRows.get(key) === textOf(database.get(key) as Uint8Array);
   const compare = (): void => {
-    // A filter is right to deny a key that was never stored, or was deleted.
-    const keys = database.keys().flatMap((key) => (key.startsWith("x/") && !node.strayKeys.has(key) ? key.slice(2) : []));
+    const keys = database.keys().flatMap((key) => (key.startsWith("x/") && !isStray(key) ? key.slice(2) : []));
     for (const filter of cold.filters) {
       const denied = keys.find((key) => key.startsWith(filter.prefix) && !filter.mayHave(key));
       demand(denied === undefined || node.mustBeFound !== "no", "I96", `${node.id} has ${denied}, but its filter denies that`);

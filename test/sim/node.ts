@@ -128,8 +128,8 @@ export class SimNode {
   unread: { readonly store: string; readonly values: ReadonlyMap<string, string> } | undefined;
   /** The same of a file of the history. */
   unreadBytes: { readonly file: SimFile; readonly from: number; readonly text: string; readonly row: ValueRow | undefined } | undefined;
-  /** Keys that only damage put into a store. */
-  readonly strayKeys = new Set<string>();
+  /** Rows that only damage put into a store. */
+  readonly strayRows = new Map<string, string>();
   lost = false;
   wasFullAtMs = Number.NEGATIVE_INFINITY;
   /** It was removed, and is not started again. */
@@ -242,7 +242,7 @@ export class SimNode {
     this.damaged = this.lost = false;
     this.mustBeFound = "no";
     this.unread = undefined;
-    this.strayKeys.clear();
+    this.strayRows.clear();
   }
 
   private membersAre({ index, ids }: Circle): void {

@@ -65,7 +65,7 @@ function damage({ world, nodes }: Field, node: SimNode): string | undefined {
   const gone = [...before.keys()].filter((key) => before.get(key) !== after.get(key));
   if (gone.length === 0 && before.size === after.size) return undefined;
   node.damaged = true;
-  for (const key of after.keys()) if (!before.has(key)) node.strayKeys.add(key);
+  for (const [key, text] of after) if (!before.has(key)) node.strayRows.set(key, text);
   const isSeen = isLog || gone.some((key) => !key.startsWith("x/"));
   node.mustBeFound = isLog ? "before it votes" : isSeen ? "before it opens" : "no";
   if (!isSeen) node.unread = { store: name, values: new Map(gone.map((key) => [key, after.get(key) ?? ""])) };
