@@ -39,8 +39,8 @@ async function pawl({ nodes, folder }: RealCluster, line: string): Promise<strin
 }
 
 /** Returns the message if the disks are full. */
-async function submit({ client }: RealCluster, id: number | string): Promise<string | undefined> {
-  const payload = { data: randomBytes(180_000).toString("base64") };
+async function submit({ client }: RealCluster, id: number | string, bytes = 180_000): Promise<string | undefined> {
+  const payload = { data: randomBytes(bytes).toString("base64") };
   try {
     await client.jobs.submit({ job_id: `job-${id}`, job_type: "noop", labels: { user: String(id) }, payload });
     return undefined;
@@ -57,10 +57,14 @@ async function fill(cluster: RealCluster, folders: readonly string[]): Promise<v
     (await spaceUse(cluster.client)).days.reduce((sum, day) => sum + day[field], 0);
   await until("the bodies are in files", 60_000, async () => (await total("jobs")) >= JOBS);
   const restBytes = DISK_BYTES - (await total("bytes"));
-  for (const folder of folders) {
-    await until("the log is compacted", 60_000, async () => (await freeSpaceOf(folder)).bytes > restBytes - LOG_BYTES);
-    writeFileSync(join(folder, "other"), Buffer.alloc(restBytes - limits.diskReserveBytes));
-  }
+  let writes = 0;
+  const isCompacted = async (): Promise<boolean> => {
+    // An idle log doesn't shrink: it drops old entries with its next write.
+    await submit(cluster, `small-${++writes}`, 1);
+    return (await Promise.all(folders.map(freeSpaceOf))).every(({ bytes }) => bytes > restBytes - LOG_BYTES);
+  };
+  await until("the logs are compacted", 60_000, isCompacted, 500);
+  for (const folder of folders) writeFileSync(join(folder, "other"), Buffer.alloc(restBytes - limits.diskReserveBytes));
 }
 
 for (const ids of [["a"], ["a", "b", "c"]]) {
