@@ -141,6 +141,8 @@ export const introducedIn = {
   largeValues: 6,
   /** Members report damage and missing history, and only an operator gives history up. */
   lostHistory: 6,
+  /** An entry archives a limited number of bytes. */
+  archivingBySize: 6,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

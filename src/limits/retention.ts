@@ -85,6 +85,10 @@ export const retentionLimits = {
    */
   archiveJobs: 2_048,
   archiveJobsMax: 4_096,
+  /** Every replica must stop at the same job, so changing this takes a new state version. */
+  archiveMaxBytes: 8 * MIB,
+  /** Archiving waits once this much has been archived since the last checkpoint began. */
+  archiveAheadBytes: 24 * MIB,
 
   /** A region of the state is worth compacting once this many bytes have been deleted from it. */
   deadBytesMin: 32 * MIB,

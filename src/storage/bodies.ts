@@ -39,6 +39,8 @@ export class BodyStore implements BodySink, BodyReader {
   readonly wanted = new Set<number>();
   /** Bytes that were fetched since the last checkpoint began. */
   fetchedBytes = 0;
+  /** Bytes that came from the state since then, before compression. */
+  appendedBytes = 0;
   /** The history reports here too. */
   readonly damage = new DamageLog();
   /** Places that damage has taken, until somebody has logged them. */
@@ -78,6 +80,7 @@ export class BodyStore implements BodySink, BodyReader {
 
   append(place: number, body: Body): void {
     this.fileOf(segmentOf(place)).append(place, body);
+    this.appendedBytes += body.definition.length + body.details.length;
   }
 
   dropSegment(segment: number): void {
@@ -352,6 +355,7 @@ export class BodyStore implements BodySink, BodyReader {
     this.marked = this.holdings();
     this.hasNews = false;
     this.fetchedBytes = 0;
+    this.appendedBytes = 0;
     return [...this.own.values()].map(({ mark }) => mark);
   }
 

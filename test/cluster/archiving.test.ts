@@ -8,11 +8,11 @@ import { Machine } from "../jobs/machine.ts";
 
 const { archiveBusyItems: BUSY, archiveCalmMs: CALM_MS, archiveDelayMaxMs: DELAY_MAX_MS, archiveJobs: JOBS } = limits;
 
-function leading(version: number, finished: number): Archiving {
+function leading(version: number, finished: number, bodies = { appendedBytes: 0 }): Archiving {
   const { state } = new Machine();
   state.raiseVersion(version);
   for (let i = 0; i < finished; i++) state.jobs.pool.park(state.jobs.pool.take());
-  return new Archiving(state, limits, 0);
+  return new Archiving(state, limits, bodies, 0);
 }
 
 test("under light load, jobs are archived in the entry that ends them, with no extra entry", () => {
@@ -39,4 +39,12 @@ test("in an endless peak, archiving outpaces new jobs after the maximum delay", 
   const archiving = leading(3, 1);
   assert.equal(archiving.command(DELAY_MAX_MS - 1, BUSY), undefined);
   assert.deepEqual(archiving.command(DELAY_MAX_MS, BUSY), { kind: "archive", most: 2 * BUSY + JOBS });
+});
+
+test("H49g: archiving waits for a checkpoint, even while results come in", () => {
+  const bodies = { appendedBytes: limits.archiveAheadBytes };
+  const archiving = leading(3, 1, bodies);
+  assert.deepEqual([archiving.isReady(0), archiving.command(0, 5)], [false, undefined]);
+  bodies.appendedBytes = 0;
+  assert.equal(archiving.isReady(0), true);
 });

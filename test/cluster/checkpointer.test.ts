@@ -101,3 +101,22 @@ test("a disk that refuses at once what a checkpoint writes ends the node, and no
   assert.match(alone.error?.message ?? "", /ENOSPC/);
   await checkpointer.idle();
 });
+
+test("H49g: large jobs that leave the database bring a checkpoint forward, although few rows change", async () => {
+  const alone = await Alone.leading();
+  const { checkpointer, history, replica } = alone.core;
+  const payloadBytes = limits.archiveAheadBytes / 48;
+  const jobIds = Array.from({ length: 48 }, (_, i) => `job-${i}`);
+  const created = spec(at(WALL_START_MS + 86_400_000), {}, { payload: "x".repeat(payloadBytes) });
+  for (const jobId of jobIds) {
+    replica.submit({ kind: "create", jobId, spec: created }, undefined, 100, () => undefined);
+    await alone.pass(20);
+  }
+  await Promise.all([checkpointer.reached(), alone.pass(500)]);
+  const before = checkpointer.stats.checkpoints;
+  for (const jobId of jobIds) replica.submit({ kind: "cancel", jobId, cancelRunning: false }, undefined, 100, () => undefined);
+  await alone.pass(500);
+  assert.equal(replica.state.endedJobs, jobIds.length);
+  assert.ok(checkpointer.stats.checkpoints > before);
+  assert.ok(history.bodies.appendedBytes < limits.archiveAheadBytes, "archiving can go on");
+});

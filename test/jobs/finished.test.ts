@@ -196,3 +196,28 @@ test("H16.11: events name a job that has just ended, however many older ones wai
   const answer = await queriesOf(machine).answer({ kind: "events", after: { index: 0, at: 0 }, limit: 100 });
   assert.equal(answer.kind === "events" && answer.events.at(-1)?.jobId, "fresh");
 });
+
+function withLargeFinished(version: number): Machine {
+  const machine = newMachine({ jobsMax: 100, liveMax: 10 }, version);
+  const large = spec(at(NOON), {}, { payload: "x".repeat(limits.archiveMaxBytes / 64) });
+  for (const jobId of idsOf(100)) {
+    machine.create(jobId, large, NOON);
+    run(machine, jobId, jobId);
+  }
+  return machine;
+}
+
+test("H49g: from state version 6, an entry archives a limited number of bytes", () => {
+  const left = [5, 6].map(withLargeFinished).map((machine) => {
+    machine.entry([{ kind: "archive", most: 100 }]);
+    return machine.state.jobs.pool.parkedCount;
+  });
+  assert.deepEqual(left, [0, 36]);
+});
+
+test("H2c: finished jobs make room for new ones, however large they are", () => {
+  const machine = withLargeFinished(6);
+  machine.entry([batchOf(idsOf(96, 100))]);
+  const { count, parkedCount } = machine.state.jobs.pool;
+  assert.deepEqual([count, parkedCount], [96, 4]);
+});

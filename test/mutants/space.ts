@@ -52,4 +52,19 @@ export const space: readonly Mutant[] = [
     find: "erasing(new Map(erased))",
     put: "erasing(new Map())",
   }),
+  mutant("H49g", "an entry archives any number of bytes", "test/jobs/finished.test.ts", {
+    file: "src/jobs/tables/endedrows.ts",
+    find: " && bytes < maxBytes",
+    put: "",
+  }),
+  mutant("H49g", "archiving outruns the checkpoints", "test/cluster/archiving.test.ts", {
+    file: "src/cluster/leading/archiving.ts",
+    find: "this.bodies.appendedBytes >= limits.archiveAheadBytes",
+    put: "false",
+  }),
+  mutant("H49g", "archived bytes don't bring a checkpoint forward", "test/cluster/checkpointer.test.ts", {
+    file: "src/cluster/upkeep/checkpointer.ts",
+    find: "appendedBytes / APPENDED_PER_CHANGED",
+    put: "0",
+  }),
 ];

@@ -10,18 +10,21 @@ import type { Pace } from "../time/pace.ts";
 type ArchivePace = Pick<Pace, "archiveCalmMs" | "archiveBusyItems" | "archiveDelayMaxMs" | "archiveJobs">;
 /** Describes a log entry: its number of starts and results, the size of its client changes, and how many jobs it archives. */
 type EntryStats = { readonly planItems: number; readonly changeBytes: number; readonly archived?: number | undefined };
+type AppendedBodies = { readonly appendedBytes: number };
 
 export class Archiving {
   private readonly state: State;
   private readonly pace: ArchivePace;
+  private readonly bodies: AppendedBodies;
   private busyAtMs = Number.NEGATIVE_INFINITY;
   /** When the archive backlog was last empty. */
   private emptyAtMs: number;
   private entriesInFlight = 0;
 
-  constructor(state: State, pace: ArchivePace, nowMs: number) {
+  constructor(state: State, pace: ArchivePace, bodies: AppendedBodies, nowMs: number) {
     this.state = state;
     this.pace = pace;
+    this.bodies = bodies;
     this.emptyAtMs = nowMs;
   }
 
@@ -51,6 +54,8 @@ export class Archiving {
   }
 
   private isTime(nowMs: number): boolean {
+    // Only a checkpoint frees the room that archived jobs took in the database (H49g).
+    if (this.bodies.appendedBytes >= limits.archiveAheadBytes) return false;
     return nowMs - this.busyAtMs >= this.pace.archiveCalmMs || nowMs - this.emptyAtMs >= this.pace.archiveDelayMaxMs;
   }
 }

@@ -166,7 +166,7 @@ export class Leadership {
     });
     const usable = (session: number): boolean => this.planning.areAllUsable || this.desk.usable(session, this.planning.atMs);
     this.housekeeping = new Housekeeping(io.housekeeping, { ...io, propose: (command) => this.desk.add(command) }, nowMs);
-    this.archiving = new Archiving(state, io.housekeeping.pace, nowMs);
+    this.archiving = new Archiving(state, io.housekeeping.pace, io.housekeeping.history.bodies, nowMs);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);

@@ -40,6 +40,8 @@ type Consensus = {
 const SPREAD = 0.5;
 /** Fetched bodies only need a sync, which is cheaper than writing changed rows. */
 const FETCHED_PER_CHANGED = 8;
+/** An archived body takes room twice until a checkpoint removes it from the database, however few rows that changes (H49g). */
+const APPENDED_PER_CHANGED = 2;
 
 type Hearer = { fatal(error: Error): void; alarm(message: string): void };
 
@@ -154,8 +156,9 @@ export class Checkpointer {
 
   private changedBytes(): number {
     const { jobs, live, cold } = { jobs: this.state.jobs.rows, live: this.state.live.rows, cold: this.store.cold };
-    const fetchedBytes = this.history.bodies.fetchedBytes / FETCHED_PER_CHANGED;
-    return jobs.changedRows() * jobs.rowBytes + live.changedRows() * live.rowBytes + cold.pendingBytes + fetchedBytes;
+    const { fetchedBytes, appendedBytes } = this.history.bodies;
+    const rowBytes = jobs.changedRows() * jobs.rowBytes + live.changedRows() * live.rowBytes + cold.pendingBytes;
+    return Math.max(rowBytes + fetchedBytes / FETCHED_PER_CHANGED, appendedBytes / APPENDED_PER_CHANGED);
   }
 
   /** Whether the own log holds the entry that was applied last (M1). */

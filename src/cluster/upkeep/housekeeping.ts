@@ -24,7 +24,10 @@ export type HousekeepingParts = {
   readonly pace: Pace;
   readonly state: State;
   readonly raft: Pick<Raft, "membership">;
-  readonly history: Pick<HistoryReader, "record" | "find"> & { readonly oldestDay: number | undefined };
+  readonly history: Pick<HistoryReader, "record" | "find"> & {
+    readonly oldestDay: number | undefined;
+    readonly bodies: { readonly appendedBytes: number };
+  };
   readonly cold: ColdPages;
   readonly retentionDays: number;
   readonly isShortOfSpace?: () => boolean;

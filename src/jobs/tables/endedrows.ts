@@ -47,23 +47,31 @@ function factsOfFinished({ jobs }: State, job: number): EndedFacts {
   return { status: "completed", revision: jobs.revision[job] as number, lastScheduledAtMs, endedAtMs, ordinal: jobs.history(job) };
 }
 
-/** Archives up to `most` finished jobs. The lowest numbers go first, so that a block of definitions is read once. */
+/** Archives up to `most` finished jobs, or fewer if they are large (H49g). */
 export function archiveFinished(state: State, most: number): void {
+  archiveFirst(state, most, supports(state, "archivingBySize") ? limits.archiveMaxBytes : Number.POSITIVE_INFINITY);
+}
+
+/** The lowest numbers go first, so that a block of definitions is read once. */
+function archiveFirst(state: State, most: number, maxBytes = Number.POSITIVE_INFINITY): void {
   const { pool } = state.jobs;
-  for (let left = Math.min(most, pool.parkedCount); left > 0; left--) archive(state, pool.firstParked());
+  let bytes = 0;
+  for (let left = Math.min(most, pool.parkedCount); left > 0 && bytes < maxBytes; left--) bytes += archive(state, pool.firstParked());
 }
 
 /** Finished jobs never take the room of so many new ones. Only the cluster's limit counts: nodes may have more room than that. */
 export function makeRoom(state: State, count: number): void {
   const { pool } = state.jobs;
-  archiveFinished(state, pool.count + pool.parkedCount + count - state.jobsMax);
+  archiveFirst(state, pool.count + pool.parkedCount + count - state.jobsMax);
 }
 
-function archive(state: State, job: number): void {
+/** Returns the size of the job's spec. */
+function archive(state: State, job: number): number {
   const definition = definitionOf(state, job);
   addEnded(state, factsOfFinished(state, job), definition, {}, job);
   state.jobs.ids.remove(job);
   freeNumber(state, job, definition.jobId);
+  return definition.specJson.length;
 }
 
 /** The last of a job leaves the table, and its number may be used again. */
