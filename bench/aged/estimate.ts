@@ -26,7 +26,8 @@ export function capacityErrors(
   const flags = Object.entries(workload).map(([name, value]) => `--${name}=${value}`);
   const printed = execFileSync(process.execPath, [join(build, "bench", "capacity.ts"), ...flags], { encoding: "utf8" });
   const errorOf = (name: string, mib: number): number => {
-    const [, digits = "", unit] = new RegExp(`^${name} per node +([\\d,.]+) (MiB|GiB)`, "m").exec(printed) ?? [];
+    const [, digits, unit] = new RegExp(`^${name} per node[ ≈]+([\\d,.]+) (MiB|GiB)`, "m").exec(printed) ?? [];
+    if (digits === undefined) throw new Error(`can't find "${name} per node" in the capacity estimate:\n${printed}`);
     return 100 * Math.abs((Number(digits.replaceAll(",", "")) * (unit === "GiB" ? 1_024 : 1)) / mib - 1);
   };
   return { disk: errorOf("Disk", measured.diskMib), memory: errorOf("Memory", measured.memoryMib) };

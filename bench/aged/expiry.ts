@@ -7,6 +7,7 @@ import type { Plan } from "./plan.ts";
 import { PRELOAD_MS, until, within, type Rig } from "./rig.ts";
 
 const FREED_AIM = 0.9;
+const FREED_AIM_SECONDS = 600;
 
 /** Skips `days`, which makes `day` expire. It takes `dayBytes` on disk. */
 export async function expireIdle(rig: Rig, plan: Plan, day: Load, dayBytes: number, days: number): Promise<Figure[]> {
@@ -16,11 +17,13 @@ export async function expireIdle(rig: Rig, plan: Plan, day: Load, dayBytes: numb
   // This includes what the node reads anyway, as when it verifies its files.
   const { readBytes, writtenBytes, cpuMs } = rig.usageSince(before);
   const freed = (): number => Math.max(0, keptBytes - rig.keptBytes()) / dayBytes;
-  await within(sinceMs + plan.patienceMs - performance.now(), () => freed() >= FREED_AIM, PRELOAD_MS);
+  // Giving up before the aim's time is over would look like meeting it.
+  const patienceMs = plan.settleMs > 0 ? Math.max(plan.patienceMs, (FREED_AIM_SECONDS + 1) * 1_000) : 0;
+  await within(sinceMs + patienceMs - performance.now(), () => freed() >= FREED_AIM, PRELOAD_MS);
   const [share, seconds] = [freed(), (performance.now() - sinceMs) / 1_000];
   const figures = known([
     { figure: "a day expires while idle: space freed", value: 100 * share, unit: "%", aim: `>= ${100 * FREED_AIM}` },
-    { figure: "a day expires while idle: waited for that", value: seconds, unit: "s", aim: "<= 600" },
+    { figure: "a day expires while idle: waited for that", value: seconds, unit: "s", aim: `<= ${FREED_AIM_SECONDS}` },
     { figure: "a day expires while idle: read per expired job", value: readBytes / day.count, unit: "bytes", aim: "< 1,024, no body" },
     { figure: "a day expires while idle: written per expired job", value: writtenBytes / day.count, unit: "bytes" },
     { figure: "a day expires while idle: processor time per expired job", value: (1_000 * cpuMs) / day.count, unit: "us" },
