@@ -7,7 +7,7 @@ export type Plan = {
   readonly build: string;
   readonly jobs: number;
   readonly deadLetters: number;
-  /** How long a node gets to free an expired day's space, or to come to rest. */
+  /** How long a node gets to come to rest, and the least that it gets to free an expired day's space. */
   readonly patienceMs: number;
   /** How long a node gets for compactions after a load. With 0, nothing waits for background work, and nothing restarts. */
   readonly settleMs: number;
