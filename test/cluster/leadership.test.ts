@@ -40,8 +40,7 @@ class Leading {
     clock.applied(NOON, this.nowMs);
     this.machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...state.capacity }]);
     this.machine.up("n", { slots });
-    const history = { bodies: { appendedBytes: 0 } };
-    const housekeeping = { pace: { firstMarkMs: HOUR, markMs: HOUR }, state, history } as HousekeepingParts;
+    const housekeeping = { pace: { firstMarkMs: HOUR, markMs: HOUR }, state, history: {} } as HousekeepingParts;
     const { timings } = this;
     const io = { send: () => undefined, alarm: assert.fail, failed: assert.ifError, steward: {} as Steward, housekeeping, timings };
     this.leadership = new Leadership(state, system, clock, this.proposals, wheel, 1, io);

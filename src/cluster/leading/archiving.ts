@@ -15,13 +15,13 @@ type AppendedBodies = { readonly appendedBytes: number };
 export class Archiving {
   private readonly state: State;
   private readonly pace: ArchivePace;
-  private readonly bodies: AppendedBodies;
+  private readonly bodies: AppendedBodies | undefined;
   private busyAtMs = Number.NEGATIVE_INFINITY;
   /** When the archive backlog was last empty. */
   private emptyAtMs: number;
   private entriesInFlight = 0;
 
-  constructor(state: State, pace: ArchivePace, bodies: AppendedBodies, nowMs: number) {
+  constructor(state: State, pace: ArchivePace, bodies: AppendedBodies | undefined, nowMs: number) {
     this.state = state;
     this.pace = pace;
     this.bodies = bodies;
@@ -55,7 +55,7 @@ export class Archiving {
 
   private isTime(nowMs: number): boolean {
     // Only a checkpoint frees the room that archived jobs took in the database (H49g).
-    if (this.bodies.appendedBytes >= limits.archiveAheadBytes) return false;
+    if (this.bodies !== undefined && this.bodies.appendedBytes >= limits.archiveAheadBytes) return false;
     return nowMs - this.busyAtMs >= this.pace.archiveCalmMs || nowMs - this.emptyAtMs >= this.pace.archiveDelayMaxMs;
   }
 }

@@ -26,7 +26,8 @@ export type HousekeepingParts = {
   readonly raft: Pick<Raft, "membership">;
   readonly history: Pick<HistoryReader, "record" | "find"> & {
     readonly oldestDay: number | undefined;
-    readonly bodies: { readonly appendedBytes: number };
+    /** A history in memory has none. */
+    readonly bodies?: { readonly appendedBytes: number };
   };
   readonly cold: ColdPages;
   readonly retentionDays: number;
