@@ -343,7 +343,8 @@ export class Planner {
   }
 
   private obstacleOf({ shared, key, flow: { share } }: RunLine, nowMs: number): Obstacle | undefined {
-    return sharedObstacle(this.state, shared, key, nowMs, { queue: share.inFlight, key: this.reserved.withKey(key) });
+    const taken = { queue: share.inFlight, key: this.reserved.withKey(key), rate: this.reserved.withRate(key, shared.rate) };
+    return sharedObstacle(this.state, shared, key, nowMs, taken);
   }
 
   /** Whether the first one of a line has to wait for another execution of its job. */

@@ -3,6 +3,7 @@
 
 import { hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
+import type { KeyRate } from "../jobs/tables/classes.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import type { RunLine } from "./line.ts";
@@ -15,6 +16,7 @@ export class Reserved {
   private readonly cpuMilli = new Map<number, number>();
   private readonly memoryMib = new Map<number, number>();
   private readonly keys = new Map<KeyId, number>();
+  private readonly rates = new Map<string, number>();
 
   freeOf(node: NodeRow): number {
     return node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));
@@ -44,20 +46,30 @@ export class Reserved {
     return key === undefined ? 0 : (this.keys.get(key) ?? 0);
   }
 
+  /** The key's starts with another rate, or with none, don't count against this one. */
+  withRate(key: KeyId | undefined, rate: KeyRate | undefined): number {
+    return key === undefined || rate === undefined ? 0 : (this.rates.get(rateId(key, rate)) ?? 0);
+  }
+
   slot(session: number, by: 1 | -1): void {
     add(this.slots, session, by);
   }
 
   /** Reserves the resources needed to start one run from this line. If `by` is -1, releases them instead. */
-  start(session: number, { flow, needs, key }: RunLine, by: 1 | -1): void {
+  start(session: number, { flow, needs, key, shared }: RunLine, by: 1 | -1): void {
     this.slot(session, by);
     flow.inFlight += by;
     flow.share.inFlight += by;
     if (key !== undefined) add(this.keys, key, by);
+    if (key !== undefined && shared.rate !== undefined) add(this.rates, rateId(key, shared.rate), by);
     if (needs.resources === undefined) return;
     add(this.cpuMilli, session, by * needs.resources.cpuMilli);
     add(this.memoryMib, session, by * needs.resources.memoryMib);
   }
+}
+
+function rateId(key: KeyId, { valueScope }: KeyRate): string {
+  return `${valueScope} ${key}`;
 }
 
 export function add<Of>(counts: Map<Of, number>, of: Of, by: number): void {

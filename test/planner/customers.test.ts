@@ -304,7 +304,7 @@ test("in random fair queues, no key starts twice while another waits", (t) => {
   const usual = limits.openKeyLinesMax;
   const fixed = sized(2, 12);
   let counted = 0;
-  for (const seed of seeds(fixed, { failed: [15_457_156] })) {
+  for (const seed of seeds(fixed, { failed: [15_457_156, 3_278_118] })) {
     Object.assign(limits, { openKeyLinesMax: [1, usual, 2][seed % 3] });
     try {
       counted += playFairly(seed);

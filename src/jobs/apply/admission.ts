@@ -28,8 +28,8 @@ export type Obstacle = "job" | "key" | "key_rate" | "queue" | "rate" | "queue_pa
 /** Must match `origin` in executions.ts. */
 const SCHEDULED = 0;
 
-/** How many starts have been proposed but not yet applied, for the queue and for the concurrency key. */
-type PendingStarts = { readonly queue: number; readonly key: number };
+/** How many starts have been proposed but not yet applied, for the queue, the concurrency key, and that key with the same rate. */
+type PendingStarts = { readonly queue: number; readonly key: number; readonly rate?: number };
 const none: PendingStarts = { queue: 0, key: 0 };
 
 /** Checks the limits and pauses that all jobs with this class and key share. `nowMs` is the log entry's timestamp. */
@@ -44,7 +44,7 @@ export function sharedObstacle(
   if (state.settings.halt !== undefined) return "cluster_paused";
   if (key !== undefined && state.keys.runningWith(key) + taken.key >= (spec.maxConcurrent ?? 1)) return "key";
   if (pauseOf(shared) !== undefined) return "queue_paused";
-  if (key !== undefined && shared.rate !== undefined && exceedsRate(state, shared, key, nowMs, taken.key)) return "key_rate";
+  if (key !== undefined && shared.rate !== undefined && exceedsRate(state, shared, key, nowMs, taken.rate ?? 0)) return "key_rate";
   return queueObstacle(queue, nowMs, taken.queue) ?? (own && queueObstacle(own, nowMs, taken.queue));
 }
 
