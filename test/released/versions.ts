@@ -12,7 +12,7 @@ export const versions: readonly Version[] = [
   { number: 3, commit: "4ac0644d" },
   { number: 4, commit: "5a88416f" },
   { number: 5, commit: "b43ae8fc" },
-  { number: 6, commit: "1d25cf9f" },
+  { number: 6, commit: "e98941df" },
 ];
 
 /** The release whose tests judge this build. */
