@@ -32,6 +32,21 @@ export const customers: readonly Mutant[] = [
     find: 'want !== "key" && line.flow.share.isFair',
     put: "false",
   }),
+  mutant("H36h", "all of a key's starts in flight count against its rate", plays, {
+    file: "src/jobs/apply/admission.ts",
+    find: "taken.rate ?? 0",
+    put: "taken.key",
+  }),
+  mutant("H36h", "a key's starts in flight count against its other rates", plays, {
+    file: "src/planner/reserved.ts",
+    find: "`${valueScope} ${key}`",
+    put: "`${key}`",
+  }),
+  mutant("H36h", "starts in flight don't count against a key's rate", plays, {
+    file: "src/jobs/apply/admission.ts",
+    find: "taken.rate ?? 0",
+    put: "0",
+  }),
   mutant("H36d", "a restart forgets the rates of keys", plays, { file: keys, find: "this.rates.restore(name, value)", put: "undefined" }),
   mutant("H36d", "a run starts although its rate can't be remembered", plays, {
     file: "src/jobs/apply/admission.ts",

@@ -43,7 +43,7 @@ export const timelines: readonly string[] = [
   ...lettered("H33", "e"),
   ...lettered("H34", "i"),
   ...lettered("H35", "h"),
-  ...lettered("H36", "g"),
+  ...lettered("H36", "h"),
   ...lettered("H37", "e"),
   ...lettered("H38", "d"),
   ...lettered("H39", "f"),

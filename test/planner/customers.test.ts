@@ -118,6 +118,19 @@ test("a key's rate holds across restarts, delays no other key or rate, and is fo
   assert.deepEqual([shop.machine.state.keys.rates.size, shop.machine.cold.under("keyrates/").length], [0, 0]);
 });
 
+test("a key's starts in flight count only against their own rate", () => {
+  const shop = new Shop({ slots: 10 });
+  const add = (name: string, count: number, rate: string | undefined, agoMs: number): string =>
+    shop.add(name, count, key("a", { rate, maxConcurrent: 9 }), at(NOON - agoMs));
+  add("free", 1, undefined, 3 * SECOND);
+  add("fast", 1, "9/s", 2 * SECOND);
+  add("slow", 2, "1/m", SECOND);
+  const planned = shop.leader.plan();
+  assert.equal(planned?.lines.length, 3, "the first slow start holds back the second");
+  shop.leader.apply(planned);
+  assert.deepEqual(shop.starts, ["free", "fast", "slow"]);
+});
+
 test("apply refuses a start beyond a key's rate, whatever the leader planned", () => {
   const shop = new Shop({ slots: 10 });
   const ids = [1, 2].map(() => shop.add("a", 1, key("a", { rate: "1/m", maxConcurrent: 9 })));
