@@ -198,8 +198,8 @@ const columns: readonly (readonly [head: string, cell: (needs: Needs) => string]
 
 const none = { runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes: 300, retentionDays: limits.historyRetentionDefaultDays };
 const examples: readonly (readonly [string, Workload])[] = [
-  ["10,000 jobs, every minute", { ...none, jobs: 10_000, runsPerDay: 10_000 * 1_440 }],
-  ["1 million jobs, hourly", { ...none, jobs: MILLION, runsPerDay: MILLION * 24 }],
+  ["10,000 jobs, every minute, evenly spread", { ...none, jobs: 10_000, runsPerDay: 10_000 * 1_440 }],
+  ["1 million jobs, hourly, evenly spread", { ...none, jobs: MILLION, runsPerDay: MILLION * 24 }],
   ["50 million jobs, daily", { ...none, jobs: 50 * MILLION, runsPerDay: 50 * MILLION }],
   ["1 million one-off jobs a day, all at 9:00", { ...none, jobs: MILLION, oneShotsPerDay: MILLION, peak: MILLION }],
   [

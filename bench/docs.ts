@@ -77,8 +77,7 @@ function machine(records: Records): string {
     `${on.processor}, ${on.cores} cores, ${on.memoryGib} GiB, ${on.system}, Node ${on.node}`);
   const [usual, ...others] = [...byMachine].toSorted(([, a], [, b]) => b.length - a.length);
   if (usual === undefined) return "No figures are recorded.";
-  const named = others.map(([text, own]) =>
-    ` These were measured on another machine (${text}): ${own.map(({ bench }) => bench).join(", ")}.`);
+  const named = others.map(([text, own]) => ` For ${own.map(({ bench }) => `\`${bench}\``).join(", ")}, it was: ${text}.`);
   return `${usual[0]}.${named.join("")}`;
 }
 
