@@ -2,6 +2,7 @@
 // cut, slow or clogged. Frames are handed over as they are: what they hold is never changed after it was sent.
 // (L1) Who is linked goes by what each node takes for the members, as in src/net (links.ts N4, identity.ts I3): frames go to members and
 //      to guests, and are taken from members and from those that go by a newer membership.
+// (L2) Once a frame of a wiped node has arrived, none from before its wipe follows, as in src/net (inbound.ts A2, links.ts N5).
 
 import type { World } from "./world.ts";
 
@@ -30,6 +31,8 @@ export class Link {
   slowMs = 0;
   /** What is sent before this time arrives after it. */
   clogUntilMs = 0;
+  /** When the newest frame that has arrived was sent. */
+  lastSentMs = 0;
   readonly newestMs: Record<string, number> = {};
 }
 
@@ -47,6 +50,7 @@ export class Network {
   private readonly receivers = new Map<string, Deliver>();
   private readonly links = new Map<string, Map<string, Link>>();
   private readonly circles = new Map<string, Circle>();
+  private readonly wipedAtMs = new Map<string, number>();
 
   constructor(world: World) {
     this.world = world;
@@ -58,6 +62,10 @@ export class Network {
 
   detach(node: string): void {
     this.receivers.delete(node);
+  }
+
+  wiped(node: string): void {
+    this.wipedAtMs.set(node, this.world.nowMs);
   }
 
   link(from: string, to: string): Link {
@@ -129,8 +137,13 @@ export class Network {
   }
 
   private arrive(link: Link, from: string, to: string, message: readonly unknown[], sentMs: number): void {
+    const wipedAtMs = this.wipedAtMs.get(from) ?? 0;
+    const isReplaced = sentMs < wipedAtMs && link.lastSentMs >= wipedAtMs; // (L2)
     if (this.world.nowMs < link.cutUntilMs) this.counts.cut++;
-    else if (!this.linked(from, to)) this.counts.refused++;
-    else this.receivers.get(to)?.(from, message, sentMs);
+    else if (isReplaced || !this.linked(from, to)) this.counts.refused++;
+    else {
+      link.lastSentMs = Math.max(link.lastSentMs, sentMs);
+      this.receivers.get(to)?.(from, message, sentMs);
+    }
   }
 }

@@ -239,6 +239,7 @@ export class SimNode {
     this.storage = new SimStorage(seeded(Math.floor(this.world.random() * 2 ** 32)));
     this.founders = [];
     this.blankTerm = term;
+    this.network.wiped(this.id);
     this.damaged = this.lost = false;
     this.mustBeFound = "no";
     this.unread = undefined;

@@ -18,7 +18,7 @@ const EDGE_SEEDS = [33, 41, 52];
 const STORM_MS = 20_000;
 describe("simulation", () => {
   it(`finds no violation in ${SEEDS} fixed and ${FRESH_SEEDS} fresh seeds`, async (t) => {
-    const waiting = [...seeds(SEEDS, { fresh: FRESH_SEEDS, failed: [83, 16_262_738, 62_001_732, 63_001_201] })];
+    const waiting = [...seeds(SEEDS, { fresh: FRESH_SEEDS, failed: [83, 16_262_738, 62_001_732, 63_001_201, 64_001_105] })];
     const next = (): Order | undefined => {
       const seed = waiting.shift();
       return seed === undefined ? undefined : { seed, stormMs: STORM_MS, twice: false };
