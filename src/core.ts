@@ -28,14 +28,12 @@ import { memberNotes } from "./threads/member-notes.ts";
 import { ThreadMetrics } from "./threads/threadmetrics.ts";
 import { expectDetachedBuffers } from "./threads/v8settings.ts";
 
-/** What this build reads; told to the other nodes, so that nothing newer is written before all can read it. */
-const capabilities = { stateVersion: maxStateVersion, entryKinds };
-
-function identityOf({ cluster, node, incarnation, version, joining, place, isNew, jobRoom }: CoreOptions): LinkIdentity {
+function identityOf({ cluster, node, incarnation, version, joining, place, isNew, jobRoom, heldVersion }: CoreOptions): LinkIdentity {
   const digits = (): string => Math.floor(realSystem.random() * 2 ** 32).toString(16).padStart(8, "0");
   const birth = digits() + digits();
   const membership = joining ? noMembership : 0;
-  const own = { ...capabilities, jobRoom };
+  // Nothing newer is written before all can read it. Under a hold, this member passes for the release of that version.
+  const own = { stateVersion: heldVersion ?? maxStateVersion, entryKinds, jobRoom };
   return { cluster, clusterId: "", node, incarnation, birth, version, capabilities: own, membership, place, isNew };
 }
 

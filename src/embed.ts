@@ -7,6 +7,8 @@ import type { Client, Transport } from "./client/index.ts";
 import { loadConfig } from "./config/config.ts";
 import type { Config } from "./config/config.ts";
 import { makeAdminToken } from "./config/admin-token.ts";
+import { keys } from "./config/keys.ts";
+import { variableOf } from "./config/place.ts";
 import { startNode } from "./node.ts";
 import { realSystem } from "./system.ts";
 import type { Handler } from "./worker/plugin.ts";
@@ -28,6 +30,8 @@ export type EmbedOptions = {
   readonly listen?: string | undefined;
   /** trace, debug, info, warn, error, fatal or silent; "silent" by default. */
   readonly logLevel?: string | undefined;
+  /** Holds the data format at this state version, so that you can roll back an upgrade. PAWL_CLUSTER_MAX_STATE_VERSION by default. */
+  readonly maxStateVersion?: number | undefined;
 };
 
 export type EmbeddedNode = {
@@ -77,7 +81,9 @@ function configOf(options: EmbedOptions, dataDir: string): Config {
   if (options.cluster !== undefined || options.configFile === undefined) flags["cluster-name"] = options.cluster ?? "embedded";
   if (options.slots !== undefined) flags["worker-slots"] = String(options.slots);
   if (options.listen !== undefined) flags["api-listen"] = options.listen;
-  const config = loadConfig({ file: options.configFile, flags, env: {} });
+  // No other environment variable counts. This one lets you set a hold without code that the older package's types would reject.
+  const hold = variableOf(keys.maxStateVersion.path);
+  const config = loadConfig({ file: options.configFile, flags, env: { [hold]: options.maxStateVersion?.toString() ?? process.env[hold] } });
   // A single node links with nobody: any free port of loopback will do, which a setting could not say.
   return options.configFile === undefined ? { ...config, peer: { host: "127.0.0.1", port: 0 } } : config;
 }

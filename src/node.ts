@@ -229,6 +229,7 @@ function coreOptions(config: Config, claim: Claim, types: readonly string[]): Co
     tlsDir: config.tls === undefined ? undefined : dirname(config.tls.ca),
     tokenFile: config.auth.adminTokenFile,
     retentionDays: config.history.retentionDays,
+    heldVersion: config.cluster.heldVersion,
     settings: config.listing,
     slots: config.worker.slots,
     tags: config.worker.tags,

@@ -407,6 +407,7 @@ export const cluster = Type.Object({
   commit_index: count,
   jobs: Type.Integer({ minimum: 0, description: "Unfinished jobs that the caller can see" }),
   jobs_max: Type.Integer({ minimum: 0, description: "The cluster's job limit" }),
+  state_version: Type.Optional(Type.Integer({ description: "The format of the cluster's data; see docs/upgrades.md" })),
   paused: halt,
   members: Type.Array(
     Type.Object({

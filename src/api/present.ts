@@ -235,6 +235,7 @@ export function presentCluster(view: ClusterView, nowMs: number): Json {
     commit_index: view.commitIndex,
     jobs: view.figures.jobs,
     jobs_max: view.jobsMax,
+    ...present("state_version", view.stateVersion),
     paused: presentHalt(view.halt),
     members: view.members.map(({
       id, role, state, api, peer, healthy, appliedIndex, matchIndex, lag, clockSkewMs, version, certificate, jobRoom,

@@ -2,7 +2,9 @@
 // version's behaviour never changes (H14).
 
 /** The newest state version that this build understands. */
-export const NEWEST_STATE_VERSION = 6;
+export const NEWEST_STATE_VERSION = 7;
+/** The oldest version at which this build can be held, so that its release can still read the data. */
+export const OLDEST_HELD_STATE_VERSION = 5;
 
 /** The state version that introduced each behaviour. */
 export const introducedIn = {

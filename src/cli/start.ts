@@ -5,7 +5,7 @@
 // (P3) A child of `pawl dev` stops when its parent's end of standard input closes, however the parent ended.
 
 import { dirname } from "node:path";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { Door } from "../api/http/startup-server.ts";
 import { PawlError } from "../base/errors.ts";
 import { freeSpaceOf } from "../base/freespace.ts";
@@ -47,7 +47,9 @@ export function addStart(program: Command, context: Context): void {
     const isList = key.kind === "list" || key.kind === "members" || key.kind === "plugins";
     // A list's flag may repeat: keeping only the last would drop, say, a network that jobs must not reach.
     const joined = (text: string, before: string | undefined): string => (isList && before && text ? `${before},${text}` : text);
-    command.option(`${flagOf(key.path)} ${value}`, `${key.describe} (${variableOf(key.path)})`, joined);
+    const option = new Option(`${flagOf(key.path)} ${value}`, `${key.describe} (${variableOf(key.path)})`);
+    command.addOption(option.argParser(joined).hideHelp(key.isEnvOnly === true));
+    if (key.isEnvOnly === true) command.addHelpText("after", `\nOnly in the environment:\n  ${variableOf(key.path)}  ${key.describe}`);
   }
   command.option("--data-dir <value>", `same as ${flagOf("node.data_dir")}`);
   command.option("--join [true|false]", `same as ${flagOf("cluster.join")}: join a running cluster with a new data directory`);

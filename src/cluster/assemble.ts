@@ -68,6 +68,7 @@ export type AssembleOptions = {
   readonly logBounds: LogBounds;
   readonly pace: Pace;
   readonly retentionDays: number;
+  readonly heldVersion?: number | undefined;
   /** Those of the process, which outlive the replica. */
   readonly timings?: Timings;
   /** What this build understands: ownVersions, unless a test has another one. */
@@ -132,10 +133,10 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     measured: (free, forecast) => options.healthSources?.measured(supports(state, "diskForecasts") ? { ...free, forecast } : free),
   });
   await space.watch();
-  const { retentionDays, capabilitiesOf, certificateOf, healthSources: sources } = options;
+  const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;
   const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits() };
   const isShortOfSpace = (): boolean => raft.membership().membership.voters.flat().some((each) => space.isShort(each));
-  const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, capabilitiesOf, isShortOfSpace, ...checks };
+  const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, heldVersion, capabilitiesOf, isShortOfSpace, ...checks };
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };

@@ -151,6 +151,7 @@ export class Host {
       logBounds: { keepBytes: options.logKeepBytes, maxBytes: options.logKeepBytes * limits.logKeepForSlowTimes },
       pace: { ...usualPace, ...logSizesFor(options.logMemoryBytes) },
       retentionDays: options.retentionDays,
+      heldVersion: options.heldVersion,
       timings: this.parts.timings,
       votes: (voter, found) => this.votes(voter, found),
       certificateOf: this.parts.certificateOf,

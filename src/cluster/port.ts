@@ -166,6 +166,8 @@ export type CoreOptions = {
   readonly tokenFile?: string | undefined;
   /** How long ended executions are kept. */
   readonly retentionDays: number;
+  /** The state version at which this member holds the cluster. */
+  readonly heldVersion?: number | undefined;
   readonly settings?: NodeSettings | undefined;
   readonly slots: number;
   readonly tags: readonly string[];

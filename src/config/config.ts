@@ -67,6 +67,8 @@ export type Config = {
     readonly shards: number;
     readonly members: readonly MemberConfig[];
     readonly join: boolean;
+    /** The state version at which this member holds the cluster. */
+    readonly heldVersion?: number;
   };
   /** The file exists and is sound; or it is absent, the API is on loopback or self-signed, and `pawl start` makes it. */
   readonly auth: { readonly adminTokenFile: string };
@@ -203,7 +205,7 @@ export function loadConfig(given: ConfigSources): Config {
     peer: peer.value,
     dashboard,
     trustedProxies: settingOf<readonly string[]>(sources, keys.trustedProxies)?.value ?? [],
-    cluster: { name, shards: 1, members, join },
+    cluster: { name, shards: 1, members, join, ...holdOf(sources) },
     auth,
     worker: {
       slots: settingOf<number>(sources, keys.slots)?.value ?? SLOTS_DEFAULT,
@@ -400,6 +402,11 @@ function containerOf(sources: Sources): Pick<Config, "container"> {
   const mounts = settingOf<readonly string[]>(sources, keys.containerMounts)?.value ?? [];
   const capabilities = settingOf<readonly string[]>(sources, keys.containerCapabilities)?.value;
   return { container: { socket, mounts, ...(capabilities && { capabilities }) } };
+}
+
+function holdOf(sources: Sources): Pick<Config["cluster"], "heldVersion"> {
+  const heldVersion = settingOf<number>(sources, keys.maxStateVersion)?.value;
+  return heldVersion === undefined ? {} : { heldVersion };
 }
 
 function backupOf(sources: Sources): Pick<Config, "backup"> {

@@ -4,6 +4,7 @@
 
 import { isAbsolute } from "node:path";
 import { parseMailAddress } from "../base/mailaddress.ts";
+import { NEWEST_STATE_VERSION, OLDEST_HELD_STATE_VERSION } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 import { isCidr, parseAddress } from "./address.ts";
 import { dashboardUrlIn, isTimeZone } from "./alerts.ts";
@@ -24,6 +25,8 @@ export type KeySpec = {
   readonly describe: string;
   /** A refusal does not repeat its value. */
   readonly isSecret?: true;
+  /** It has no flag and no key in the file, because an older release refuses those, but ignores an unknown environment variable. */
+  readonly isEnvOnly?: true | undefined;
   /** Whether a value of the right kind is acceptable; for lists, each element. */
   readonly accepts: (value: string | number | boolean) => boolean;
 };
@@ -71,6 +74,14 @@ export const keys = {
     "cluster.join", "boolean", "true or false", "false",
     "join a running cluster through the listed members, if the data directory is new", (value) => typeof value === "boolean",
   ),
+  maxStateVersion: {
+    ...key(
+      "cluster.max_state_version", "integer", `a state version from ${OLDEST_HELD_STATE_VERSION} to ${NEWEST_STATE_VERSION}`, "6",
+      "holds the data format at this state version, so that you can roll back an upgrade; default: no hold",
+      between(OLDEST_HELD_STATE_VERSION, NEWEST_STATE_VERSION),
+    ),
+    isEnvOnly: true,
+  },
   adminTokenFile: key("auth.admin_token_file", "text", "a path", "./admin.token", "file with the admin token", filled),
   slots: key(
     "worker.slots", "integer", `an integer from 1 to ${limits.slotsMax}`, "100", "how many runs this node handles at once; default 100",

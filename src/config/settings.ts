@@ -79,6 +79,14 @@ export function placeIn(toml: TomlFile | undefined, path: string): Place {
 }
 
 export function findSetting(sources: Sources, key: KeySpec): Setting<unknown> | undefined {
+  const found = firstSetting(sources, key);
+  const misplaced = key.isEnvOnly === true ? firstSetting({ ...sources, env: {} }, key) : undefined;
+  if (misplaced === undefined) return found;
+  const fix = `remove it, and ${written({ kind: "env" }, key)} in the environment`;
+  refuse(misplaced.place, key, "after a rollback, the older Pawl would refuse to start with this", fix);
+}
+
+function firstSetting(sources: Sources, key: KeySpec): Setting<unknown> | undefined {
   const flag = sources.flags[flagOf(key.path).slice(2)];
   if (flag !== undefined) return { value: flag, place: { kind: "flag" } };
   const variable = sources.env[variableOf(key.path)];

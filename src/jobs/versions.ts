@@ -275,7 +275,7 @@ export function upgradePending(version: number, change: Parameters<typeof needed
   if (tooLarge !== undefined) return new PawlError("too_large", tooLarge, { field: "value" });
   const { field, value } = need;
   const what = value === undefined ? field : `${field}: ${JSON.stringify(value)}`;
-  const how = "`pawl cluster status` shows each member's version. Try again a few seconds after the last upgrade";
+  const how = "`pawl cluster status` shows each member's version, and any hold. Try again a few seconds after the last upgrade";
   return new PawlError("upgrade_pending", `${what} requires every member to run the same newer version of Pawl; ${how}`, { field });
 }
 

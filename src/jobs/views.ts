@@ -419,6 +419,7 @@ export type ClusterView = {
   readonly leaderId?: string | undefined;
   readonly commitIndex: number;
   readonly jobsMax: number;
+  readonly stateVersion?: number;
   /** Nothing starts anywhere. */
   readonly halt?: StoredHalt | undefined;
   readonly members: readonly MemberView[];

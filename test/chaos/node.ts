@@ -39,6 +39,8 @@ export class ChaosNode {
   program: string;
   /** It was taken back to an older build once. */
   wentBack = false;
+  /** More environment variables for its next start. */
+  env: Readonly<Record<string, string>> = {};
   private child: ChildProcess | undefined;
   private gone: Promise<void> = Promise.resolve();
 
@@ -65,7 +67,7 @@ export class ChaosNode {
     const log = openSync(logFile, "a");
     // A node ends when its standard input closes (PAWL_DEV_CHILD), hence with this process however that ends; a terminal's Ctrl-C is not
     // for it.
-    const own = { ...env, HOME: "/nonexistent", PAWL_DEV_CHILD: "1" };
+    const own = { ...env, ...this.env, HOME: "/nonexistent", PAWL_DEV_CHILD: "1" };
     const child = spawn(command, args, { env: own, stdio: ["pipe", log, log], detached: true });
     closeSync(log);
     child.stdin?.on("error", () => undefined);

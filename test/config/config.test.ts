@@ -165,7 +165,8 @@ test("the example has every key, none besides, and is accepted on each of its ma
   assert.notEqual(shown, text);
   const written = new Set([...keyLines(shown).keys()].map((path) => path.replaceAll(/\.\d+(?=\.|$)/g, "")));
   const fields: Partial<Record<KeyKind, readonly string[]>> = { members: memberFields, plugins: pluginFields };
-  const wanted = allKeys.flatMap(({ path, kind }) => fields[kind]?.map((field) => `${path}.${field}`) ?? [path]);
+  const inFile = allKeys.filter(({ isEnvOnly }) => !isEnvOnly);
+  const wanted = inFile.flatMap(({ path, kind }) => fields[kind]?.map((field) => `${path}.${field}`) ?? [path]);
   assert.deepEqual([...written].filter((path) => path.includes(".") && path !== "cluster.members").sort(), [...wanted].sort());
   const file = put(join(dir, "cluster.toml"), text);
   put(join(dir, "admin.token"), "0123456789abcdef");

@@ -79,7 +79,9 @@ function valuesOf({ kind, words, schema = {}, minMs = 0, maxMs = limits.timeoutM
 const tables: Readonly<Record<string, () => string>> = {
   mutants: () => [...new Set(timelines.map(ruleOf))].map((rule) => `## ${rule}\n\n${mistakes(rule)}`).join("\n\n"),
   settings: () => {
-    const rows = allKeys.map(({ path, describe }) => [code(path), code(flagOf(path)), code(variableOf(path)), describe]);
+    const rows = allKeys.map(({ path, describe, isEnvOnly }) => {
+      return [code(path), isEnvOnly ? "none, and not in the file" : code(flagOf(path)), code(variableOf(path)), describe];
+    });
     return table(["Setting", "Flag", "Environment variable", "Description"], rows);
   },
   metrics,

@@ -116,8 +116,18 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H14", "a new cluster begins with what its first leader understands", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/bootstrap.ts",
-    find: "return Math.min(state.versions.max, ...this.others.flatMap((id) => this.heard.get(id) ?? []));",
-    put: "return state.versions.max;",
+    find: "return Math.min(heldVersion, ...this.others.flatMap((id) => this.heard.get(id) ?? []));",
+    put: "return heldVersion;",
+  }),
+  mutant("H14", "a new cluster ignores its first leader's hold", "test/sim/versions.test.ts", {
+    file: "src/cluster/leading/bootstrap.ts",
+    find: "return Math.min(heldVersion,",
+    put: "return Math.min(state.versions.max,",
+  }),
+  mutant("H14", "a leader raises the version despite its own hold", "test/sim/versions.test.ts", {
+    file: "src/cluster/upkeep/housekeeping.ts",
+    find: "return Math.min(heldVersion,",
+    put: "return Math.min(state.versions.max,",
   }),
   mutant("H14", "a new cluster begins without having heard of all its members", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/bootstrap.ts",

@@ -33,6 +33,8 @@ export class DatedNode {
   readonly configFile: string;
   /** The folder of the program. */
   build: string;
+  /** More environment variables for its next start. */
+  env: Readonly<Record<string, string>> = {};
   private process: Pawl | undefined;
 
   private constructor(build: string, folder: string, { id, peer, api }: Member) {
@@ -64,7 +66,7 @@ export class DatedNode {
   /** Starts the node with its wall clock at `atMs`, and waits until it is ready. Pass `build` to switch to another build. */
   async start(atMs: number, build = this.build): Promise<void> {
     this.build = build;
-    const started = new Pawl(["start", "--config", this.configFile], fakeClockEnv(atMs), build);
+    const started = new Pawl(["start", "--config", this.configFile], { ...fakeClockEnv(atMs), ...this.env }, build);
     this.process = started;
     await until(`${this.id} is ready`, READY_MAX_MS, async () => {
       if (!started.isRunning) throw new Error(`${this.id} has ended`);

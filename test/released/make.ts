@@ -10,60 +10,14 @@ import { join } from "node:path";
 import { play } from "./calls/play.ts";
 import { releasedBuild } from "./calls/builds.ts";
 import { builtRelease } from "./compat/builds.ts";
-import { DatedNode } from "./dated.ts";
 import { definitionsOf } from "./definitions.ts";
-import { fillSingleNode, fillCluster } from "./fill.ts";
-import { BACKUPS } from "./fill4.ts";
 import { assertCompatible } from "./kept.ts";
-import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts";
-import { takeSnapshot } from "./seen.ts";
-import { readRecords, resume } from "./seen2.ts";
-import { readV3 } from "./seen3.ts";
-import { readV4, restoreV4 } from "./seen4.ts";
-import { readV5 } from "./seen5.ts";
-import { readV6 } from "./seen6.ts";
+import { readData, writeData } from "./stored.ts";
 import { folderOf, versions, type Version } from "./versions.ts";
 
-const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
-
 async function makeData(version: Version, build: string, folder: string, target: string): Promise<void> {
-  const isV4 = version.number > 3;
-  const backups = isV4 ? `[backup]\nfolders = [${JSON.stringify(join(folder, BACKUPS))}]\n` : "";
-  const [alone] = (await DatedNode.cluster(build, folder, [ids.alone], LOOPBACK + backups)) as [DatedNode];
-  const { seen: before, credentials } = await fillSingleNode(alone, version, takeSnapshot);
-  const together = await DatedNode.cluster(build, folder, [ids.member, "b", "c"]);
-  await fillCluster(together, takeSnapshot);
-  const file = join(target, "data.tar.gz");
-  pack(folder, file, isV4 ? [BACKUPS] : []);
-  const again = join(folder, "again");
-  mkdirSync(again);
-  unpack(file, again);
-  const [first] = (await DatedNode.cluster(build, again, [ids.alone])) as [DatedNode];
-  const opened = await openAlone(first);
-  const second = version.number > 1 ? { credentials, records: await readRecords(first), resumed: await resume(first, credentials) } : {};
-  const third = version.number > 2 ? { third: await readV3(first) } : {};
-  const [restored] = (await DatedNode.cluster(build, again, ["restored"])) as [DatedNode];
-  const fourth = isV4 ? { fourth: await readV4(first), restored: await restoreV4(restored) } : {};
-  const fifth = version.number > 4 ? { fifth: await readV5(first), fifthRestored: await readV5(restored) } : {};
-  const sixth = version.number > 5 ? { sixth: await readV6(first), sixthRestored: await readV6(restored) } : {};
-  await restored.end("SIGKILL");
-  await first.end("SIGKILL");
-  const { next } = await openLater(first);
-  await first.end("SIGKILL");
-  const [member] = (await DatedNode.cluster(build, again, [ids.member])) as [DatedNode];
-  const recovered = await openMember(member, build);
-  await member.end("SIGKILL");
-  const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
-  const singleNode = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  write(target, "data", {
-    alone: singleNode,
-    ...second,
-    ...third,
-    ...fourth,
-    ...fifth,
-    ...sixth,
-    member: { told: recovered.told, ...recovered.lasting },
-  });
+  const written = await writeData(version, build, folder, join(target, "data.tar.gz"));
+  write(target, "data", await readData(written, build, join(folder, "again")));
 }
 
 /** Runs the calls twice. Anything that differs between the runs must be masked in calls/normal.ts. */

@@ -12,11 +12,11 @@ export const versions: readonly Version[] = [
   { number: 3, commit: "4ac0644d" },
   { number: 4, commit: "5a88416f" },
   { number: 5, commit: "b43ae8fc" },
-  { number: 6, commit: "e98941df" },
+  { number: 6, commit: "30979327" },
 ];
 
 /** The release whose tests judge this build. */
-export const LAST_RELEASE = "b43ae8fc";
+export const LAST_RELEASE = "30979327";
 
 export function folderOf({ number }: Version): string {
   return join(import.meta.dirname, String(number));

@@ -121,6 +121,7 @@ export class SimNode {
   jobRoom: number;
   /** What its build understands, from the next start on. */
   versions: Versions = ownVersions;
+  heldVersion: number | undefined;
   /** Its data was damaged; an open must find it, that of the log before it votes, or what serves it may; found so, it stays down. */
   damaged = false;
   mustBeFound: "no" | "before it votes" | "before it opens" = "no";
@@ -291,6 +292,7 @@ export class SimNode {
       pace: { ...pace, filingMs: this.filingMs } satisfies Pace,
       retentionDays: this.retentionDays,
       versions: this.versions,
+      heldVersion: this.heldVersion,
       votes: (voter, found) => this.votes(process, voter, found),
       capabilitiesOf: (id) => this.hooks.capabilitiesOf?.(id),
     });

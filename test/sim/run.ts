@@ -197,7 +197,7 @@ export class Simulation implements Field {
       capabilitiesOf: (id) => {
         const node = this.nodes.find((each) => each.id === id && each.up);
         const jobRoom = node !== undefined && supports(node.versions.max, "growth") ? node.jobRoom : undefined;
-        return node && { stateVersion: node.versions.max, entryKinds, jobRoom };
+        return node && { stateVersion: node.heldVersion ?? node.versions.max, entryKinds, jobRoom };
       },
       started: (seen) => this.started(seen),
       saved: (...saved) => this.guard(() => this.judge.checkpoints.acknowledged(...saved)),

@@ -127,6 +127,37 @@ test("H14: a cluster of version 2 with jobs after others is upgraded one by one,
   assert.ok((state.links.followerOf(findJob(state, "report"))?.chain?.done ?? 0) > 0, "the report has run for a numbered run");
 });
 
+test("H14: any one member's hold keeps the version, whoever leads, and the older build can take over", async () => {
+  const simulation = await begun(54);
+  const { nodes } = simulation;
+  const held = nodes.map(() => ownVersions.max);
+  for (const node of nodes) node.heldVersion = ownVersions.max;
+  for (const node of nodes) await restart(simulation, node, newer);
+  for (const holder of nodes) {
+    for (const node of nodes) node.heldVersion = node === holder ? ownVersions.max : undefined;
+    for (const node of nodes) simulation.crash(node, 500);
+    await simulation.until(simulation.world.nowMs + 8_000);
+    // Each member gets a chance to lead.
+    for (let round = 0; round < 8 && simulation.leader() !== holder; round++) await restart(simulation, simulation.leader() ?? holder, newer);
+    assert.deepEqual([simulation.leader(), versionsOf(simulation)], [holder, held]);
+  }
+  for (const node of nodes) await restart(simulation, node, ownVersions);
+  assert.deepEqual(versionsOf(simulation), held);
+  for (const node of nodes) node.heldVersion = undefined;
+  for (const node of nodes) await restart(simulation, node, newer);
+  assert.deepEqual(versionsOf(simulation), [newer.max, newer.max, newer.max]);
+});
+
+test("H14: a new cluster begins at the version that any one member holds", async () => {
+  for (const at of [0, 1, 2]) {
+    const simulation = new Simulation({ seed: 45, nodes: 3, faults: [] });
+    (simulation.nodes[at] as SimNode).heldVersion = 5;
+    await simulation.begin();
+    await simulation.until(6_000);
+    assert.deepEqual(versionsOf(simulation), [5, 5, 5]);
+  }
+});
+
 test("H14: a member that is away holds the version back", async () => {
   const simulation = await begun(42);
   const [away, ...others] = simulation.nodes as [SimNode, ...SimNode[]];

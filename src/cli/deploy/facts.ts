@@ -19,6 +19,10 @@ export type MachineFacts = {
   readonly executable: "same" | "missing" | "upgrade" | "downgrade";
   /** The installed executable supports a data format that the folder's doesn't. */
   readonly hasNewerFormat: boolean;
+  /** The newest state version that the folder's executable reads, if that executable isn't installed yet. */
+  readonly stateVersionMax?: number | undefined;
+  /** The machine holds the state version, and its folder doesn't, or holds a newer one. */
+  readonly releasesHold?: boolean;
   readonly files: "none" | "members" | "restart";
   readonly needsCertificate: boolean;
   /** Which CAs the machine trusts while the CA is being replaced. At other times, it is "new". */
@@ -27,7 +31,7 @@ export type MachineFacts = {
 
 export type MemberStatus = Pick<ClusterMember, "id" | "role" | "state">;
 /** The cluster as one node sees it. `clusterId` is empty until the cluster has formed. */
-export type View = { readonly clusterId: string; readonly leader: string | undefined; readonly members: readonly MemberStatus[] };
+export type View = { readonly clusterId: string; readonly leader: string | undefined; readonly members: readonly MemberStatus[]; readonly stateVersion?: number | undefined };
 export type NodeFacts = { readonly running: number; readonly isUp: boolean; readonly drainedBy: "deploy" | "operator" | undefined };
 
 /** The cluster as its leader sees it, confirmed by a majority. */

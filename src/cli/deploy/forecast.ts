@@ -12,7 +12,7 @@ const EFFECTS: Partial<Record<DeployStep["kind"], Partial<MachineFacts>>> = {
   // oxfmt-ignore
   install: {
     hasService: true, hasData: true, isRunning: true, hasMoved: false, executable: "same", hasNewerFormat: false, files: "none",
-    needsCertificate: false,
+    needsCertificate: false, releasesHold: false,
   },
 };
 

@@ -43,8 +43,8 @@ function missingLinkIn({ members }: Cluster, views: DeployFacts["views"]): Clust
   return undefined;
 }
 
-function viewOf({ cluster_id: clusterId, leader_id: leader, members }: Cluster): View {
-  return { clusterId, leader: leader ?? undefined, members };
+function viewOf({ cluster_id: clusterId, leader_id: leader, members, state_version: stateVersion }: Cluster): View {
+  return { clusterId, leader: leader ?? undefined, members, stateVersion };
 }
 
 function nodeOf({ running, state, draining }: Node): NodeFacts {

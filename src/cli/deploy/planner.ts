@@ -3,7 +3,7 @@
 // (D1) A running member restarts only while all other members are up and caught up. The leader goes last, and only while the
 //      other voters can reach each other.
 // (D2) Only nodes that a deploy drained are resumed.
-// (D3) The last member is upgraded only after a backup, because its upgrade changes the data format.
+// (D3) The last member is upgraded, or gives up its hold, only after a backup, because that changes the data format.
 // (D4) A machine without data starts as a founder only if no other machine shows that the cluster exists and has known it.
 // (D5) Every node trusts a new CA before any node uses it, and uses it before any node drops the old one.
 
@@ -48,13 +48,17 @@ function idsOf(all: readonly { readonly id: string }[]): readonly string[] {
   return all.map(({ id }) => id);
 }
 
-function checkVersions({ machines }: DeployFacts, goal: Goal): void {
+function checkVersions({ machines, views }: DeployFacts, goal: Goal): void {
   const newer = idsOf(machines.filter(({ executable }) => executable === "downgrade"));
   if (newer.length > 0 && !goal.downgrade) {
     const hint = "Run `pawl cluster init` with the newer Pawl to update the folders, or add --downgrade to roll back";
     throw new PawlError("conflict", `the folders have an older Pawl than ${joinWithAnd(newer)}. ${hint}`);
   }
-  if (machines.length === goal.planned.length && machines.every(({ hasNewerFormat, isRunning }) => hasNewerFormat && isRunning)) {
+  // Only newer members report the state version. Without their word, assume that it has been raised.
+  const reported = [...views.values()].flatMap(({ stateVersion }) => stateVersion ?? []);
+  const isUnreadable = ({ hasNewerFormat, isRunning, stateVersionMax = 0 }: MachineFacts): boolean =>
+    hasNewerFormat && isRunning && (reported.length === 0 || Math.max(...reported) > stateVersionMax);
+  if (machines.length === goal.planned.length && machines.every(isUnreadable)) {
     const hint = 'See "From the backup" in docs/upgrades.md';
     throw new PawlError("conflict", `every member has been upgraded, so the older Pawl can no longer read the data. ${hint}`);
   }
@@ -181,7 +185,8 @@ function waitForLink({ leader, missingLink }: ClusterFacts): Wait | undefined {
 function installStep(facts: DeployFacts, goal: Goal, machine: MachineFacts): Decision {
   const { cluster, machines } = facts;
   const { id, hasData, joins } = machine;
-  const isLast = machines.every((each) => (each.executable === "upgrade" && each.hasData) === (each === machine));
+  const keepsFormat = (each: MachineFacts): boolean => each.hasData && (each.executable === "upgrade" || each.releasesHold === true);
+  const isLast = machines.every((each) => keepsFormat(each) === (each === machine));
   if (isLast && goal.backup && !hasDone(facts, "backup", id)) {
     const hint = `The backup before the upgrade of ${id} needs one. To upgrade without a way back, add --no-backup`;
     return cluster === undefined ? { ...NO_LEADER, hint } : { kind: "backup", machine };

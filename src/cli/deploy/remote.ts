@@ -6,6 +6,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
+import { keys } from "../../config/keys.ts";
+import { variableOf } from "../../config/place.ts";
 import { hangsOn } from "../../net/certificatecheck.ts";
 import { NEW_CA_FILE } from "../install/cluster-folder.ts";
 import { FOUNDERS_FILE, INSTALLED_FILES, SERVERS_FILE, type PlannedMachine } from "../install/cluster-plan.ts";
@@ -13,7 +15,7 @@ import { fileChange, ownEntry } from "../install/file-changes.ts";
 import { editConflict, hashOf, isNewerCertificate } from "../install/from-folder.ts";
 import { roleIn } from "../install/plan.ts";
 import { managers, type ManagerKind } from "../install/service-managers.ts";
-import { places } from "../install/service.ts";
+import { parseEnvFile, places } from "../install/service.ts";
 import { compareBuilds, type Build, type MachineFacts } from "./facts.ts";
 import { REPLACED_FILE, RESYNCED_FILE, TLS, uploads } from "./scripts.ts";
 import type { RootShell } from "./shell.ts";
@@ -45,13 +47,17 @@ function firstLine(text: string): string {
   return text.trim().split(/\r?\n/)[0] ?? "";
 }
 
+function heldVersionIn(environment = ""): number {
+  return Number(parseEnvFile(environment)[variableOf(keys.maxStateVersion.path)] || Infinity);
+}
+
 export class Remote {
   readonly shell: RootShell;
   access: NodeAccess;
   private readonly source: RemoteSource;
   private readonly newCa: string | undefined;
   private manager: ManagerKind = "systemd";
-  private program: Pick<MachineFacts, "executable" | "hasNewerFormat"> = { executable: "same", hasNewerFormat: false };
+  private program: Pick<MachineFacts, "executable" | "hasNewerFormat" | "stateVersionMax"> = { executable: "same", hasNewerFormat: false };
   private restartsForMembers = false;
   private serviceText = "";
 
@@ -109,6 +115,7 @@ export class Remote {
       isRunning: await this.succeeds(managers[manager].isRunning.join(" ")),
       hasMoved: change === "restart" && entry !== undefined && entry !== ownEntry(this.read("pawl.toml")),
       ...(isReplaced ? { executable: "same", hasNewerFormat: false } : this.program),
+      releasesHold: heldVersionIn(files.get(places.environment)) < heldVersionIn(this.read("environment")),
       files: change,
       needsCertificate,
       trusts: newCa === undefined || ca === undefined || ca === newCa ? "new" : ca.includes(newCa) ? "both" : "old",
@@ -155,7 +162,7 @@ export class Remote {
     const wasReplaced = `grep -q ${hash} ${REPLACED_FILE} && ! sha256sum < ${places.program} | grep -q ${hash}`;
     const isOlder = order < 0 || (order === 0 && (await this.succeeds(wasReplaced)));
     const executable = current === "" ? "missing" : isOlder ? "downgrade" : "upgrade";
-    this.program = { executable, hasNewerFormat: (installed?.stateVersion ?? 0) > wanted.stateVersion };
+    this.program = { executable, hasNewerFormat: (installed?.stateVersion ?? 0) > wanted.stateVersion, stateVersionMax: wanted.stateVersion };
     return installer;
   }
 

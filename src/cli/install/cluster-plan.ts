@@ -100,8 +100,8 @@ function othersThan({ id, host }: MachineAddress, machines: readonly PlannedMach
 
 export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
   const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
-  const secrets = extraSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);
-  const environment = `# Settings that contain passwords. Only root can read this file.\n${url}${secrets.join("")}`;
+  const variables = extraSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);
+  const environment = `# Settings that contain passwords. Only root can read this file.\n${url}${variables.join("")}`;
   return new Map([
     ["pawl.toml", formatToml(plan, machine)],
     ["environment", environment + ownSettingsLine(plan, machine)],
@@ -116,10 +116,10 @@ function ownSettingsLine(plan: ClusterPlan, { settings = {} }: PlannedMachine): 
   return own.length === 0 ? "" : `${variableOf(path)}='${[listed, own].flat().join()}'\n`;
 }
 
-function extraSettings(plan: ClusterPlan, own: PlannedMachine, areSecret: boolean): readonly (readonly [string, SettingValue])[] {
-  return allKeys.flatMap(({ path, isSecret = false }) => {
+function extraSettings(plan: ClusterPlan, own: PlannedMachine, inEnvironment: boolean): readonly (readonly [string, SettingValue])[] {
+  return allKeys.flatMap(({ path, isSecret = false, isEnvOnly = false }) => {
     const value = own.settings?.[path] ?? plan.settings?.[path];
-    return value === undefined || isSecret !== areSecret ? [] : [[path, value] as const];
+    return value === undefined || (isSecret || isEnvOnly) !== inEnvironment ? [] : [[path, value] as const];
   });
 }
 

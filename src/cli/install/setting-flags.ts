@@ -90,7 +90,8 @@ function valueOf(key: KeySpec, text: string): SettingValue {
   if (key.expected === "a path" && !isAbsolute(text)) throw invalidValue(`expected an absolute path on the machines, got ${shown(text)}`);
   const flag = flagOf(key.path);
   try {
-    return settingOf<SettingValue>({ toml: undefined, env: {}, flags: { [flag.slice(2)]: text } }, key)?.value ?? text;
+    const flags = { [flag.slice(2)]: text };
+    return settingOf<SettingValue>({ toml: undefined, env: {}, flags }, { ...key, isEnvOnly: undefined })?.value ?? text;
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
     throw invalidValue(error.message.replace(`${flag}: `, "").replace(`use ${flag} `, `use ${key.path}=`));

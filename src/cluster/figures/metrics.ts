@@ -47,6 +47,7 @@ function consensus(out: Exposition, { replica }: Assembled): void {
     .gauge("pawl_commit_index", "Highest committed log index.", commit)
     .gauge("pawl_applied_index", "Highest applied log index.", replica.state.appliedIndex)
     .gauge("pawl_log_first_index", "Lowest index still in the log.", firstIndex)
+    .gauge("pawl_state_version", "State version, which is the format of the cluster's data.", replica.state.version)
     .gauge("pawl_state_compared_index", "Log index at which the members' states were last compared.", replica.hashes.stats.index)
     .gauge("pawl_replicated_clock_seconds", "Latest time applied from the log.", replica.state.clockMs / 1000)
     .gauge("pawl_proposals_waiting", "Client changes waiting to be added to a log entry.", replica.proposals.waiting)

@@ -20,7 +20,7 @@ const REQUEST = "health?";
 const RESPONSE = "health!";
 
 type ExchangeParts = {
-  readonly options: Pick<CoreOptions, "node" | "version" | "settings">;
+  readonly options: Pick<CoreOptions, "node" | "version" | "settings" | "heldVersion">;
   readonly system: System;
   /** Undefined while the state is loading. */
   core(): Assembled | undefined;
@@ -30,6 +30,7 @@ type ExchangeParts = {
 type Vitals = {
   readonly settings?: NodeSettings | undefined;
   readonly disk?: DiskOutlook | undefined;
+  readonly heldVersion?: number | undefined;
   /** The members that it can send to. */
   readonly links?: readonly string[] | undefined;
 };
@@ -69,6 +70,10 @@ export class HealthExchange implements HealthSources {
 
   settingsOf(id: string): NodeSettings | undefined {
     return id === this.parts.options.node ? this.parts.options.settings : this.peers.get(id)?.vitals?.settings;
+  }
+
+  heldVersionOf(id: string): number | undefined {
+    return id === this.parts.options.node ? this.parts.options.heldVersion : this.peers.get(id)?.vitals?.heldVersion;
   }
 
   unlinkedFrom(id: string, others: readonly string[]): readonly string[] | undefined {
@@ -116,7 +121,8 @@ export class HealthExchange implements HealthSources {
   }
 
   private sendVitals(to: string): boolean {
-    const vitals: Vitals = { disk: this.disk, settings: this.parts.options.settings, links: this.links };
+    const { settings, heldVersion } = this.parts.options;
+    const vitals: Vitals = { disk: this.disk, settings, heldVersion, links: this.links };
     return this.parts.send(to, [VITALS, JSON.stringify(vitals)]);
   }
 

@@ -24,6 +24,7 @@ export type HealthSources = {
   versionOf(id: string): string | undefined;
   diskOf(id: string): DiskOutlook | undefined;
   settingsOf(id: string): NodeSettings | undefined;
+  heldVersionOf(id: string): number | undefined;
   /** Those of `others` that a member says it has been unable to reach for a while. */
   unlinkedFrom(id: string, others: readonly string[]): readonly string[] | undefined;
   /** Called after each check of this node's disk. */
@@ -68,6 +69,7 @@ export class HealthMonitor {
       nowMs,
       members,
       hasMajority: replica.hasMajority,
+      stateVersion: replica.state.version,
       time: this.time(members),
       settings: new Map(members.map(({ id }) => [id, sources?.settingsOf(id)?.shared ?? {}])),
       scarceBodies: scarce && spanText(scarce),
@@ -105,6 +107,7 @@ export class HealthMonitor {
       ...view,
       unlinked: sources?.unlinkedFrom(view.id, ids),
       stateVersion: view.id === self ? state.versions.max : capabilitiesOf(view.id)?.stateVersion,
+      heldVersion: sources?.heldVersionOf(view.id),
       disk: sources?.diskOf(view.id),
       isDiskFull: space.isShort(view.id),
       isDrained: state.nodes.find(view.id)?.halt !== undefined,

@@ -8,7 +8,7 @@ import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { limits } from "../../limits.ts";
 
 export class Founding {
-  private readonly parts: Pick<HousekeepingParts, "self" | "state" | "raft" | "capabilitiesOf">;
+  private readonly parts: Pick<HousekeepingParts, "self" | "state" | "raft" | "capabilitiesOf" | "heldVersion">;
   private readonly untilMs: number;
   /** The state version that each member reported, kept even if the member disconnects. */
   private readonly heard = new Map<string, number>();
@@ -20,13 +20,13 @@ export class Founding {
 
   /** Returns the cluster's initial version, or undefined while still waiting for a member. */
   version(nowMs: number): number | undefined {
-    const { state, capabilitiesOf } = this.parts;
+    const { state, capabilitiesOf, heldVersion = state.versions.max } = this.parts;
     for (const id of this.others) {
       const version = capabilitiesOf(id)?.stateVersion;
       if (version !== undefined) this.heard.set(id, version);
     }
     if (this.silent.length > 0 && nowMs < this.untilMs) return undefined;
-    return Math.min(state.versions.max, ...this.others.flatMap((id) => this.heard.get(id) ?? []));
+    return Math.min(heldVersion, ...this.others.flatMap((id) => this.heard.get(id) ?? []));
   }
 
   get silent(): string[] {

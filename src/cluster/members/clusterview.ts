@@ -38,8 +38,8 @@ export function clusterView(
   const roomOf = (id: string): number | undefined => (id === node ? roomIn(state.capacity) : peerRoomOf?.(id));
   const members = memberViews({ self: node, version, status, membership, versionOf, skewMs, certificateOf, isRemoved, roomOf });
   const { term, leader, commit } = status;
-  const { jobsMax, settings } = state;
-  return { ...known, name: cluster, term, leaderId: leader, commitIndex: commit, jobsMax, members, halt: settings.halt };
+  const { jobsMax, settings, version: stateVersion } = state;
+  return { ...known, name: cluster, term, leaderId: leader, commitIndex: commit, jobsMax, stateVersion, members, halt: settings.halt };
 }
 
 export function memberViews(parts: ViewParts): MemberView[] {

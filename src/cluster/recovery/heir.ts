@@ -7,13 +7,13 @@
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
+import { introducedIn } from "../../base/state-versions.ts";
 import { TOKEN_FLOOR_END, tokenFloorAt } from "../../base/token.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
 import type { Command, RestoredCommand } from "../../jobs/command.ts";
 import { PAUSED_BY_RESTORE } from "../../jobs/lineage.ts";
 import type { Capacity } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
-import { maxStateVersion } from "../../jobs/versions.ts";
 import type { MemberAddresses } from "../../jobs/views.ts";
 import { encodeMembership } from "../../raft/membership.ts";
 import type { Entry } from "../../raft/types.ts";
@@ -32,6 +32,7 @@ export type Heir = {
   readonly paused?: boolean | undefined;
   /** Its backup left out the bodies of finished jobs, so nobody is to wait for them. */
   readonly lacksBodies?: boolean;
+  readonly heldVersion?: number | undefined;
 };
 
 /** A disk that no node uses. */
@@ -51,9 +52,9 @@ export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: 
   // First, because the restore itself may finish jobs.
   if (heir.lacksBodies === true) out.raw(encodeCommand({ kind: "giveUpBodies", key: undefined, ranges: everyPlace }));
   out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor }));
-  // Its only member understands all that this build does.
+  // Older states need a newer version to be paused. The leader raises it further: a service's hold isn't in this command's environment.
   if (paused === true) {
-    out.raw(encodeCommand({ kind: "raiseVersion", to: maxStateVersion }));
+    out.raw(encodeCommand({ kind: "raiseVersion", to: Math.min(introducedIn.sharedKeysSince, heir.heldVersion ?? Infinity) }));
     out.raw(encodeCommand(haltOf("restored with --paused", atMs)));
   }
   return [

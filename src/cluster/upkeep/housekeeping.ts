@@ -3,7 +3,7 @@
 // does is decided by apply. Made and dropped with the leadership.
 // (K1) Its times are those of this leadership's monotonic clock: a wrong wall clock makes nothing come early (H13).
 // (K2) The version is raised only when every member, learners too, is linked and says that it understands the new one: a member that is
-//      away holds it back, since nobody knows what it runs (H14).
+//      away holds it back, since nobody knows what it runs (H14). A member with a hold says that it understands no more.
 //      What a new cluster begins with is bootstrap.ts's.
 // (K3) A lost proposal is made again when its time comes again.
 
@@ -31,6 +31,8 @@ export type HousekeepingParts = {
   };
   readonly cold: ColdPages;
   readonly retentionDays: number;
+  /** The state version at which this member holds the cluster. */
+  readonly heldVersion?: number | undefined;
   readonly isShortOfSpace?: () => boolean;
   /** What a member says of itself; undefined while it is not linked. */
   capabilitiesOf(id: string): Capabilities | undefined;
@@ -84,10 +86,10 @@ export class Housekeeping {
 
   /** What all members understand, this one included; 0 while one is not linked. */
   private understood(): number {
-    const { self, state, raft, capabilitiesOf } = this.parts;
+    const { self, state, raft, capabilitiesOf, heldVersion = state.versions.max } = this.parts;
     const { voters, learners } = raft.membership().membership;
     const others = [...voters.flat(), ...learners].filter((id) => id !== self);
-    return Math.min(state.versions.max, ...others.map((id) => capabilitiesOf(id)?.stateVersion ?? 0));
+    return Math.min(heldVersion, ...others.map((id) => capabilitiesOf(id)?.stateVersion ?? 0));
   }
 
   private raiseVersion(): void {

@@ -11,6 +11,7 @@ import { healthLimits } from "../../limits/health.ts";
 import { commands } from "./advice.ts";
 import type { Finding, HealthFacts, MemberFacts, Severity, TokenFacts } from "./facts.ts";
 import { missingLinks } from "./links.ts";
+import { differentVersions, versionHolds } from "./upgrades.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { spaceLimits } from "../../limits/space.ts";
 
@@ -129,6 +130,7 @@ export const conditions = {
     find: ({ overdueDays = 0 }) =>
       when(overdueDays > spaceLimits.usualLagDays, `finished jobs have been kept ${overdueDays} days beyond history.retention_days`),
   },
+  version_held: { class: "note", command: "pawl node settings --help", find: versionHolds },
   voter_count: { class: "note", command: "pawl cluster add --help", find: voterCount },
   member_drained: {
     class: "note",
@@ -388,14 +390,6 @@ function pausedQueues({ inPausedQueues = [] }: HealthFacts): Match[] {
     command: `pawl queue resume ${shellQuote(queue)}`,
     privacy: { namespace, permission: "cluster:read", redacted: "runs are due in a paused queue" },
   }));
-}
-
-function differentVersions({ members }: HealthFacts): Match[] {
-  const known = members.filter(({ version }) => version);
-  const hasOneNumber = new Set(known.map(({ version }) => version)).size === 1;
-  const builds = Map.groupBy(known, ({ version, stateVersion }) => (hasOneNumber ? `state version ${stateVersion}` : version));
-  const lists = [...builds].map(([build, group]) => `${build} on ${joinWithAnd(group.map(({ id }) => id))}`);
-  return when(builds.size > 1, `members run different versions (${lists.join(", ")})`);
 }
 
 function differentSettings({ settings }: HealthFacts): Match[] {

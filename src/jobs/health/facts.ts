@@ -11,8 +11,10 @@ export type MemberFacts = {
   readonly state: "up" | "catching_up" | "snapshot" | "regressed" | "unreachable" | "no_leader";
   /** "" if unknown. */
   readonly version: string;
-  /** The newest state version that its build supports. */
+  /** The newest state version that its build supports, unless it has a hold. */
   readonly stateVersion?: number | undefined;
+  /** The state version at which it holds the cluster. */
+  readonly heldVersion?: number | undefined;
   readonly appliedIndex?: number | undefined;
   readonly matchIndex?: number | undefined;
   readonly lag?: number | undefined;
@@ -69,6 +71,7 @@ export type HealthFacts = {
   readonly nowMs: number;
   readonly hasMajority: boolean;
   readonly isPaused: boolean;
+  readonly stateVersion?: number;
   readonly members: readonly MemberFacts[];
   readonly undeliveredAlerts: readonly { readonly id: string; readonly namespace: string }[];
   readonly withdrawn: readonly { readonly id: string; readonly types: readonly string[] }[];

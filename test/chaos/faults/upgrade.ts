@@ -8,7 +8,7 @@ import type { Fault, Stroke } from "./fault.ts";
 
 const DOWN_MS = 700;
 
-function change(node: ChaosNode, program: string): Stroke {
+export function change(node: ChaosNode, program: string): Stroke {
   node.program = program;
   node.strike();
   return { whom: `${node.id} (${program === root ? "to this build" : "back"})`, heal: () => node.ended() };

@@ -1,0 +1,118 @@
+// Under a hold, this build writes and sends nothing that the last release can't read, so an upgrade can be taken back.
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { NEWEST_STATE_VERSION } from "../../src/base/state-versions.ts";
+import type { Fault } from "../chaos/faults/fault.ts";
+import { faultOf } from "../chaos/faults/index.ts";
+import { change } from "../chaos/faults/upgrade.ts";
+import type { ChaosNode } from "../chaos/node.ts";
+import { run } from "../chaos/run.ts";
+import type { Stage } from "../chaos/stage.ts";
+import { seeded } from "../schedule/random.ts";
+import { root, temporaryFolder, until } from "../support/processes.ts";
+import { builtRelease } from "./compat/builds.ts";
+import type { DatedNode } from "./dated.ts";
+import { assertCompatible } from "./kept.ts";
+import { readData, writeData } from "./stored.ts";
+import { LAST_RELEASE, versions } from "./versions.ts";
+
+const commit = process.env["PAWL_TEST_RELEASE"] || LAST_RELEASE;
+const version = versions.find((each) => each.commit === commit) ?? assert.fail(`${commit} isn't a release`);
+const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: String(version.number) };
+const WAIT_MS = 30_000;
+
+/** Kills a member, and starts it on another build. The hold stays in its environment, also for the release. */
+function restart(at: number, build: string, before?: (stage: Stage) => Promise<void>): Fault {
+  return {
+    name: build === root ? "upgrade" : "rollback",
+    holdMs: 300,
+    async strike(stage) {
+      await before?.(stage);
+      const node = stage.nodes[at] as ChaosNode;
+      node.env = hold;
+      return change(node, build);
+    },
+  };
+}
+
+async function assertHeld({ client }: Stage): Promise<void> {
+  const { problems, notes } = await until("every member reports its hold", WAIT_MS, async () => {
+    const health = await client.cluster.health();
+    return health.notes.some(({ code, text }) => code === "version_held" && text.includes("a, b and c holds")) && health;
+  });
+  assert.ok(!problems.some(({ code }) => code === "versions_differ"), JSON.stringify([problems, notes]));
+  assert.equal((await client.cluster.status()).state_version, version.number);
+}
+
+/** The release's followers must understand a held leader, and its leader a held follower. */
+function leadFrom(at: number): (stage: Stage) => Promise<void> {
+  return async (stage) => {
+    const { id } = stage.nodes[at] as ChaosNode;
+    await until(`${id} leads`, WAIT_MS, async () => {
+      await stage.client.cluster.transfer(id).catch(() => undefined);
+      return (await stage.leader()).id === id;
+    });
+  };
+}
+
+test("three members are upgraded under load, are all killed, and go back to the release without losing anything", async (t) => {
+  const from = builtRelease(commit);
+  const steps = [
+    restart(0, root),
+    restart(1, root, leadFrom(2)),
+    restart(2, root, leadFrom(0)),
+    faultOf("kill-all"),
+    restart(0, from, assertHeld),
+    restart(1, from, leadFrom(2)),
+    restart(2, from, leadFrom(0)),
+  ];
+  const report = await run({
+    stage: { ids: ["a", "b", "c"], network: "relay", random: seeded(1), from, withDiskFaults: false, withFakeClocks: false, withSmallDisk: false },
+    load: { processes: 1, loops: 3, paceMs: 40, seed: 1 },
+    troubleMs: 6_000,
+    next: ({ length }) => steps[length],
+    tell: (line) => t.diagnostic(line),
+    keep: false,
+  });
+  t.diagnostic(`${report.changes} changes, ${report.executions} runs`);
+  assert.deepEqual(report.findings, []);
+  assert.ok(report.changes >= 50 && report.executions >= 50);
+});
+
+test("the release reads every kind of data and backup that this build stores under a hold", async (t) => {
+  const nodes: DatedNode[] = [];
+  const folder = temporaryFolder(t, () => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const held = (node: DatedNode): void => {
+    node.env = hold;
+    nodes.push(node);
+  };
+  const written = await writeData(version, root, folder, join(folder, "data.tar.gz"), held);
+  const byRelease = await readData(written, builtRelease(commit), join(folder, "release"), held);
+  assertCompatible(version, "data of a held node", byRelease, await readData(written, root, join(folder, "build"), held));
+});
+
+test("an embedded node goes back under a hold, and can't once the hold is gone", (t) => {
+  const dataDir = temporaryFolder(t);
+  const released = builtRelease(commit);
+  /** Adds a job, and prints the state version and all jobs. The program doesn't stop its node. */
+  function embedded(build: string, id: string, options: object, env: object = {}): string {
+    const program = `
+      const { createNode } = await import(${JSON.stringify(pathToFileURL(join(build, "dist/index.js")))});
+      const { client } = await createNode(${JSON.stringify({ dataDir, ...options })});
+      await client.jobs.submit({ job_id: "${id}", job_type: "noop", schedule: { cron: "@yearly" } });
+      const ids = (await Array.fromAsync(client.jobs.list())).map((job) => job.job_id).sort();
+      process.stdout.write((await client.cluster.status()).state_version + " " + ids, () => process.kill(process.pid, "SIGKILL"));`;
+    const { stdout, stderr } = spawnSync(process.execPath, ["--input-type=module"], { input: program, env: { ...env }, timeout: 60_000 });
+    return `${stdout}${stderr}`;
+  }
+  assert.equal(embedded(released, "a", {}), "undefined a");
+  assert.equal(embedded(root, "b", {}, hold), `${version.number} a,b`);
+  assert.equal(embedded(root, "c", { maxStateVersion: version.number }), `${version.number} a,b,c`);
+  assert.equal(embedded(released, "d", { maxStateVersion: version.number }, hold), "undefined a,b,c,d");
+  assert.equal(embedded(root, "e", {}), `${NEWEST_STATE_VERSION} a,b,c,d,e`);
+  assert.match(embedded(released, "f", {}), /a newer Pawl wrote/);
+});
