@@ -134,9 +134,9 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   });
   await space.watch();
   const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;
-  const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits() };
   const isShortOfSpace = (): boolean => raft.membership().membership.voters.flat().some((each) => space.isShort(each));
-  const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, heldVersion, capabilitiesOf, isShortOfSpace, ...checks };
+  const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits(), isShortOfSpace };
+  const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, heldVersion, capabilitiesOf, ...checks };
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };

@@ -96,6 +96,19 @@ test("the last upgrade needs a backup, and a downgrade needs consent (D3)", () =
   assert.ok(compareBuilds({ version: "0.9.0", stateVersion: 4 }, { version: "0.10.0", stateVersion: 4 }) < 0);
 });
 
+test("a held cluster can be downgraded, and its last hold is released after a backup (D3)", () => {
+  const newer: Row = { executable: "downgrade", hasNewerFormat: true, stateVersionMax: 6 };
+  const stepAt = (stateVersion: number): unknown => {
+    const facts = factsOf([newer, newer, newer]);
+    const views = new Map([...facts.views].map(([id, view]) => [id, { ...view, stateVersion }]));
+    return nextStep({ ...facts, views }, { ...GOAL, downgrade: true })?.kind;
+  };
+  assert.equal(stepAt(6), "drain");
+  assert.throws(() => stepAt(7), /no longer read the data/);
+  const released: Row = { ...CHANGED, releasesHold: true };
+  assert.equal(planOf([released, released]), `${roll("b")}, drain a, backup a, install a, resume a`);
+});
+
 test("empty machines and former members never start a second cluster (D4)", () => {
   assert.equal(planOf([EMPTY, EMPTY, EMPTY]), "install a, install b, install c");
   assert.equal(planOf([EMPTY, EMPTY, EMPTY], { chosen: ["a"] }), "install a");

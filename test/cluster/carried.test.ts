@@ -17,7 +17,6 @@ import { Remains } from "../../src/cluster/recovery/remains.ts";
 import { openStored } from "../../src/cluster/recovery/stored.ts";
 import { applyEntry } from "../../src/jobs/apply/apply.ts";
 import type { State } from "../../src/jobs/state.ts";
-import { maxStateVersion } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { decodeMembership, encodeMembership, nobody } from "../../src/raft/membership.ts";
 import { Raft } from "../../src/raft/raft.ts";
@@ -98,7 +97,8 @@ test("with --paused the new cluster starts nothing until it is told to go on", a
   const disk = simBench().disk();
   await restored(disk, heirOf("d", { atMs: BEGIN_MS, paused: true }));
   const { state, close } = await started(disk);
-  assert.deepEqual([state.version, state.settings.halt?.by, state.settings.halt?.atMs], [maxStateVersion, "restore", BEGIN_MS]);
+  // A hold that the restore doesn't know of may still apply, so newer versions are left to the leader.
+  assert.deepEqual([state.version, state.settings.halt?.by, state.settings.halt?.atMs], [6, "restore", BEGIN_MS]);
   await close();
 });
 

@@ -218,3 +218,14 @@ test("alerts link to the address that is set, or else to the member's own if oth
   const urls = ["10.0.0.1:7500", "127.0.0.1:7500", "0.0.0.0:7500"].map((api) => memberUrl(api, true));
   assert.deepEqual(urls, ["https://10.0.0.1:7500", undefined, undefined]);
 });
+
+test("a hold comes only from the environment, which an older release can start with", (t) => {
+  const dir = folder(t);
+  const file = put(join(dir, "c.toml"), alone);
+  const held = (value: string, from = file) => () => load(from, { env: { PAWL_CLUSTER_MAX_STATE_VERSION: value } }).cluster.heldVersion;
+  assert.deepEqual([held("5")(), held("7")(), held("")()], [5, 7, undefined]);
+  for (const value of ["4", "8", "0.6.0"]) assert.match(refusal(dir, held(value)), /expected a state version from 5 to 7/);
+  const advice = /would refuse to start with this; remove it, and set PAWL_CLUSTER_MAX_STATE_VERSION=6 in the environment/;
+  assert.match(refusal(dir, held("6", put(join(dir, "d.toml"), `${alone}max_state_version = 6\n`))), advice);
+  assert.match(refusal(dir, () => load(file, { flags: { "cluster-max-state-version": "6" } })), advice);
+});

@@ -16,7 +16,7 @@ export const remedies: Readonly<Partial<Record<ErrorCode, string>>> = {
   superseded: "Use the latest run, or plan the apply again",
   stale_token: "Stop this attempt",
   change_pending: "Wait for it, then retry",
-  upgrade_pending: "Finish the [upgrade](upgrades.md)",
+  upgrade_pending: "Finish the [upgrade](upgrades.md), and release any hold",
   would_lose_quorum: "[Add a member](members.md) or start the missing ones first",
   unknown_member: "Check the name in `pawl cluster status`",
   already_member: "Use another name and address, or remove the old member",

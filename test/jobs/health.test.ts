@@ -194,6 +194,18 @@ test("advice fits the way the node was installed", () => {
   assert.doesNotMatch(adviceIn({ RC_SVCNAME: "pawl" }), /systemctl|journalctl|timedatectl/);
 });
 
+test("a hold gets a note that says whether it came in time, and releasing it one by one is no difference of versions", () => {
+  const held = { stateVersion: 6, heldVersion: 6 };
+  const texts = (stateVersion: number, ...members: Partial<MemberFacts>[]): string =>
+    judged({ stateVersion, ...cluster(...members) })
+      .map((each) => `${each.class}: ${each.text}`)
+      .join("\n");
+  assert.match(texts(6, held, { stateVersion: 7 }, held), /^note: \w+ on n1 and n3 holds the data at state version 6,[^\n]*$/);
+  assert.match(texts(7, held, { stateVersion: 7 }, { stateVersion: 7 }), /^note: \w+ on n1 came too late[^\n]*$/);
+  assert.match(texts(6, held, { stateVersion: 7 }, { stateVersion: 6 }), /^warning: .*\(state version 7 on n2, state version 6 on n3\)/);
+  assert.match(texts(6, held, held, { version: "0" }), /^warning: .*\(1 on n1 and n2, 0 on n3\)/);
+});
+
 test("the manual lists every condition", () => {
   for (const code of problemCodes) assert.ok(pageAt("docs/monitoring.md").text.includes(`\`${code}\``), code);
 });

@@ -71,7 +71,15 @@ test("three members are upgraded under load, are all killed, and go back to the 
     restart(2, from, leadFrom(0)),
   ];
   const report = await run({
-    stage: { ids: ["a", "b", "c"], network: "relay", random: seeded(1), from, withDiskFaults: false, withFakeClocks: false, withSmallDisk: false },
+    stage: {
+      ids: ["a", "b", "c"],
+      network: "relay",
+      random: seeded(1),
+      from,
+      withDiskFaults: false,
+      withFakeClocks: false,
+      withSmallDisk: false,
+    },
     load: { processes: 1, loops: 3, paceMs: 40, seed: 1 },
     troubleMs: 6_000,
     next: ({ length }) => steps[length],

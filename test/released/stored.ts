@@ -21,7 +21,11 @@ export type Written = Filled<ApiSnapshot> & { readonly version: Version; readonl
 /** Sees each node before it starts. */
 type Prepare = (node: DatedNode) => void;
 
-function clusters(build: string, folder: string, prepare?: Prepare): (names: readonly string[], more?: string) => Promise<readonly DatedNode[]> {
+function clusters(
+  build: string,
+  folder: string,
+  prepare?: Prepare,
+): (names: readonly string[], more?: string) => Promise<readonly DatedNode[]> {
   return async (names, more) => {
     const nodes = await DatedNode.cluster(build, folder, names, more);
     for (const node of nodes) prepare?.(node);
@@ -64,13 +68,5 @@ export async function readData(written: Written, build: string, folder: string, 
   await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
   const singleNode = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  return {
-    alone: singleNode,
-    ...second,
-    ...third,
-    ...fourth,
-    ...fifth,
-    ...sixth,
-    member: { told: recovered.told, ...recovered.lasting },
-  };
+  return { alone: singleNode, ...second, ...third, ...fourth, ...fifth, ...sixth, member: { told: recovered.told, ...recovered.lasting } };
 }

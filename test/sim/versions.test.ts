@@ -138,7 +138,9 @@ test("H14: any one member's hold keeps the version, whoever leads, and the older
     for (const node of nodes) simulation.crash(node, 500);
     await simulation.until(simulation.world.nowMs + 8_000);
     // Each member gets a chance to lead.
-    for (let round = 0; round < 8 && simulation.leader() !== holder; round++) await restart(simulation, simulation.leader() ?? holder, newer);
+    for (let round = 0; round < 8 && simulation.leader() !== holder; round++) {
+      await restart(simulation, simulation.leader() ?? holder, newer);
+    }
     assert.deepEqual([simulation.leader(), versionsOf(simulation)], [holder, held]);
   }
   for (const node of nodes) await restart(simulation, node, ownVersions);

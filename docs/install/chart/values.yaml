@@ -28,6 +28,7 @@ commonLabels: {}
 
 # These apply only to the members. Each kind of worker has its own.
 # Settings, like PAWL_HTTP_ALLOW_ADDRESSES: 10.0.0.0/8. For passwords, use NAME: { valueFrom: ... } or envFrom.
+# PAWL_CLUSTER_MAX_STATE_VERSION lets you roll back an upgrade: see docs/upgrades.md.
 env: {}
 envFrom: []
 resources:

@@ -31,7 +31,12 @@ export type MachineFacts = {
 
 export type MemberStatus = Pick<ClusterMember, "id" | "role" | "state">;
 /** The cluster as one node sees it. `clusterId` is empty until the cluster has formed. */
-export type View = { readonly clusterId: string; readonly leader: string | undefined; readonly members: readonly MemberStatus[]; readonly stateVersion?: number | undefined };
+export type View = {
+  readonly clusterId: string;
+  readonly leader: string | undefined;
+  readonly members: readonly MemberStatus[];
+  readonly stateVersion?: number | undefined;
+};
 export type NodeFacts = { readonly running: number; readonly isUp: boolean; readonly drainedBy: "deploy" | "operator" | undefined };
 
 /** The cluster as its leader sees it, confirmed by a majority. */

@@ -162,7 +162,11 @@ export class Remote {
     const wasReplaced = `grep -q ${hash} ${REPLACED_FILE} && ! sha256sum < ${places.program} | grep -q ${hash}`;
     const isOlder = order < 0 || (order === 0 && (await this.succeeds(wasReplaced)));
     const executable = current === "" ? "missing" : isOlder ? "downgrade" : "upgrade";
-    this.program = { executable, hasNewerFormat: (installed?.stateVersion ?? 0) > wanted.stateVersion, stateVersionMax: wanted.stateVersion };
+    this.program = {
+      executable,
+      hasNewerFormat: (installed?.stateVersion ?? 0) > wanted.stateVersion,
+      stateVersionMax: wanted.stateVersion,
+    };
     return installer;
   }
 

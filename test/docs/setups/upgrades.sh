@@ -19,7 +19,9 @@ add_runs() {
 
 before() {
   case $1 in
-    "pawl cluster deploy") pawl cluster deploy --only web1,web2; add_runs;;
+    "pawl cluster deploy")
+      pawl cluster deploy --only web1,web2
+      grep -q MAX_STATE_VERSION pawl-cluster/web3/environment || add_runs;;
     "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
     "pawl cluster resume"*) await is long queued;;
     "pawl cluster status --check")

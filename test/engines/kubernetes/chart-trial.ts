@@ -1,10 +1,11 @@
-// The chart's trials that take too long for CI. `.ci/engines trial` runs them. A full run consumes 9 persistent volumes.
+// The chart's trials that take too long for CI. `.ci/engines trial` runs them. A full run consumes 12 persistent volumes.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseAllDocuments } from "yaml";
+import { versions } from "../../released/versions.ts";
 import { installed, requires } from "../../support/requires.ts";
 import { busyboxImage, kubeconfig, pawlImage, releasedCheckout, releasedImage } from "../engines.ts";
 import { connectFromShop, loadValues, startLedger } from "./chart-load.ts";
@@ -61,6 +62,24 @@ test("an upgrade from the released chart and image loses and repeats no run", LO
   await reader.expect("kubectl -n pawl exec pawl-0 -- pawl cluster status --check", /PAWL OK/);
   await reader.follow("Uninstall");
   await reader.expect("kubectl -n pawl-jobs get pods,roles -o name", /^$/);
+});
+
+test("under a hold, `helm rollback` returns to the release, and loses and repeats no run", LONG, async (t) => {
+  if (!requires(t, ...needs, releasedCheckout, releasedImage)) return;
+  const reader = new Reader(t, "chart-hold");
+  await reader.createNamespace();
+  const values = loadValues(1);
+  reader.edit({ ...values, image: releasedImage.value });
+  await reader.sh(`helm install pawl ${releasedCheckout.value}/docs/install/chart -n pawl -f pawl.yaml --wait --timeout 10m`);
+  await connectFromShop(reader);
+  const checkLedger = await startLedger(t, reader, [1, 1, 5]);
+  const env = { ...(values["env"] as object), PAWL_CLUSTER_MAX_STATE_VERSION: versions.at(-1)?.number };
+  await reader.follow("Upgrade", 0, { image: pawlImage.value, env });
+  await reader.expect("kubectl -n pawl exec pawl-0 -- pawl cluster status", /pawl-0, pawl-1 and pawl-2 holds the data/);
+  await reader.sh("helm rollback pawl -n pawl --wait --timeout 10m");
+  await reader.voters(3);
+  assert.doesNotMatch(await reader.pawl("cluster status --json"), /state_version/, "the release answers");
+  await checkLedger();
 });
 
 test("the earlier manifest moves to the chart", async (t) => {

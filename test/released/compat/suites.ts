@@ -28,9 +28,13 @@ export const pairings: readonly Pairing[] = [
       ...under("python", "client outbox languages"),
       ...under("process", "embed take-steps exit-codes clean-up erasure hooks opaque-values"),
       ...under("library", "steps stepped actions children declarations hooks hosts job-set outbox queues signals strict workflows"),
+      ...under("library", "call-promise deployments details erasure families key-order large-values settings stop-work"),
       ...under("testing", "simulate upsert traces example onerun setup"),
       ...under("docs", "examples recipes"),
-      ...under("cli", "job operation access dependencies fieldtable logs members outage queue schedule secret wait erase"),
+      ...under(
+        "cli",
+        "job operation access dependencies fieldtable logs members outage queue schedule secret wait erase incident selection",
+      ),
     ],
     rest: [
       "example/shop",
@@ -42,6 +46,7 @@ export const pairings: readonly Pairing[] = [
         "apply roles steps workers httpworkers results revisions replacing everynode copycombos steering-steps neighbors",
       ),
       ...under("process", "import import-fields pause credentials workerwarnings worker-members current-backup dependencies failover"),
+      ...under("process", "families large-values removal free-space stopping damage"),
       ...under("cli", "alertverdicts calendar times exitcodes importing/quoting importing/timer"),
     ],
   },

@@ -4,11 +4,7 @@
 /** `at` is a file and line of the release, or the name of a Python test. `now` is part of the failure, so that another one still counts. */
 type Tolerated = readonly [at: string, now: string, why: string];
 
-const tolerated: readonly Tolerated[] = [
-  ["library/package.test.ts:29", "AssertionError", "calls were added, so the package is larger; today's test has its limit"],
-  ["process/results.test.ts:21", "large_values", "a feature was added"],
-  ["process/roles.test.ts:264", "routes without a row", "a route was added"],
-];
+const tolerated: readonly Tolerated[] = [];
 
 export function isTolerated(failure: string): boolean {
   // A release must pass its own tests without help.
