@@ -1,6 +1,8 @@
 """Stopping what a workflow began, and when a handler is suspended, in simulated time."""
 
 import asyncio
+import gc
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from unittest import mock
@@ -32,6 +34,10 @@ class StopsTest(WorkflowCase):
         run = self.pawl.client.executions.get(self.pawl.client.jobs.get(handle.id)["execution_id"])
         self.assertEqual((run["status"], run.get("error")), ("completed", None))
         return run.get("warning", "")
+
+    def shared(self, lock):
+        self.reachable_by_other_runs = lock
+        return lock
 
     def why(self, handle):
         return self.pawl.client.jobs.why(handle.id)["text"]
@@ -130,7 +136,7 @@ class StopsTest(WorkflowCase):
                     async with limit:
                         await attempt.step_async("ask", lambda: self.note("asked"))
 
-                limit = asyncio.Semaphore(0)
+                limit = self.shared(asyncio.Semaphore(0))
                 if is_released:
                     asyncio.get_running_loop().call_later(0.1, limit.release)
                 answer = asyncio.create_task(attempt.wait_for_async("ok", timeout="300d"))
@@ -142,9 +148,87 @@ class StopsTest(WorkflowCase):
                 why = self.why(self.start(program))
             self.assertEqual((notes, "behind a lock" in why), (["0 asked"], False) if is_released else ([], True))
 
+    def assert_suspends(self, program, is_silent):
+        with mock.patch("pawl._workflow.BLOCKED_SECONDS", 0), mock.patch("pawl._workflow.log") as log:
+            self.assertEqual(self.warning_of(self.start(program)), "")
+        self.assertEqual("behind a lock" not in str(log.warning.call_args_list), is_silent)
+
+    def fan_out(self, make_limit):
+        async def program(attempt):
+            limit = make_limit()
+
+            async def child(name):
+                async with limit:
+                    await attempt.step_async(f"before {name}", lambda: bool(limit))
+                    await attempt.call_async(name, threaded, "sleeper")
+
+            await asyncio.gather(*map(child, "abcd"))
+
+        return program
+
+    def test_a_handler_behind_its_own_lock_suspends_at_once_and_silently(self):
+        for make_limit in asyncio.Lock, asyncio.Condition, lambda: asyncio.Semaphore(2), lambda: asyncio.BoundedSemaphore(3):
+            self.assert_suspends(self.fan_out(make_limit), is_silent=True)
+
+    def test_a_handler_behind_its_own_queue_suspends_at_once_and_silently(self):
+        async def program(attempt):
+            queue = asyncio.Queue(1)
+
+            async def work():
+                while True:
+                    await attempt.call_async(await queue.get(), threaded, "sleeper")
+                    queue.task_done()
+
+            workers = [asyncio.create_task(work()) for _ in range(2)]
+            for name in "abcde":
+                await queue.put(name)
+            await queue.join()
+            await attempt.sleep_async("with idle workers", "1h")
+            for each in workers:
+                each.cancel()
+
+        with mock.patch("asyncio.base_events.logger") as logger:
+            self.assert_suspends(program, is_silent=True)
+            gc.collect()
+        logger.error.assert_not_called()
+
+    def test_a_lock_that_other_runs_can_reach_is_not_the_runs_own(self):
+        for shared in {}, weakref.WeakValueDictionary():
+
+            def make_limit():
+                shared["customer"] = limit = asyncio.Lock()
+                return limit
+
+            self.assert_suspends(self.fan_out(make_limit), is_silent=False)
+
+    def test_a_handler_goes_on_if_a_busy_task_or_a_timeout_ends_its_wait_for_its_own_queue(self):
+        async def fed(queue):
+            async def feed():
+                await asyncio.sleep(0.1)
+                queue.put_nowait(1)
+
+            await asyncio.wait([asyncio.create_task(feed())], timeout=0)
+            await queue.get()
+
+        async def timed(queue):
+            with suppress(asyncio.TimeoutError):
+                async with asyncio.timeout(0.1):
+                    await queue.get()
+
+        for wait in [fed, timed] if hasattr(asyncio, "timeout") else [fed]:
+
+            async def program(attempt):
+                answer = asyncio.ensure_future(attempt.sleep_async("nap", "1d"))
+                await wait(asyncio.Queue())
+                await attempt.step_async("ask", lambda: self.note("asked"))
+                await answer
+
+            self.start(program)
+            self.assertEqual(notes, ["0 asked"])
+
     def test_a_test_spends_no_real_time_behind_a_lock_that_nothing_can_release(self):
         async def program(attempt):
-            limit = asyncio.Semaphore(1)
+            limit = self.shared(asyncio.Semaphore(1))
 
             async def child(name):
                 async with limit:
@@ -158,7 +242,8 @@ class StopsTest(WorkflowCase):
 
     def test_a_handler_behind_a_lock_frees_its_slot_for_a_child_with_a_near_deadline(self):
         async def program(attempt):
-            await asyncio.gather(attempt.call_async("child", threaded, "sleeper", deadline="3s"), asyncio.Semaphore(0).acquire())
+            limit = self.shared(asyncio.Semaphore(0))
+            await asyncio.gather(attempt.call_async("child", threaded, "sleeper", deadline="3s"), limit.acquire())
 
         with mock.patch("pawl._workflow.Parking.is_loop_stalled", return_value=False), mock.patch.object(pawl.Attempt, "heartbeat") as waited:
             self.assertIn("behind a lock", self.why(self.start(program)))

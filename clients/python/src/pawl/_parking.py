@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Collection, Container, Iterable, Iterator
 from contextlib import suppress
 from enum import IntEnum
 from types import FrameType
 from typing import Any
+
+from ._reachability import are_private
 
 
 class Activity(IntEnum):
@@ -24,6 +26,9 @@ class Parking:
     def __init__(self, outcomes: Container[object], seconds_left: float) -> None:
         self._outcomes = outcomes
         self._seconds_left = seconds_left
+        # What the search has passed. Locks are kept by id, because a reference would make them look shared.
+        self._waiting: set[asyncio.Task[Any]] = set()
+        self._lock_ids: set[int] = set()
 
     def of_handler(self, root: asyncio.Task[Any], attempt: object) -> Activity:
         """A task that the handler doesn't await yet may also be on its way to a step."""
@@ -31,10 +36,22 @@ class Parking:
             return activity
         for task in asyncio.all_tasks():
             frames = _frames_of(task)
-            is_own = frames and _is_lock(frames[-1]) and any(each is attempt for frame in frames for each in frame.f_locals.values())
-            if is_own and self._of(task, ()) is not Activity.PARKED:
+            if frames and _is_lock(frames[-1]) and _uses(frames, attempt) and self._of(task, ()) is not Activity.PARKED:
                 return Activity.BLOCKED
         return activity
+
+    def is_behind_own_locks(self, attempt: object) -> bool:
+        """After `of_handler`: whether only the run's waiting tasks can reach the locks and queues that hold it up."""
+        for task in asyncio.all_tasks() - self._waiting:
+            if _uses(_frames_of(task), attempt):
+                self._of(task, ())
+        if self._has_timer_for(self._waiting):
+            return False
+        coroutines = [each for task in self._waiting for each in _coroutines_of(task)]
+        return are_private(self._lock_ids, [*coroutines, *(each.cr_frame for each in coroutines)], attempt)
+
+    def blocked_tasks(self) -> list[asyncio.Task[Any]]:
+        return [task for task in self._waiting if any(map(_is_lock, _frames_of(task)[-1:]))]
 
     def is_loop_stalled(self) -> bool:
         """Whether the event loop has no timer and no other task that could release a lock."""
@@ -50,7 +67,9 @@ class Parking:
         if future in self._outcomes:
             return Activity.PARKED
         if isinstance(future, asyncio.Task):
-            return self._of_task(future, path)
+            if (activity := self._of_task(future, path)) is not Activity.BUSY:
+                self._waiting.add(future)
+            return activity
         if hasattr(future, "_children"):
             return self._of_all(future._children, path)
         shields = (each for each in callbacks_of(future) if getattr(each, "__qualname__", "").startswith("shield."))
@@ -71,19 +90,27 @@ class Parking:
         if len(frames) > 1 and _place_of(frames[-2]) == ("asyncio.tasks", "_wait_for_one"):
             # as_completed() waits on a queue, which the callbacks of its tasks fill.
             feeders = [each for each in asyncio.all_tasks() if any(_refers(one, [names["self"]]) for one in callbacks_of(each))]
-            return self._of_all(feeders, path) if feeders else Activity.BLOCKED
-        return Activity.BLOCKED if _is_lock(frames[-1]) else self._of(waiter, above)
+            if feeders:
+                return self._of_all(feeders, path)
+        if not _is_lock(frames[-1]):
+            return self._of(waiter, above)
+        self._lock_ids.add(id(names.get("self")))
+        return Activity.BLOCKED
 
     def _of_all(self, futures: Iterable[Any], path: tuple[object, ...]) -> Activity:
         return max((self._of(each, path) for each in futures if not each.done()), default=Activity.BUSY)
 
     def _of_wrapped(self, inner: object, path: tuple[object, ...]) -> Activity:
         """Behind shield() or wait_for(), a timeout of asyncio may still let the handler finish in this attempt."""
+        return Activity.BUSY if inner is None or self._has_timer_for(path) else self._of(inner, path)
+
+    def _has_timer_for(self, futures: Collection[object]) -> bool:
+        """Whether a timer may end one of these before the attempt's timeout."""
         loop = asyncio.get_running_loop()
-        if inner is None or (timers := getattr(loop, "_scheduled", None)) is None:
-            return Activity.BUSY
+        if (timers := getattr(loop, "_scheduled", None)) is None:
+            return True
         soon = (each for each in timers if not each.cancelled() and each.when() < loop.time() + self._seconds_left)
-        return Activity.BUSY if any(_refers(each._callback, path, each._args) for each in soon) else self._of(inner, path)
+        return any(_refers(each._callback, futures, each._args) for each in soon)
 
 
 def callbacks_of(future: object) -> list[Any]:
@@ -106,13 +133,19 @@ def _referents_of(callback: object) -> Iterator[object]:
     yield from closure_of(callback).values()
 
 
-def _frames_of(task: asyncio.Task[Any]) -> list[FrameType]:
-    frames = []
+def _coroutines_of(task: asyncio.Task[Any]) -> Iterator[Any]:
     coroutine: Any = task.get_coro()
-    while (frame := getattr(coroutine, "cr_frame", None)) is not None:
-        frames.append(frame)
+    while getattr(coroutine, "cr_frame", None) is not None:
+        yield coroutine
         coroutine = coroutine.cr_await
-    return frames
+
+
+def _frames_of(task: asyncio.Task[Any]) -> list[FrameType]:
+    return [each.cr_frame for each in _coroutines_of(task)]
+
+
+def _uses(frames: Iterable[FrameType], attempt: object) -> bool:
+    return any(each is attempt for frame in frames for each in frame.f_locals.values())
 
 
 def _place_of(frame: FrameType) -> tuple[str, str]:

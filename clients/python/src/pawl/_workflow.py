@@ -38,7 +38,7 @@ OVERRUN_SECONDS = 30.0
 SLACK_SECONDS = 3.0
 POLL_FIRST_SECONDS = 0.05
 POLL_MAX_SECONDS = 1.0
-#: How long a handler may be behind a lock or queue before its run is suspended.
+#: How long a handler may be behind a shared lock or queue before its run is suspended.
 BLOCKED_SECONDS = 5.0
 NEAR_DEADLINE_SECONDS = 60.0
 UNASKED_RETRIES_MAX = 3
@@ -128,6 +128,8 @@ class WorkflowSteps(Steps):
         self._dropped: set[Label] = set()
         self._has_dropped = threading.Condition(self._lock)
         self._blocked_since: float | None = None
+        # Nothing can wake these once the run is suspended, and asyncio logs an error for each that isn't cancelled.
+        self._stranded: list[asyncio.Task[Any]] = []
         self._timed_out: list[Label] = []
 
     async def step(
@@ -520,6 +522,9 @@ class WorkflowSteps(Steps):
         self._blocked_since = (self._blocked_since or now) if activity is Activity.BLOCKED else None
         if not self._is_handed_back and all(each.done() or label in self._calls.stopped for label, each in self._pending.items()):
             return {"error": STUCK_ERROR, "retry": False} if activity is Activity.PARKED else None
+        if activity is Activity.BLOCKED and parking.is_behind_own_locks(self._attempt):
+            self._stranded = [task for task in parking.blocked_tasks() if task is not root]
+            activity = Activity.PARKED
         if activity is Activity.PARKED or (activity is Activity.BLOCKED and self._is_handed_back):
             return self._suspension(self._calls.mismatch())
         if self._blocked_since is None:
@@ -563,7 +568,7 @@ class WorkflowSteps(Steps):
                         each.task.cancel()
             with suppress(asyncio.CancelledError):
                 await asyncio.wait([asyncio.wrap_future(flights[0].over)], timeout=POLL_MAX_SECONDS)
-        left_over: list[asyncio.Future[Any]] = [*self._tasks, *self._pending.values()]
+        left_over: list[asyncio.Future[Any]] = [*self._tasks, *self._pending.values(), *self._stranded]
         for future in left_over:
             future.cancel()
         if self._attempt.cancelled and "error" not in (self._ending or {}):
