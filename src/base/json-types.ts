@@ -10,6 +10,15 @@ type Plain = Scalar | readonly Plain[] | { readonly [name: string]: Plain };
  */
 export type NotJson = { readonly "isn't JSON: use a string, or an input schema that reads it back": never };
 
+/** A job's snapshot or list entry is plain JSON unless you ask for its `details`. If you did, `enqueue` refuses their dates. */
+type IsDetails<T, Name extends keyof T> = [Name, undefined, NonNullable<T[Name]>] extends [
+  "details",
+  T[Name],
+  { readonly status: string; readonly payload: unknown; readonly createdAt: Date },
+]
+  ? true
+  : false;
+
 /** `T`, but the compiler refuses any part that JSON would change, such as a Date, Map or BigInt. */
 export type JsonSafe<T> = unknown extends T
   ? T
@@ -17,7 +26,7 @@ export type JsonSafe<T> = unknown extends T
     ? T
     : T extends Lost | { toJSON(): unknown }
       ? NotJson
-      : { [Name in keyof T]: JsonSafe<T[Name]> };
+      : { [Name in keyof T]: IsDetails<T, Name> extends true ? T[Name] : JsonSafe<T[Name]> };
 
 /** The type that `T` has after a JSON round trip. For example, a Date becomes a string. */
 export type AfterJson<T> = unknown extends T

@@ -40,8 +40,8 @@ type NewerCalls = {
   wake(job: string | JobReference): Promise<boolean>;
   /** Erases the data of the finished job with this key for good. Rejects if there is none, or if it hasn't finished. */
   erase(job: JobDefinition, key: JobKey, options?: EraseOptions): Promise<ErasedJobs>;
-  /** Erases the finished job with this id, or those in your namespace with a label like "user=42". */
-  erase(job: string | JobReference | { readonly label: string }, options?: EraseOptions): Promise<ErasedJobs>;
+  /** Erases the finished job with this id, or those in your namespace with a label like "user=42". It can be passed to `map`. */
+  erase(job: string | JobReference | { readonly label: string }, options?: EraseOptions | number): Promise<ErasedJobs>;
   /** A queue of your namespace: the one with its name, or one named like "shop:mail". */
   queue(name: string): QueueHandle;
   /** The group that `enqueueMany(job, …, { key })` created. `then` types the summary's result, and finds it even if it has no worker. */

@@ -78,11 +78,11 @@ export function createConnection(
     enqueueMany: enqueueMany as Pawl["enqueueMany"],
     set: (job, payload, options) =>
       life.call(() => ordered.add("set", idOf(link, job, options?.key), prepareSet(link, job, payload, options), replace)),
-    cancel: canceller(changes, inOrder),
+    cancel: mappable(canceller(changes, inOrder)),
     setSchedules: (name, schedules, options = {}) => life.call(() => setSchedules(link, ordered, name, schedules as Schedule[], options)),
-    wake: (job: JobDefinition | JobReference | string, key?: JobKey) => inOrder(job, key, (id) => changes.wake(id)),
+    wake: mappable((job: JobDefinition | JobReference | string, key?: JobKey) => inOrder(job, key, (id) => changes.wake(id))),
     signal: (...given: readonly unknown[]) => life.call(() => signalInOrder(link, ordered, given)),
-    erase: (...given: readonly unknown[]) => erase(link, life, given, inOrder),
+    erase: mappable((...given: readonly unknown[]) => erase(link, life, given, inOrder)),
     group: (job, key, options) => groupHandle({ link, result, inOrder }, job, key, options),
     jobs: (...given: readonly JobDefinition[]) => jobsHandle(link, scopeOf(given), life),
     queue: (name) => queueInOrder(link, life, ordered, name),
@@ -151,6 +151,12 @@ function canceller(changes: JobChanges, inOrder: InOrder): PawlConnection["cance
     const running = stopsRunning(options);
     return inOrder(job, key, (id) => (isFinal(options) ? changes.cancelPermanently(id, running) : changes.cancel(id, undefined, running)));
   };
+}
+
+/** Drops the index and the array that `map` passes with an id, since the index would be taken for a key. */
+function mappable<Call extends (...given: never[]) => unknown>(call: Call): Call {
+  const isMapped = ([job, index, list]: readonly unknown[]): boolean => Array.isArray(list) && list[index as number] === job;
+  return ((...given: never[]) => call(...(isMapped(given) ? given.slice(0, 1) : given))) as Call;
 }
 
 async function targetId(link: ClusterLink, job: unknown, key: JobKey | undefined): Promise<string> {

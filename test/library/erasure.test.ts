@@ -92,3 +92,13 @@ test("H50e: a parent that was set again is named, and not erased", async () => {
   const { erased, warnings } = await pawl.erase(child, thorough);
   assert.deepEqual([erased, warnings?.map((each) => each.split(" ")[0])], [[child], [parent.id]]);
 });
+
+test("calls that take an id or a key can be passed to map, whose index is no key", async () => {
+  await using pawl = await testPawl({ jobs, now });
+  const ids = await Promise.all([1, 2].map(async (key) => (await pawl.enqueue(leaf, key, { key, in: "1h" })).id));
+  assert.deepEqual(await Promise.all(ids.slice(1).map(pawl.wake)), [true]);
+  await pawl.advance();
+  assert.deepEqual(await Promise.all(ids.map(pawl.cancel as never)), [true, false]);
+  await assert.rejects(pawl.erase(ids[0] as never, 0), { code: "invalid" });
+  assert.deepEqual((await Promise.all(ids.map(pawl.erase))).flatMap(told), ["1", "2"]);
+});

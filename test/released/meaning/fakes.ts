@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { API, SignatureKind, SymbolFlags, type Checker, type Project, type Symbol as Member, type Type } from "typescript/unstable/sync";
 import { root } from "../../support/processes.ts";
 import { assertNone, builds } from "./support.ts";
+import "./uses.ts";
 
 type Pair = readonly [path: string, released: Type | undefined, current: Type | undefined];
 
