@@ -235,7 +235,7 @@ function jobListCalls(caller: Caller, json: Json) {
     /** All jobs that fit, fetched page by page while they are read. */
     list: (filter: JobFilter = {}) => pages<ListedJob>(caller, `${API}/jobs`, filter),
     page: (filter: JobFilter & PageOptions = {}) => page<ListedJob>(caller, `${API}/jobs`, filter),
-    /** The definitions of all jobs that fit and have not ended, with their payloads: `import` makes them again, also in another cluster. */
+    /** The definitions of all jobs that fit and have not ended, with their payloads, for `import`. Runs and their steps are left out. */
     export: (filter: JobFilter = {}) => {
       return definitions(pages<Job>(caller, `${API}/jobs`, { ...filter, payload: true }), (ids) => findAll(caller, json, ids));
     },
@@ -250,7 +250,7 @@ function findAll(caller: Caller, json: Json, jobIds: Iterable<string>, read: Rea
 }
 
 /** Those that run after others come last, and are asked for again by then: there may be more of them than can be held whole. */
-async function* definitions(
+export async function* definitions(
   jobs: AsyncIterable<Job>, find: (jobIds: readonly string[]) => Promise<Map<string, Job>>,
 ): AsyncGenerator<NewJob, void, undefined> {
   const later: (readonly [jobId: string, upstreams: readonly string[]])[] = [];

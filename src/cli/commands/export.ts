@@ -2,9 +2,12 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { Client, JobFilter, NewJob } from "../../client/index.ts";
+import { definitions as definitionsOf } from "../../client/client.ts";
+import type { Client, Job, JobFilter, NewJob } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { writePrivately } from "../auth/private-file.ts";
+import { LeftBehind } from "../format/left-behind.ts";
+import { bestEffort } from "../format/results.ts";
 import { progress } from "../progress.ts";
 import { addFilters, filterOf, filterOption, filtersFor, once, type FilterFlags } from "../flags/job-filter.ts";
 
@@ -14,18 +17,28 @@ export function addExport(job: Command, context: Context): void {
   const others = filtersFor.definitions.filter((name) => name !== "label");
   addFilters(job.command("export"), others)
     .addOption(filterOption("label").argParser(once("--label")))
-    .description("export all active jobs, in the format that `pawl job import` reads")
+    .description("export the definitions of active jobs for `pawl job import`, without their runs")
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .action(async (flags: Flags) => {
-      const jobs = definitions(context.connect(flags), filterOf(flags, filtersFor.definitions));
-      if (flags.out !== undefined && flags.out !== "-") return toFile(jobs, flags.out, flags, context);
-      for await (const each of jobs) context.out.line(JSON.stringify(each));
+      const [client, left] = [context.connect(flags), new LeftBehind()];
+      const jobs = definitions(client, filterOf(flags, filtersFor.definitions), left);
+      if (flags.out !== undefined && flags.out !== "-") await toFile(jobs, flags.out, flags, context);
+      else for await (const each of jobs) context.out.line(JSON.stringify(each));
+      left.counts.deadLetters = await countDeadLetters(client, flags);
+      context.io.stderr.write(left.warning());
     });
 }
 
-async function* definitions({ jobs }: Client, filter: JobFilter): AsyncGenerator<NewJob, void, undefined> {
+/** Returns 0 if the count is unknown. Dead letters can't be selected by owner. */
+async function countDeadLetters({ deadLetters }: Client, flags: FilterFlags): Promise<number> {
+  if (flags.owner !== undefined) return 0;
+  return (await bestEffort(deadLetters.errors(filterOf(flags, filtersFor.definitions))))?.matching ?? 0;
+}
+
+async function* definitions({ jobs }: Client, filter: JobFilter, left: LeftBehind): AsyncGenerator<NewJob, void, undefined> {
   try {
-    yield* jobs.export(filter);
+    const listed = jobs.list({ ...filter, payload: true }) as AsyncIterable<Job>;
+    yield* definitionsOf(left.counting(listed), (ids) => jobs.find(ids));
   } catch (error) {
     if (!(error instanceof PawlError) || error.field !== "payload") throw error;
     throw new PawlError("unavailable", "the server's version of Pawl is too old to export jobs; upgrade it first", { cause: error });

@@ -11,7 +11,7 @@ import type { ReportProblem, RunAdder, Takeover } from "./run-adder.ts";
 /** A job's pending work: everything scheduled at or after `from`, plus queued runs that are missing from the backup. */
 export type PendingWork = { readonly from: string | null; readonly runs: WaitingRun[] };
 
-const GONE = "it isn't in the backup, so add it again";
+const GONE = "it isn't in the backup, so add it again; if it had begun, first check what it did, because it starts over";
 const HELD_UP = "it is held up, so its gap isn't filled yet; see `pawl job why`, and repeat this command once it has started";
 
 export class GapFiller {
