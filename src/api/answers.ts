@@ -232,6 +232,10 @@ export const occurrences = Type.Object({
     }),
   ),
 });
+const blocker = Type.Object({
+  reason: Type.Enum(["paused", "placement"]), text, next_step: text,
+  job_id: Type.Optional(Type.String({ description: "With placement: the earlier job with the same concurrency key that waits for a node" })),
+});
 export const why = Type.Object({
   job_id: text,
   at: Type.String({ format: "date-time", description: "The requested time" }),
@@ -242,8 +246,8 @@ export const why = Type.Object({
   due_at: Type.Union([instant, Type.Null()], { description: "The scheduled time in question" }),
   execution: Type.Union([execution, Type.Null()], { description: "The recorded execution" }),
   waiting_for: waitingFor,
-  blocked_by: Type.Optional(Type.Array(Type.Object({ reason: Type.Enum(["paused", "placement"]), text, next_step: text }), {
-    description: "What blocks every run of the job now: the cluster or its queue is paused, or no node can run it",
+  blocked_by: Type.Optional(Type.Array(blocker, {
+    description: "What blocks every run of the job now: the cluster or its queue is paused, no node can run it, or another job goes first",
   })),
 });
 const recentRun = Type.Object({

@@ -162,7 +162,8 @@ export type Consistency = "linearizable" | "stale";
 export type Query = Question & { readonly reader?: number | undefined };
 
 type Question =
-  /** If a run has been due since before `overdueBeforeMs`, the leader is asked whether its nodes are reachable. */
+  /** If a run has been due since before `overdueBeforeMs`, the leader is asked whether its nodes are reachable. With it, the
+   * answer also names an earlier job that goes first. */
   | ({ readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number; readonly withActions?: true } &
       { readonly withDetails?: true; readonly awaited?: AwaitedJob })
   | {
@@ -239,8 +240,10 @@ export type WaitingFor = { readonly reason: WaitReason | "upstream" | "pod" | "a
 
 /** A run's hook, with the state of the hook's own newest run. */
 export type HookView = { readonly name: HookName } & Pick<ExecutionView, "jobId" | "status" | "error" | "waitingFor">;
-/** What keeps every run of a job from starting, due or not, until somebody does something about it. */
-export type Blocker = { readonly kind: "cluster_paused" | "queue_paused" | "placement"; readonly text: string };
+/** What keeps every run of a job from starting, due or not, until somebody does something about it; or the job that goes first. */
+export type Blocker =
+  | { readonly kind: "cluster_paused" | "queue_paused" | "placement"; readonly text: string }
+  | { readonly kind: "key_order"; readonly text: string; readonly jobId: string };
 
 export type WaitsByReason = Readonly<Partial<Record<WaitReason, number>>>;
 /** `reasons` is absent where a leader of an older version tells it. */

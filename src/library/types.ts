@@ -198,7 +198,10 @@ export type AroundHook = (ctx: JobContext, next: () => Promise<unknown>) => unkn
 export type OneOffOptions = JobSettings & {
   /** Runs the job after this delay, such as "10m". A negative number means now. */
   readonly in?: Duration | undefined;
-  /** Runs the job at this time: a Date, or a text such as "2027-03-27T09:00:00Z". A time in the past means now. */
+  /**
+   * Runs the job at this time: a Date, or a text such as "2027-03-27T09:00:00Z". With a time in the past, the job is due at once, and
+   * goes before waiting jobs with its concurrency key that were due later.
+   */
   readonly at?: Date | string;
   /** The W3C trace context for the handler. Defaults to the active OpenTelemetry span. A malformed value is ignored. */
   readonly traceparent?: string | undefined;

@@ -268,3 +268,47 @@ test("why counts the failures of replaced runs", async () => {
   cluster.result(cluster.only("j"), "failed", 0, "broken");
   assert.match((await cluster.why("j"))[0], /One attempt has failed.* broken\.$/);
 });
+
+/** The worker for videos is busy, and the member that would run the mail is idle. */
+function withWaitingVideo(video: Partial<ClassSpec> = {}, mail: Partial<ClassSpec> = {}, version = 6): Cluster {
+  const cluster = new Cluster();
+  cluster.entry([{ kind: "raiseVersion", to: version }]);
+  const session = cluster.worker("gpu", { types: ["noop"] });
+  const placement = { tags: ["gpu"], mode: "all" } as const;
+  for (const jobId of ["b1", "b2", "b3", "b4"]) {
+    cluster.oneShot(jobId, { jobType: "noop", placement });
+    cluster.fire(jobId, 0, session);
+  }
+  cluster.oneShot("video", { jobType: "noop", placement, concurrencyKey: "default/ann", ...video });
+  cluster.oneShot("mail", { concurrencyKey: "default/ann", ...mail });
+  return cluster;
+}
+
+test("H46: why names the earliest job that a run with its key waits for, also once both are queued", async () => {
+  const cluster = withWaitingVideo();
+  cluster.oneShot("later", { concurrencyKey: "default/ann" });
+  const expected = [
+    "It is due, but is waiting: the earlier job video with its concurrency key ann hasn't started.",
+    "`pawl job why video` shows what that job waits for; jobs in different queues don't wait for each other's turn",
+  ];
+  assert.deepEqual([await cluster.why("mail"), await cluster.why("later")], [expected, expected]);
+  for (const jobId of ["video", "mail"]) cluster.fire(jobId, 0);
+  assert.deepEqual(await cluster.why("mail"), expected);
+  assert.match((await cluster.why("video"))[0], /no free slot/);
+});
+
+test("H46: why names no job that holds nothing back", async () => {
+  const paused = withWaitingVideo();
+  new Play([], paused).ask({ kind: "pause", jobId: "video" });
+  const cases = {
+    paused,
+    queue: withWaitingVideo({}, { queue: "mail" }),
+    priority: withWaitingVideo({}, { priority: "high" }),
+    key: withWaitingVideo({ concurrencyKey: "default/bob" }),
+    namespace: withWaitingVideo({ namespace: "shop", queue: "default", concurrencyKey: "shop/ann" }),
+    shared: withWaitingVideo({ maxConcurrent: 2 }),
+    "no node": withWaitingVideo({ placement: { tags: ["none"], mode: "all" } }),
+    "no order yet": withWaitingVideo({}, {}, 5),
+  };
+  for (const [name, cluster] of Object.entries(cases)) assert.equal((await cluster.why("mail"))[0], "It is due and about to start.", name);
+});

@@ -1,4 +1,4 @@
-// Explains why a job is blocked: the cluster is paused, the queue is paused, or no node can run the job.
+// Explains why a job is blocked: the cluster is paused, the queue is paused, no node can run the job, or an earlier job goes first.
 
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import type { Blocker, JobView, WaitingFor } from "../../jobs/views.ts";
@@ -14,13 +14,18 @@ export function queueOf(job: JobView): string {
   return job.spec.class.queue ?? DEFAULT_QUEUE;
 }
 
-export function stepFor(job: JobView, { kind }: Blocker): string {
+export function stepFor(job: JobView, blocker: Blocker): string {
+  const { kind } = blocker;
+  if (kind === "key_order") {
+    return `\`pawl job why ${blocker.jobId}\` shows what that job waits for; jobs in different queues don't wait for each other's turn`;
+  }
   if (kind === "placement") return SEE_NODES;
   return `\`pawl ${kind === "cluster_paused" ? "cluster resume" : `queue resume ${queueOf(job)}`}\` ends the pause`;
 }
 
+/** The released types of `blocked_by` allow only these two reasons, so an earlier job's wait for a node counts as placement. */
 export function asWait({ kind, text }: Blocker): WaitingFor {
-  return { reason: kind === "placement" ? kind : "paused", text };
+  return { reason: kind === "placement" || kind === "key_order" ? "placement" : "paused", text };
 }
 
 /** Adds any blockers that the cause doesn't already mention. `isUpcoming` means that the run hasn't started yet. */

@@ -152,6 +152,10 @@ function present(job: JobView, found: Cause, atMs: number, timezone: string): Js
     due_at: dueAtMs === undefined ? null : formatInstant(dueAtMs),
     execution: run === undefined ? null : presentExecution(run),
     ...(job.waitingFor && { waiting_for: job.waitingFor }),
-    blocked_by: (job.blockers ?? []).map((blocker) => ({ ...asWait(blocker), next_step: stepFor(job, blocker) })),
+    blocked_by: (job.blockers ?? []).map((blocker) => ({
+      ...asWait(blocker),
+      next_step: stepFor(job, blocker),
+      ...(blocker.kind === "key_order" && { job_id: blocker.jobId }),
+    })),
   };
 }

@@ -73,6 +73,7 @@ import { withoutErased } from "./erasure-plans.ts";
 import { planErasures } from "./erasure-scope.ts";
 import { relativesOf } from "../../jobs/families/relatives.ts";
 import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effects.ts";
+import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
 import { FamilyViews } from "./family-views.ts";
 
 /** What a node answers from its state and history, without asking other members. */
@@ -162,7 +163,8 @@ export class Queries {
     const read = this.slices.begin(limits.readSpendMs, caller);
     switch (query.kind) {
       case "job": {
-        const job = await this.job(read, query.jobId);
+        const found = await this.job(read, query.jobId);
+        const job = found && query.overdueBeforeMs !== undefined ? await this.withEarlierJob(found, caller) : found;
         return { kind: "job", job: job && query.withActions ? (await this.withFamilies(read, [this.withActions(job, query)]))[0] : job };
       }
       case "jobs":
@@ -266,6 +268,13 @@ export class Queries {
       return true;
     });
     return job?.execution === undefined ? job : { ...job, execution: this.progress.withStep(job.execution) };
+  }
+
+  /** Searches only if nothing else explains the wait. A search that runs out of time names the earliest job that it has found. */
+  private async withEarlierJob(job: JobView, caller?: Caller): Promise<JobView> {
+    const search = (job.waitingFor ?? job.blockers) ? undefined : EarlierJobSearch.for(this.state, findJob(this.state, job.jobId));
+    if (search !== undefined) await this.slices.begin(limits.readSpendMs, caller).run(() => search.step());
+    return search?.blocker ? { ...job, waitingFor: { reason: "key", text: search.blocker.text }, blockers: [search.blocker] } : job;
   }
 
   private async execution(read: Read, query: Extract<Query, { kind: "execution" }>): Promise<ExecutionView | undefined> {

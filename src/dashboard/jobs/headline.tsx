@@ -28,7 +28,7 @@ const CONDITIONS = { success: "succeeded", completion: "finished", failure: "fai
 
 export function JobHeadline(facts: Facts): ComponentChildren {
   const { job } = facts;
-  const why = useQuery<Why>(job.next_run === null ? undefined : `${jobPath(job)}/why`, BLOCKERS_POLL_MS);
+  const why = useQuery<Why>(job.next_run === null && job.status !== "queued" ? undefined : `${jobPath(job)}/why`, BLOCKERS_POLL_MS);
   return (
     <>
       {nameOf(job)}
@@ -76,6 +76,13 @@ function describeNext({ job, runs, graph }: Facts, why: QueryResult<Why>): Compo
     return (
       <>
         It is <a href={to(["alerts"])}>an alert</a> and runs when there is something to report.
+      </>
+    );
+  const earlier = why.body?.blocked_by?.find((each) => each.job_id !== undefined)?.job_id;
+  if (earlier !== undefined)
+    return (
+      <>
+        It waits for the earlier job <a href={to(["jobs", earlier])}>{nameOf(earlier)}</a>, which has the same concurrency key.
       </>
     );
   if (job.depends_on !== undefined) return describeUpstreams(job, graph);

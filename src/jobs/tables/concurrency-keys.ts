@@ -6,7 +6,7 @@ import { nextFreeAtMs, opensAtMs } from "../../definition/rate.ts";
 import type { KeyRate, ShardClass } from "./classes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import type { Space } from "./groups.ts";
-import { KeyColumn, type KeyId } from "./key-ids.ts";
+import { KeyColumn, wordOf, type KeyId } from "./key-ids.ts";
 import { KeyTimes } from "./key-times.ts";
 import { PagedColumns } from "./paged-columns.ts";
 import { sparseColumn } from "./sparse.ts";
@@ -69,6 +69,12 @@ export class ConcurrencyKeys {
     if (this.ofJob.is(job, key)) return;
     this.ofJob.set(job, key);
     this.pages.touch(job);
+  }
+
+  /** The first row from `from` and before `to` that may have this key, or 0. Check it with `of`. */
+  firstRowWith(key: KeyId, from: number, to: number): number {
+    const at = this.ofJob.hashes.subarray(from, to).indexOf(wordOf(key, 0));
+    return at < 0 ? 0 : from + at;
   }
 
   arrive(job: number): void {

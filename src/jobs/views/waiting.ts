@@ -155,10 +155,16 @@ function obstacleText(state: State, job: number, obstacle: Obstacle): string {
   }
 }
 
+/** A job's concurrency key, without its namespace. */
+export function keyName(state: State, job: number): string {
+  const { concurrencyKey = "" } = settingsOf(definitionOf(state, job)).class;
+  return concurrencyKey.slice(concurrencyKey.indexOf("/") + 1);
+}
+
 function keyText(state: State, job: number, isRate: boolean): string {
   const [{ keys }, shared, key] = [state, state.classOf(job), state.keyOf(job) as KeyId];
-  const { concurrencyKey = "", maxConcurrent: max = 1, rate } = settingsOf(definitionOf(state, job)).class;
-  const name = concurrencyKey.slice(concurrencyKey.indexOf("/") + 1);
+  const { maxConcurrent: max = 1, rate } = settingsOf(definitionOf(state, job)).class;
+  const name = keyName(state, job);
   if (!isRate) {
     const condition = max === 1 ? "none is" : `fewer than ${max} are`;
     return `waits for its concurrency key ${name}: ${keys.runningWith(key)} running with it, and this job starts only while ${condition}`;

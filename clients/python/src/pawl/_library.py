@@ -134,7 +134,8 @@ class Pawl:
     ) -> JobHandle[R]:
         """Adds a job, which is due now unless you pass a time or a schedule. If its `key` is taken, returns the existing job.
 
-        With `unique`, here or in the definition, the key is free again once its job has finished.
+        With `unique`, here or in the definition, the key is free again once its job has finished. If `at` is in the past, the job is due
+        at once, and goes before waiting jobs with its concurrency key that were due later.
         """
         options = _given(key=key, in_=in_, at=at, cron=cron, every=every, timezone=timezone, traceparent=traceparent, **settings)
         built = self._build(job, payload, options)

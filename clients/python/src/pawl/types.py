@@ -1784,10 +1784,18 @@ class JobsOccurrencesResponse(TypedDict):
     occurrences: list[JobsOccurrencesResponseOccurrencesItem]
 
 
-class JobsWhyResponseBlockedByItem(TypedDict):
+class _JobsWhyResponseBlockedByItemRequired(TypedDict):
     reason: Literal["paused", "placement"]
     text: str
     next_step: str
+
+
+class _JobsWhyResponseBlockedByItemOptional(TypedDict, total=False):
+    job_id: str
+
+
+class JobsWhyResponseBlockedByItem(_JobsWhyResponseBlockedByItemRequired, _JobsWhyResponseBlockedByItemOptional):
+    pass
 
 
 class _JobsWhyResponseRequired(TypedDict):
