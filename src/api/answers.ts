@@ -234,7 +234,7 @@ export const occurrences = Type.Object({
 });
 const blocker = Type.Object({
   reason: Type.Enum(["paused", "placement"]), text, next_step: text,
-  job_id: Type.Optional(Type.String({ description: "With placement: the earlier job with the same concurrency key that waits for a node" })),
+  job_id: Type.Optional(Type.String({ description: "With placement: the earlier job with the same concurrency key, which goes first" })),
 });
 export const why = Type.Object({
   job_id: text,

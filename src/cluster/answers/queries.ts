@@ -163,8 +163,7 @@ export class Queries {
     const read = this.slices.begin(limits.readSpendMs, caller);
     switch (query.kind) {
       case "job": {
-        const found = await this.job(read, query.jobId);
-        const job = found && query.overdueBeforeMs !== undefined ? await this.withEarlierJob(found, caller) : found;
+        const job = await this.withEarlierJob(await this.job(read, query.jobId), query.overdueBeforeMs !== undefined, caller);
         return { kind: "job", job: job && query.withActions ? (await this.withFamilies(read, [this.withActions(job, query)]))[0] : job };
       }
       case "jobs":
@@ -271,7 +270,8 @@ export class Queries {
   }
 
   /** Searches only if nothing else explains the wait. A search that runs out of time names the earliest job that it has found. */
-  private async withEarlierJob(job: JobView, caller?: Caller): Promise<JobView> {
+  private async withEarlierJob(job: JobView | undefined, isAsked: boolean, caller?: Caller): Promise<JobView | undefined> {
+    if (job === undefined || !isAsked) return job;
     const search = (job.waitingFor ?? job.blockers) ? undefined : EarlierJobSearch.for(this.state, findJob(this.state, job.jobId));
     if (search !== undefined) await this.slices.begin(limits.readSpendMs, caller).run(() => search.step());
     return search?.blocker ? { ...job, waitingFor: { reason: "key", text: search.blocker.text }, blockers: [search.blocker] } : job;
