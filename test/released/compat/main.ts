@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { known, refuse, taskArguments } from "../../../bench/taskarguments.ts";
 import { root } from "../../support/processes.ts";
+import { compareSchedules } from "../schedules/command.ts";
 import { LAST_RELEASE } from "../versions.ts";
 import { builtRelease } from "./builds.ts";
 import { judge } from "./judge.ts";
@@ -15,7 +16,13 @@ const { values, positionals: names } = taskArguments({
   mutants: { type: "boolean" },
   pairing: { type: "string" },
   release: { type: "string", default: LAST_RELEASE },
+  schedules: { type: "boolean" },
 });
+if (values.schedules) {
+  const [commit, ...others] = names;
+  if (others.length > 0 || values.mutants || values.pairing) refuse("--schedules takes only --release, and at most one other commit");
+  process.exit((await compareSchedules(builtRelease(values.release), commit === undefined ? root : builtRelease(commit))) ? 0 : 1);
+}
 const only = values.pairing ?? (names.length > 0 ? "upgraded" : undefined);
 if (only !== undefined)
   known(
