@@ -3,12 +3,13 @@
 
 import { resolve } from "node:path";
 import { PawlError, messageOf } from "./base/errors.ts";
-import type { Client, Transport } from "./client/index.ts";
+import type { Client, Cluster, Transport } from "./client/index.ts";
 import { loadConfig } from "./config/config.ts";
 import type { Config } from "./config/config.ts";
 import { makeAdminToken } from "./config/admin-token.ts";
 import { keys } from "./config/keys.ts";
-import { variableOf } from "./config/place.ts";
+import { shown, variableOf } from "./config/place.ts";
+import { holdText } from "./jobs/health/upgrades.ts";
 import { startNode } from "./node.ts";
 import { realSystem } from "./system.ts";
 import type { Handler } from "./worker/plugin.ts";
@@ -55,7 +56,9 @@ export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   makeAdminToken(config.auth.adminTokenFile);
   const listens = options.listen !== undefined || options.configFile !== undefined;
   const node = await startNode(config, { system: realSystem, handlers: options.handlers, listen: listens, logFd: 2 });
-  await ready(node.client, node.failed);
+  const { state_version: stateVersion = 0 } = await ready(node.client, node.failed);
+  const { heldVersion = stateVersion } = config.cluster;
+  if (heldVersion < stateVersion) process.stderr.write(`pawl: the hold ${holdText(heldVersion, stateVersion)}\n`);
   let isWatched = false;
   void node.failed.then((reason) => {
     if (isWatched) return;
@@ -81,6 +84,9 @@ function configOf(options: EmbedOptions, dataDir: string): Config {
   if (options.cluster !== undefined || options.configFile === undefined) flags["cluster-name"] = options.cluster ?? "embedded";
   if (options.slots !== undefined) flags["worker-slots"] = String(options.slots);
   if (options.listen !== undefined) flags["api-listen"] = options.listen;
+  if (options.maxStateVersion !== undefined && !keys.maxStateVersion.accepts(options.maxStateVersion)) {
+    throw new PawlError("config", `maxStateVersion: expected ${keys.maxStateVersion.expected}, got ${shown(options.maxStateVersion)}`);
+  }
   // No other environment variable counts. This one lets you set a hold without code that the older package's types would reject.
   const hold = variableOf(keys.maxStateVersion.path);
   const config = loadConfig({ file: options.configFile, flags, env: { [hold]: options.maxStateVersion?.toString() ?? process.env[hold] } });
@@ -89,14 +95,13 @@ function configOf(options: EmbedOptions, dataDir: string): Config {
 }
 
 /** A linearizable read is answered once there is a leader; a node that fails first says why. */
-async function ready(client: Client, failed: Promise<unknown>): Promise<void> {
+async function ready(client: Client, failed: Promise<unknown>): Promise<Cluster> {
   const failure = failed.then((reason) => {
     throw reason instanceof Error ? reason : new PawlError("unavailable", String(reason));
   });
   for (;;) {
     try {
-      await Promise.race([client.cluster.status(), failure]);
-      return;
+      return await Promise.race([client.cluster.status(), failure]);
     } catch (error) {
       const waits = error instanceof PawlError && (error.code === "no_quorum" || error.code === "unavailable");
       if (!waits) throw error;

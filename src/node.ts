@@ -155,7 +155,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
       api?.renew(tls);
       link.renew(tls, end);
     });
-    logger.info({ api: apiAddress, incarnation: claim.incarnation }, "node started");
+    logger.info({ api: apiAddress, incarnation: claim.incarnation, maxStateVersion: config.cluster.heldVersion }, "node started");
     const local = embeddedAccess(api, admin.own);
     const running = api;
     const end = async (how: "in_order" | "at_once"): Promise<void> => {

@@ -67,6 +67,8 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
     const told = exposures(config).map(({ text }) => text);
     const unused = config.tls && unusedCertificateWarning(dirname(config.tls.ca), config.node.id);
     for (const text of [warning, unused, ...told]) if (text !== undefined) context.out.line(`warning: ${text}`);
+    const { heldVersion } = config.cluster;
+    if (heldVersion !== undefined) context.out.line(`note: this node holds the state version at ${heldVersion}`);
     context.out.line(`ok: node ${config.node.id} of cluster ${config.cluster.name}, ${config.cluster.members.length} member(s)`);
     return exitCodes.ok;
   }

@@ -69,3 +69,16 @@ for (const [limit, options] of [
     assert.deepEqual(runs.map(({ status }) => status).toSorted(), ["completed", "skipped"]);
   });
 }
+
+test("a job's details name the earlier job that it waits for", async () => {
+  const slow = defineJob("video", { run: (): Promise<void> => pawl.delay("20s") });
+  const mail = defineJob("mail", { run: () => undefined });
+  await using pawl = await testPawl({ jobs: [mail], strict: true });
+  pawl.work([slow], { concurrency: 1 });
+  await pawl.enqueue(slow, undefined);
+  await pawl.enqueue(slow, undefined, { key: "first", concurrencyKey: "ann" });
+  const { id } = await pawl.enqueue(mail, undefined, { concurrencyKey: "ann" });
+  await pawl.advance("2s");
+  assert.match(String((await pawl.status(id, { details: true })).details?.waitingFor), /the earlier job \S*first with its concurrency key ann/);
+  await pawl.advance("1m");
+});

@@ -122,5 +122,7 @@ test("an embedded node goes back under a hold, and can't once the hold is gone",
   assert.equal(embedded(root, "c", { maxStateVersion: version.number }), `${version.number} a,b,c`);
   assert.equal(embedded(released, "d", { maxStateVersion: version.number }, hold), "undefined a,b,c,d");
   assert.equal(embedded(root, "e", {}), `${NEWEST_STATE_VERSION} a,b,c,d,e`);
+  assert.match(embedded(root, "late", {}, hold), /the hold came too late/);
+  assert.match(embedded(root, "wrong", { maxStateVersion: "0.6.0" }), /maxStateVersion: expected a state version/);
   assert.match(embedded(released, "f", {}), /a newer Pawl wrote/);
 });

@@ -10,7 +10,7 @@ const ADVICE = "To move live work, use `pawl backup` and `pawl restore`, or let 
 const lines: Readonly<Record<Kind, (count: number, jobs: string) => string>> = {
   begun: (count, jobs) =>
     `the steps, progress, signals and children of ${count} ${jobs} that ${count === 1 ? "has" : "have"} begun; an import starts over`,
-  waiting: (count, jobs) => `any signals and parents of ${count} one-off ${jobs}; an imported copy runs as well as the original`,
+  waiting: (count, jobs) => `any signals and parents of ${count} one-off ${jobs}; after an import, both the copy and the original run`,
   running: (count, jobs) => `${count} running ${jobs} without a schedule, which the file omits`,
   finished: (count, jobs) => `the ids, keys and results of ${count} finished ${jobs}; after an import, the same work can be added again`,
   deadLetters: (count) => `${count} dead ${count === 1 ? "letter" : "letters"}`,

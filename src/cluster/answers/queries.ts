@@ -76,6 +76,7 @@ import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effe
 import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
 import { FamilyViews } from "./family-views.ts";
 
+type JobQuery = Extract<Query, { kind: "job" }>;
 /** What a node answers from its state and history, without asking other members. */
 export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" | "space" }>;
 
@@ -163,7 +164,7 @@ export class Queries {
     const read = this.slices.begin(limits.readSpendMs, caller);
     switch (query.kind) {
       case "job": {
-        const job = await this.withEarlierJob(await this.job(read, query.jobId), query.overdueBeforeMs !== undefined, caller);
+        const job = await this.withEarlierJob(await this.job(read, query.jobId), query, caller);
         return { kind: "job", job: job && query.withActions ? (await this.withFamilies(read, [this.withActions(job, query)]))[0] : job };
       }
       case "jobs":
@@ -270,8 +271,8 @@ export class Queries {
   }
 
   /** Searches only if nothing else explains the wait. A search that runs out of time names the earliest job that it has found. */
-  private async withEarlierJob(job: JobView | undefined, isAsked: boolean, caller?: Caller): Promise<JobView | undefined> {
-    if (job === undefined || !isAsked) return job;
+  private async withEarlierJob(job: JobView | undefined, query: JobQuery, caller?: Caller): Promise<JobView | undefined> {
+    if (job === undefined || (query.overdueBeforeMs ?? query.withDetails) === undefined) return job;
     const search = (job.waitingFor ?? job.blockers) ? undefined : EarlierJobSearch.for(this.state, findJob(this.state, job.jobId));
     if (search !== undefined) await this.slices.begin(limits.readSpendMs, caller).run(() => search.step());
     return search?.blocker ? { ...job, waitingFor: { reason: "key", text: search.blocker.text }, blockers: [search.blocker] } : job;

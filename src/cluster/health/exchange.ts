@@ -52,6 +52,8 @@ export class HealthExchange implements HealthSources {
   fingerprints: readonly string[] = [];
   private readonly parts: ExchangeParts;
   private readonly peers = new Map<string, Peer>();
+  /** A member's hold outlasts its link, because removing a member that is down would release it. */
+  private readonly holds = new Map<string, number | undefined>();
   private disk: DiskOutlook | undefined;
   private request: Request | undefined;
   private requests = 0;
@@ -73,7 +75,7 @@ export class HealthExchange implements HealthSources {
   }
 
   heldVersionOf(id: string): number | undefined {
-    return id === this.parts.options.node ? this.parts.options.heldVersion : this.peers.get(id)?.vitals?.heldVersion;
+    return id === this.parts.options.node ? this.parts.options.heldVersion : this.holds.get(id);
   }
 
   unlinkedFrom(id: string, others: readonly string[]): readonly string[] | undefined {
@@ -126,10 +128,11 @@ export class HealthExchange implements HealthSources {
     return this.parts.send(to, [VITALS, JSON.stringify(vitals)]);
   }
 
-  private heard(peer: Peer, vitals: Vitals): void {
+  private heard(from: string, peer: Peer, vitals: Vitals): void {
     const dropped = peer.vitals?.links?.filter((id) => vitals.links?.includes(id) !== true) ?? [];
     for (const id of dropped) peer.unlinkedAtMs.set(id, this.parts.system.monotonicMs());
     peer.vitals = vitals;
+    this.holds.set(from, vitals.heldVersion);
   }
 
   /** Returns the leader's report, or this node's own if the leader gives none. */
@@ -178,7 +181,7 @@ export class HealthExchange implements HealthSources {
     if (peer === undefined) return true;
     const body: unknown = typeof text === "string" && text !== "" ? orElse(() => JSON.parse(text), undefined) : undefined;
     if (kind === VITALS_REQUEST) this.sendVitals(from);
-    if (kind === VITALS && isObject(body)) this.heard(peer, body as Vitals);
+    if (kind === VITALS && isObject(body)) this.heard(from, peer, body as Vitals);
     if (kind === REQUEST) void this.answer(from, number);
     if (kind === RESPONSE && this.request?.to === from && this.request.number === number) {
       this.request.settle(isObject(body) ? (body as HealthReport) : "declined");

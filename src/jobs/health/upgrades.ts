@@ -1,5 +1,6 @@
 // What the health check says about an upgrade in progress: members on different builds, and holds on the state version.
 
+import { NEWEST_STATE_VERSION } from "../../base/state-versions.ts";
 import { joinWithAnd } from "../../base/values.ts";
 import type { Finding, HealthFacts, MemberFacts } from "./facts.ts";
 
@@ -26,11 +27,16 @@ export function differentVersions({ members }: HealthFacts): Match[] {
 export function versionHolds({ members, stateVersion = 0 }: HealthFacts): Match[] {
   return [...Map.groupBy(members, ({ heldVersion }) => heldVersion)].flatMap(([version, group]) => {
     if (version === undefined) return [];
-    const setting = `PAWL_CLUSTER_MAX_STATE_VERSION on ${namesOf(group)}`;
-    const text =
-      stateVersion > version
-        ? `${setting} came too late: the data already has state version ${stateVersion}, so a rollback to ${version} needs a backup`
-        : `${setting} holds the data at state version ${version}, so newer features wait until you remove it`;
+    const text = `PAWL_CLUSTER_MAX_STATE_VERSION on ${namesOf(group)} ${holdText(version, stateVersion)}`;
     return [{ subject: String(version), text, command: `pawl node settings ${group[0]?.id}` }];
   });
+}
+
+/** Continues a sentence that begins with the setting's name. */
+export function holdText(heldVersion: number, stateVersion: number): string {
+  if (stateVersion > heldVersion) {
+    return `came too late: the data already has state version ${stateVersion}, so a rollback to ${heldVersion} needs a backup`;
+  }
+  const effect = heldVersion < NEWEST_STATE_VERSION ? "so newer features wait until you remove it" : "which no earlier release can read";
+  return `holds the data at state version ${heldVersion}, ${effect}`;
 }

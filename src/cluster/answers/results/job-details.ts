@@ -94,7 +94,7 @@ function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | und
     nextRunAtMs: live?.nextAttemptAtMs ?? nextDueAtMs,
     attempts: run ? attemptsOf(sources, run) : attemptsWithoutRun(sources, job, row, outcome),
     error: run?.error,
-    waitingFor: (live?.waitingFor ?? job.waitingFor)?.text,
+    waitingFor: (live?.waitingFor ?? job.waitingFor ?? listed.blockers?.find(({ kind }) => kind === "key_order"))?.text,
   };
   if (!rights.may("executions:read", namespace)) return details;
   const reported = live && { ...showWaits(state, slot), ...progress.of(live.executionId) };
