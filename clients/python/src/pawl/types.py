@@ -968,6 +968,7 @@ class _ClusterRequired(TypedDict):
 
 
 class _ClusterOptional(TypedDict, total=False):
+    state_version: int
     bodies_lost: ClusterBodiesResponseScarce
 
 
