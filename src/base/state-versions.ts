@@ -145,6 +145,11 @@ export const introducedIn = {
   lostHistory: 6,
   /** An entry archives a limited number of bytes. */
   archivingBySize: 6,
+
+  /** Members tell the leader of their own delays, and of workers that hang up. */
+  symptoms: 7,
+  /** A fast rate makes up for a little lateness. */
+  rateSlack: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

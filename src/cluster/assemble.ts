@@ -42,6 +42,7 @@ import type { FoundStored, Stored } from "./recovery/stored.ts";
 import { Timings } from "./figures/timings.ts";
 import { Voter } from "./voter.ts";
 import { HealthMonitor, type HealthSources } from "./health/monitor.ts";
+import type { MainThreadProbe } from "./health/own-symptoms.ts";
 import { supports } from "../base/state-versions.ts";
 import { Wiper, type WiperParts } from "./bodies/wiper.ts";
 import { Dropper } from "./bodies/dropper.ts";
@@ -80,6 +81,7 @@ export type AssembleOptions = {
   /** Which of its certificates ends first. */
   readonly certificateOf?: ((id: string) => CertificateEnd | undefined) | undefined;
   readonly healthSources?: HealthSources;
+  readonly mainThread?: MainThreadProbe;
   /** Resolves to false if it has to be tried again. */
   readonly eraseOutput?: WiperParts["eraseOutput"];
   /** Where a member is reached, as this node found it. */
@@ -143,7 +145,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space, retention };
   const { wiper, dropper, repair, rewriter } = removersOf(options, wiped, () => replica);
   const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair };
-  const replica: Replica = new Replica(parts, events);
+  const replica: Replica = new Replica({ ...parts, mainThread: options.mainThread }, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
   const stateScrub = new StateScrub(store, new ScrubNote(disk.files, `${stateName(log.stateNumber)}/scrubbed`));

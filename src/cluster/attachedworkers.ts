@@ -26,6 +26,7 @@ type Backend = {
   readonly replica: {
     readonly state: State;
     readonly workers: { toLeader(messages: FromWorkers): void };
+    readonly freshness: { readonly behindSinceMs: number };
     submit(change: Change, key: undefined, bytes: number, answer: Answering): void;
   };
   readonly history: { record(ordinal: number): HistoryRow | undefined };
@@ -95,6 +96,7 @@ export class AttachedWorkers {
     this.http ??= new HttpWorkers(system, {
       state: () => this.behind()?.replica.state,
       recordOf: (ordinal) => this.behind()?.history.record(ordinal),
+      behindMs: (nowMs) => nowMs - (this.behind()?.replica.freshness.behindSinceMs ?? nowMs),
       toLeader: (worker, message) => this.say(worker, message),
       submit: (change, bytes, answer) => this.behind()?.replica.submit(change, undefined, bytes, answer),
       declareLargeValues: (session) => this.declareLargeValues(session),
@@ -190,6 +192,9 @@ export class AttachedWorkers {
     // End the worker's session even if a new session was about to replace it. Otherwise the old session would linger.
     const row = this.behind()?.replica.state.nodes.find(node);
     if (isOver && row?.worker?.birth === birth && row.session !== 0) this.say(node, { kind: "bye", session: row.session });
+    else if (number !== 0 && supports(this.behind()?.replica.state ?? 0, "symptoms")) {
+      this.say(node, { kind: "symptom", session: number, symptom: "hung_up", forMs: 0 });
+    }
     this.attached.delete(connection);
     this.bySession.delete(number);
     this.withStarts.delete(one);

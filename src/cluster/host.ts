@@ -20,7 +20,8 @@ import { assemble } from "./assemble.ts";
 import type { Assembled, AssembleOptions } from "./assemble.ts";
 import { AttachedWorkers } from "./attachedworkers.ts";
 import type { CallingHost } from "./httpworkers.ts";
-import { Backups } from "./snapshots/backups.ts";
+import type { Backups } from "./snapshots/backups.ts";
+import { backupsOf } from "./hosted-backups.ts";
 import { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import { passBeat, reaching, RemoteLogs, takeBeat, sendToOthers } from "./answers/remotework.ts";
 import { clusterView } from "./members/clusterview.ts";
@@ -42,6 +43,7 @@ import type { Timings } from "./figures/timings.ts";
 import type { FoundStored } from "./recovery/stored.ts";
 import type { Voter } from "./voter.ts";
 import { HealthExchange } from "./health/exchange.ts";
+import { MainThreadProbe } from "./health/own-symptoms.ts";
 import type { Caller } from "./answers/slices.ts";
 import { QueryCallers } from "./answers/callers.ts";
 import { spaceView } from "./bodies/drop-plan.ts";
@@ -90,6 +92,9 @@ export class Host {
   private eventsWanted = false;
   private replacements = 0;
   private withdraw: ReturnType<typeof keepOffer> | undefined;
+  /** A sole member has no other node to send its runs to, so it lets its main thread rest. */
+  private readonly mainThread: MainThreadProbe = new MainThreadProbe(() =>
+    (this.assembled?.replica.raft.circle().ids.size ?? 0) > 1 ? this.parts.post({ kind: "ask_alive" }) : this.mainThread.answered());
   private readonly feed = new FaceFeed((message) => this.parts.post(message));
   /** Under way while a snapshot takes the place of the replica. */
   private replacing: Promise<void> = Promise.resolve();
@@ -156,6 +161,7 @@ export class Host {
       votes: (voter, found) => this.votes(voter, found),
       certificateOf: this.parts.certificateOf,
       healthSources: this.health,
+      mainThread: this.mainThread,
       eraseOutput: (erasure) => this.logs.erase(erasure),
       capabilitiesOf: (id) => this.peers.identityOf(id)?.capabilities,
       placeOf: (id, isAlone) => this.peers.placeOf(id, isAlone),
@@ -184,7 +190,7 @@ export class Host {
   private begin(assembled: Assembled, session: WorkerSession): void {
     this.assembled = assembled;
     assembled.queries.progress.broadcast = (message) => sendToOthers(this.parts.transport, assembled.replica, message);
-    this.backups = this.backupsOf(assembled);
+    this.backups = backupsOf(assembled, this.parts, (error) => this.fail(error));
     this.committedAtOpening = assembled.replica.raft.status().commit;
     this.noteState();
     assembled.replica.start(session, this.attached);
@@ -364,6 +370,8 @@ export class Host {
         return message.wanted ? this.parts.post({ kind: "events" }) : undefined;
       case "ask_alive":
         return this.parts.post({ kind: "alive" });
+      case "alive":
+        return this.mainThread.answered();
       case "withdrawn":
         return this.withdraw?.(message.types);
       case "hand_over":
@@ -470,18 +478,6 @@ export class Host {
     const { backups } = this;
     this.backups = undefined;
     await backups?.stop();
-  }
-
-  private backupsOf({ store, history: { bodies }, checkpointer, replica }: Assembled): Backups {
-    const { options, post } = this.parts;
-    return new Backups({
-      name: `backup.${options.node}.${options.incarnation}`,
-      store, bodies, hasLostBodies: () => replica.bodies.holdings.hasLost("bodies"),
-      checkpointed: () => checkpointer.reached(),
-      send: (id, bytes, error) => post({ kind: "backup_chunk", id, bytes, ...(error ? { error: sendable(error) } : {}) }),
-      failed: (error) => this.fail(error),
-      after: (delayMs, run) => this.system.after(delayMs, run),
-    });
   }
 
   private sendMetrics(id: number): void {

@@ -6,12 +6,12 @@
 import { PawlError } from "../base/errors.ts";
 import { supports } from "../base/state-versions.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
-import { OUTDATED } from "../jobs/apply/applysteps.ts";
 import type { State } from "../jobs/state.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import type { Change, ChangeReply } from "../jobs/views.ts";
+import type { Change } from "../jobs/views.ts";
 import type { RecordOf } from "../jobs/views/abouts.ts";
 import { limits } from "../limits.ts";
+import { fitnessLimits } from "../limits/fitness.ts";
 import type { System } from "../system.ts";
 import {
   callFeatures,
@@ -19,12 +19,12 @@ import {
   type CallMessage,
   type CallReply,
   type CallVerdict,
-  type StepVerdict,
   type TakeCall,
 } from "../worker/remote/calls.ts";
 import { Assignments, type CallClocks } from "./assignments.ts";
 import { scopeRefusal } from "../dispatch/attaching.ts";
 import type { Answering } from "./leading/proposals.ts";
+import { cover, endsWithStep, hasWrites, noteLaterCall, stepVerdicts, usesSteps, type OpenCall } from "./open-calls.ts";
 import { splitResults } from "../jobs/items.ts";
 
 export type CallingHost = { readonly system: Pick<System, "monotonicMs" | "wallMs">; readonly reply: (reply: CallReply) => void };
@@ -33,30 +33,12 @@ export type HttpWorkersIo = {
   /** Returns undefined while a snapshot is being installed. */
   state(): State | undefined;
   readonly recordOf: RecordOf;
+  behindMs(nowMs: number): number;
   toLeader(worker: string, message: WorkerMessage): void;
   reply(reply: CallReply): void;
   /** Returns true once the state has the declaration. */
   declareLargeValues(session: number): boolean;
   submit(change: Change, bytes: number, answer: Answering): void;
-};
-
-type OpenCall = Omit<TakeCall, "newest" | "running" | "results"> & {
-  /** These three follow what the worker's other calls say and get. */
-  newest: number;
-  running: readonly number[];
-  results: TakeCall["results"];
-  /** The highest token that another call has returned meanwhile. Only a higher one ends the wait of a call that is kept open. */
-  covered: number;
-  /** The highest token that the worker may have although this call doesn't say so. */
-  doubtUpTo: number;
-  readonly id: number;
-  readonly arrivedAtMs: number;
-  /** The highest fencing token anywhere in the request. */
-  readonly highest: number;
-  /** The call's session, or 0 until it has one. */
-  session: number;
-  /** The outcome of storing the steps that the worker sent in this call. Undefined until they have been submitted. */
-  stepsReply?: "pending" | ChangeReply | PawlError;
 };
 
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -76,6 +58,7 @@ class Caller {
   /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
   sentAtMs = NEVER;
   leaseFromMs = NEVER;
+  sentOnAtMs = NEVER;
   /** The highest fencing token received from the worker or sent to it. */
   newest = 0;
   /** When the leader was first told that the worker is leaving. */
@@ -111,7 +94,7 @@ export class HttpWorkers {
   receive(message: CallMessage): void {
     const nowMs = this.system.monotonicMs();
     if (message.kind === "call") return this.begin(message.id, message.call, nowMs);
-    if (message.kind === "hang_up") return this.close(message.id);
+    if (message.kind === "hang_up") return this.hangUp(message.id);
     if (message.kind === "describe") return this.io.reply({ id: message.id, ...this.describe(message.worker, message.tokens, nowMs) });
     if (message.kind === "alive") return this.bySession.forEach(({ assignments }) => assignments?.alive(message.token, nowMs));
     for (const caller of this.callers.values()) if (!isResting(caller, nowMs)) this.look(caller, true);
@@ -178,6 +161,15 @@ export class HttpWorkers {
     this.look(caller, true);
   }
 
+  /** A worker whose last call ends without a response has probably exited. If not, its next call brings a heartbeat at once. */
+  private hangUp(id: number): void {
+    const [caller] = this.open.get(id) ?? [];
+    this.close(id);
+    if (caller?.assignments === undefined || caller.calls.size > 0 || !supports(this.io.state() ?? 0, "symptoms")) return;
+    caller.sentAtMs = NEVER;
+    this.io.toLeader(caller.about.node, { kind: "symptom", session: caller.assignments.session, symptom: "hung_up", forMs: 0 });
+  }
+
   private close(id: number): void {
     const [caller, call] = this.open.get(id) ?? [];
     if (call !== undefined) caller?.calls.delete(call);
@@ -223,6 +215,7 @@ export class HttpWorkers {
     const assignments = state && this.assignmentsOf(caller, state);
     const before = caller.calls.size;
     let isWaitingForLog = false;
+    if (this.io.behindMs(clocks.nowMs) >= fitnessLimits.symptomMinMs) this.sendOn(caller, clocks.nowMs);
     for (const call of caller.calls) {
       const verdict = (state && this.judge(caller, call, state, clocks)) ?? rejectIfStuck(caller, call, clocks.nowMs);
       if (verdict !== undefined) this.answer(call, verdict);
@@ -240,6 +233,13 @@ export class HttpWorkers {
     if (clocks.nowMs - caller.sentAtMs >= (isUrgent ? limits.workerBeatsMs : limits.workerBeatMs)) this.beat(caller, session, clocks);
     this.answerReconcile(caller, state);
     this.submitSteps(caller, state, assignments);
+  }
+
+  /** Asks a worker to try another member, if it has offered to. It may know no other, so it isn't asked again for a while. */
+  private sendOn(caller: Caller, nowMs: number): void {
+    if (nowMs - caller.sentOnAtMs < fitnessLimits.moveEveryMs || ![...caller.calls].every(({ mayMove }) => mayMove)) return;
+    caller.sentOnAtMs = nowMs;
+    for (const call of caller.calls) this.answer(call, rejection("unavailable", "this member has fallen behind; try another member"));
   }
 
   private submitSteps(caller: Caller, state: State, assignments: Assignments): void {
@@ -432,21 +432,6 @@ export class HttpWorkers {
   }
 }
 
-/** Without this, a reported attempt would end the open call as a cancellation. */
-function noteLaterCall(open: OpenCall, { results, newest }: OpenCall): void {
-  open.newest = Math.max(open.newest, Math.min(newest, open.covered));
-  if (results.length === 0 || open.running.length === 0) return;
-  const reported = new Set(results.map(({ token }) => token));
-  open.running = open.running.filter((token) => !reported.has(token));
-}
-
-/** The worker won't call again while this call is open, so the call must bring the cancellations of these attempts too. */
-function cover(open: OpenCall, answered: OpenCall, tokens: Float64Array): void {
-  open.running = [...new Set([...open.running, ...answered.running, ...tokens])];
-  open.covered = Math.max(open.covered, tokens.at(-1) ?? 0);
-  open.doubtUpTo = Math.max(open.doubtUpTo, open.covered);
-}
-
 /** Whether a worker has nothing to run, and neither a heartbeat nor the end of a wait is due. */
 function isResting({ assignments, calls, sentAtMs, leaseFromMs, reconcile }: Caller, nowMs: number): boolean {
   if (assignments?.count !== 0 || reconcile !== undefined || leaseFromMs !== sentAtMs || nowMs - sentAtMs >= limits.workerBeatMs)
@@ -455,28 +440,6 @@ function isResting({ assignments, calls, sentAtMs, leaseFromMs, reconcile }: Cal
     if (call.session === 0 || hasWrites(call) || call.running.length > 0 || call.isLeaving || nowMs - call.arrivedAtMs >= call.waitMs)
       return false;
   return true;
-}
-
-function hasWrites({ results, steps }: OpenCall): boolean {
-  return results.length > 0 || steps !== undefined;
-}
-
-function usesSteps({ results, steps }: OpenCall): boolean {
-  return steps !== undefined || results.some(({ snooze }) => snooze !== undefined);
-}
-
-function endsWithStep({ results, steps = [] }: OpenCall): boolean {
-  const ending = new Set(results.map(({ token }) => token));
-  return steps.some(({ token }) => ending.has(token));
-}
-
-function stepVerdicts({ steps, stepsReply }: OpenCall): { readonly steps?: StepVerdict[] } {
-  if (steps === undefined) return {};
-  if (typeof stepsReply !== "object" || stepsReply instanceof PawlError) return { steps: steps.map(() => OUTDATED) };
-  const verdicts = steps.map((): StepVerdict => "stored");
-  for (const { at, code, message } of stepsReply.refused ?? []) verdicts[at] = { code, message };
-  for (const { at, ...news } of stepsReply.news ?? []) verdicts[at] = news;
-  return { steps: verdicts };
 }
 
 function callerKey({ node, birth }: Pick<CallingWorker, "node" | "birth">): string {

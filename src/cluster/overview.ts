@@ -1,5 +1,6 @@
 // Cluster and queue statistics. Totals come from live counters. Per-namespace counts come from the leader and from the kept counts.
 
+import { isAvoidedBy, unfitText, type UnfitNode } from "../jobs/views/unfit-nodes.ts";
 import { supports } from "../base/state-versions.ts";
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, JobView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
@@ -97,11 +98,18 @@ export async function answerFor(
 /** Adds a blocker if all the awaited nodes are silent. If the leader doesn't say which are, this node goes by its own links. */
 async function withUnreachable(job: JobView, awaited: string[], leader: Leader, isUnlinked: (id: string) => boolean): Promise<JobView> {
   if (awaited.length === 0 || job.waitingFor !== undefined) return job;
-  const { leaving = [], silent = [...leaving, ...awaited.filter(isUnlinked)] } = (await leader.forTeams()) ?? {};
+  const { leaving = [], silent = [...leaving, ...awaited.filter(isUnlinked)], unfit = [] } = (await leader.forTeams()) ?? {};
   // An every-node job isn't blocked while it has runs ahead on other nodes.
   const hasOthers = job.copies !== undefined && job.spec.schedule.kind !== "at" && job.copies.total > awaited.length;
-  if (hasOthers || !awaited.every((id) => silent.includes(id))) return job;
+  if (hasOthers || !awaited.every((id) => silent.includes(id))) return withAvoided(job, awaited, unfit);
   return { ...job, blockers: [...(job.blockers ?? []), unreachableBlocker(awaited, leaving)] };
+}
+
+/** Explains a wait although a node has room. */
+function withAvoided(job: JobView, awaited: readonly string[], unfit: readonly UnfitNode[]): JobView {
+  const node = unfit.find((each) => awaited.includes(each.id) && isAvoidedBy(job.spec.class, each));
+  if (node === undefined || awaited.length < 2) return job;
+  return { ...job, waitingFor: { reason: "slot", text: `waits for a slot on a healthy node: ${unfitText(node)}` } };
 }
 
 /**

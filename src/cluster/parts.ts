@@ -15,6 +15,7 @@ import type { SnapshotParts } from "./snapshots/snapshots.ts";
 import type { Timings } from "./figures/timings.ts";
 import type { PeerTransport } from "./transport.ts";
 import type { Voter } from "./voter.ts";
+import type { MainThreadProbe } from "./health/own-symptoms.ts";
 import type { LogAge } from "./upkeep/log-age.ts";
 
 export type ReplicaParts = {
@@ -36,6 +37,7 @@ export type ReplicaParts = {
   /** Where a member is reached, as this node found it. */
   placeOf(id: string, isAlone: boolean): Reached | undefined;
   readonly timings: Timings;
+  readonly mainThread?: MainThreadProbe | undefined;
   readonly logAge?: LogAge;
   readonly wiper?: { look(): void };
   readonly repair?: { look(): void };

@@ -96,14 +96,14 @@ export type FaceToCore =
   | { readonly kind: "withdrawn"; readonly types: readonly string[] }
   /** Whether somebody waits for "events". */
   | { readonly kind: "want_events"; readonly wanted: boolean }
-  /** Answered by the core's loop with "alive". */
-  | { readonly kind: "ask_alive" }
+  /** Each thread's loop answers the other's "ask_alive" with "alive". */
+  | { readonly kind: "ask_alive" | "alive" }
   | { readonly kind: "stop" };
 
 export type CoreToFace =
   | { readonly kind: "opened" }
   | { readonly kind: "erase_output"; readonly erasure: OutputErasure }
-  | { readonly kind: "alive" }
+  | { readonly kind: "ask_alive" | "alive" }
   | { readonly kind: "changed"; readonly outcomes: readonly ChangeOutcome[]; readonly replies?: PackedReplies }
   | { readonly kind: "answered"; readonly id: number; readonly answered?: Answered; readonly error?: SentError }
   /** The outcome of "membership", "transfer", "renew_key" and "beat": done unless there is an error. */

@@ -9,6 +9,7 @@
 
 import { assert, PawlError } from "../base/errors.ts";
 import type { WorkerMessage } from "../dispatch/messages.ts";
+import { ownSymptom } from "./health/own-symptoms.ts";
 import { applyEntry } from "../jobs/apply/apply.ts";
 import { readHeader } from "../jobs/command.ts";
 import type { KeyUse } from "../jobs/command.ts";
@@ -66,7 +67,7 @@ export class Replica {
   private stopped = false;
   private lastTurnMs = Number.POSITIVE_INFINITY;
   private readonly contact = new Contact();
-  private readonly freshness = new Freshness();
+  readonly freshness = new Freshness();
   private confirming = false;
   private readonly riding: RidingResults;
   private expiryDueMs = 0;
@@ -205,6 +206,8 @@ export class Replica {
     if (leader === undefined) return false;
     const told = message.kind === "beat" ? { ...message, diskLow: this.parts.space.isLow } : message;
     const nowMs = this.parts.system.monotonicMs();
+    const symptom = message.kind === "beat" && ownSymptom(this, this.parts.mainThread, message.session, nowMs);
+    if (symptom) this.toLeader(symptom, false);
     if (leader !== this.id) return (mayRide && this.riding.take(told, nowMs)) || this.send(leader, { kind: "worker", message: told });
     if (!this.leadership) return false;
     this.leadership.desk.receive(this.id, message, nowMs);
@@ -227,6 +230,7 @@ export class Replica {
   /** True if that was the leader (H24). */
   peerExited(peer: string): boolean {
     this.wake();
+    this.leadership?.desk.fitness.exited(peer);
     return this.raft.exited(peer, this.parts.system.monotonicMs());
   }
 
@@ -379,7 +383,7 @@ export class Replica {
       send: (to, message, gate) => (gate === undefined ? this.toWorker(to, message) : this.workers.add(gate, to, message)),
       refuse: (worker, message, gate) => this.workers.add(gate, worker, message),
       steward: new Steward(this.raft, this.proposals, this.clock, { alarm, placeOf, housekeeping, space, holdings }, system.monotonicMs()),
-      housekeeping, timings, counts: this.workers.counts,
+      housekeeping, timings, counts: this.workers.counts, logs: () => this.raft.status(),
       alarm,
       failed: (error) => void (this.stopped || this.fail(error)),
     });

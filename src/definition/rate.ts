@@ -14,11 +14,36 @@ export function rateOf(text: string, burst = 0): Rate {
   return { count: Number(count), perMs: Number(units) * (UNIT_MS[unit] as number), burst };
 }
 
-/** When the rate next allows a start. `before` is the number of other runs assumed to start at `nowMs`. */
-export function opensAtMs({ count, perMs, burst }: Rate, freeAtMs: number, before: number, nowMs: number): number {
-  return Math.ceil((before === 0 ? freeAtMs : Math.max(freeAtMs, nowMs)) + ((before - burst) * perMs) / count);
+/** How a state applies rates. Simulated timers are never late, so `pawl/testing` needs no slack either. */
+export type RateRules = { hasSlack: boolean };
+
+/** State versions fix these. Slower rates lose less to late timers than slack would cost them. */
+const SLACK_MS = 25;
+const SLACK_SPAN_MS = 1_000;
+const SLACK_INTERVAL_MAX_MS = 100;
+
+/** How much lateness a backlog may make up, beyond what its burst covers. */
+function slackOf({ count, perMs, burst }: Rate, { hasSlack }: RateRules): number {
+  if (!hasSlack || perMs / count > SLACK_INTERVAL_MAX_MS) return 0;
+  return Math.max(0, (SLACK_MS * Math.min(perMs, SLACK_SPAN_MS)) / SLACK_SPAN_MS - (burst * perMs) / count);
 }
 
-export function nextFreeAtMs({ count, perMs }: Rate, freeAtMs: number, startedAtMs: number): number {
-  return Math.max(freeAtMs, startedAtMs) + perMs / count;
+/** The time that `starts` take. Slack stretches each period by at least itself, so no period can hold an extra start (H16.7). */
+export function spanMs(rate: Rate, rules: RateRules, starts: number): number {
+  return ((starts * rate.perMs) / rate.count) * (1 + slackOf(rate, rules) / Math.min(rate.perMs, SLACK_SPAN_MS));
+}
+
+/** The time from which a start at `nowMs` counts. A gap of more than twice the slack was idleness, which earns nothing. */
+function countsFromMs(rate: Rate, rules: RateRules, freeAtMs: number, nowMs: number): number {
+  const slackMs = slackOf(rate, rules);
+  return Math.max(freeAtMs, nowMs - freeAtMs > 2 * slackMs ? nowMs : nowMs - slackMs);
+}
+
+/** When the rate next allows a start. `before` is the number of other runs assumed to start at `nowMs`. */
+export function opensAtMs(rate: Rate, rules: RateRules, freeAtMs: number, before: number, nowMs: number): number {
+  return Math.ceil((before === 0 ? freeAtMs : countsFromMs(rate, rules, freeAtMs, nowMs)) + spanMs(rate, rules, before - rate.burst));
+}
+
+export function nextFreeAtMs(rate: Rate, rules: RateRules, freeAtMs: number, startedAtMs: number): number {
+  return countsFromMs(rate, rules, freeAtMs, startedAtMs) + spanMs(rate, rules, 1);
 }

@@ -25,6 +25,7 @@ import { limits } from "../limits.ts";
 import { planAdoptions, strandedPods } from "./adoptions.ts";
 import { attachRefusal } from "./attaching.ts";
 import type { AttachMessage } from "./attaching.ts";
+import { NodeFitness } from "./fitness.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "./messages.ts";
 import { runTimes } from "./runtimes.ts";
 import { sessionEndText, type EndedSession } from "./session-ends.ts";
@@ -86,6 +87,7 @@ export class LeaderDesk {
   hasWorkerResults = false;
   /** False on a stopping leader, which load balancers no longer let workers reach (H7). */
   expiresLeases = true;
+  readonly fitness: NodeFitness;
   private readonly state: State;
   private readonly io: DeskIo;
   private readonly counts: ResultCounts;
@@ -122,6 +124,7 @@ export class LeaderDesk {
   constructor(state: State, term: number, nowMs: number, io: DeskIo) {
     this.state = state;
     this.io = io;
+    this.fitness = new NodeFitness(state, this);
     this.counts = io.counts ?? new ResultCounts();
     this.term = term;
     this.firstIndex = state.appliedIndex;
@@ -153,6 +156,14 @@ export class LeaderDesk {
   /** Whether a session holds back a timeout until its handler has ended. Until this leader hears from it, it might (H7). */
   mayOverrun(session: number): boolean {
     return this.leases.get(session)?.mayOverrun !== false;
+  }
+
+  gateOf(session: number): string | undefined {
+    return this.leases.get(session)?.gate;
+  }
+
+  isQuiet(session: number, nowMs: number): boolean {
+    return nowMs - (this.leases.get(session)?.heardAtMs ?? nowMs) >= limits.beatSilenceMs;
   }
 
   lightTypesOf(session: number): readonly string[] | undefined {
@@ -237,6 +248,7 @@ export class LeaderDesk {
     if (message.kind === "join") return this.join(message);
     if (message.kind === "attach") return gate === undefined ? undefined : this.attach(message, nowMs, gate);
     if (message.kind === "beat") return this.beat(from, message, nowMs, gate);
+    if (message.kind === "symptom") return this.fitness.reported(from, message, nowMs, gate);
     if (message.kind === "bye") return this.left(from, message.session);
     this.hasWorkerResults ||= message.kind === "results" && gate !== undefined;
     if (message.kind === "results") return this.takeResults(from, message.items, nowMs);
@@ -280,6 +292,7 @@ export class LeaderDesk {
     if (alive && lease) {
       lease.heardAtMs = nowMs;
       lease.beatAtMs = message.leaving ? Number.NEGATIVE_INFINITY : nowMs;
+      this.fitness.heard(message.session, lease.gate !== gate);
       lease.gate = gate;
       this.allUsableUntilMs = Math.min(this.allUsableUntilMs, usableUntilMs(lease));
       lease.isLeaving = message.leaving;
@@ -323,6 +336,7 @@ export class LeaderDesk {
       // The attempt may outlive this result, and then has another.
       if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout;
+      if (runs) this.fitness.ended(slot, item.outcome, nowMs);
       // A distance: both instants are of the node's clock, which may be another time than the leader's.
       const waitMs = item.retryAtMs === 0 ? 0 : item.retryAtMs - item.endAtMs;
       const isGivenBack = item.outcome === resultOutcome.notStarted && waitMs > 0 && this.state.version > 1;
@@ -410,6 +424,7 @@ export class LeaderDesk {
     const message = ended && sessionEndText(ended, this.leases.get(session)?.expiredAfterMs, this.losing.has(session));
     if (message !== undefined) this.io.alarm?.(message);
     this.leases.delete(session);
+    this.fitness.sessionClosed(session);
     this.losing.delete(session);
     this.reconciling.delete(session);
   }

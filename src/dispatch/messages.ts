@@ -7,10 +7,12 @@ import { resultsAreWhole } from "../jobs/items.ts";
 import type { SessionMessage } from "../worker/session.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
 import type { AttachMessage } from "./attaching.ts";
+import type { SymptomMessage } from "./symptoms.ts";
 
 export type WorkerMessage =
   | SessionMessage
   | AttachMessage
+  | SymptomMessage
   /** The process of a worker ends now. */
   | { readonly kind: "bye"; readonly session: number };
 
@@ -39,6 +41,8 @@ export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
       return ["held", message.term, message.session, flat(message.held)];
     case "bye":
       return ["bye", message.session];
+    case "symptom":
+      return ["symptom", message.session, message.symptom, message.forMs];
     case "attach": {
       const { held, ...rest } = message;
       return ["attach", JSON.stringify(rest), flat(held)];
@@ -75,6 +79,8 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
       return { kind, term: number(a), session: number(b), held: heldOf(c) };
     case "bye":
       return { kind, session: number(a) };
+    case "symptom":
+      return { kind, session: number(a), symptom: b === "hung_up" || b === "blocked" ? b : "behind", forMs: number(c) };
     case "attach":
       return { ...(JSON.parse(text(a)) as Omit<AttachMessage, "held">), held: heldOf(b) };
     default:

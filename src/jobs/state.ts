@@ -317,6 +317,7 @@ export class State {
     if (supports(this, "perCustomer")) this.classes.reserved = () => 0;
     if (supports(this, "sharedRoom")) this.settings.cold = this.cold;
     this.keys.comparesRatesByValue = supports(this, "ratesByValue");
+    this.keys.rateRules.hasSlack = this.groups.rateRules.hasSlack = supports(this, "rateSlack") && !this.groups.hasExactTimers;
     this.nodes.rules.tellTypes = this.version > 1;
     this.nodes.rules.nameTags = this.version > 2;
   }

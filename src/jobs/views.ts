@@ -1,6 +1,7 @@
 // Owns: the shapes in which the replicated state is asked and answered: changes, queries and views. Plain data that crosses
 // threads and nodes; src/api turns it into JSON, src/cluster answers it. Instants in milliseconds, absent ones undefined.
 
+import type { AvoidedNodes } from "./views/unfit-nodes.ts";
 import type { HoldsAnswer, HoldsQuery } from "./views/holds.ts";
 import type { Aside, Checkpoint, News, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
@@ -259,9 +260,7 @@ export type Waits = {
   readonly needs?: readonly WorkerNeed[] | undefined;
   /** Nodes that end what they run, and go. */
   readonly leaving?: readonly string[] | undefined;
-  /** Nodes that count as up, but are leaving or haven't been heard lately. Since state version 4. */
-  readonly silent?: readonly string[] | undefined;
-};
+} & AvoidedNodes;
 
 export type QueueControls = { readonly settings: QueueSettings | undefined; readonly halt: StoredHalt | undefined };
 export type QueueView = QueueControls & {

@@ -14,7 +14,7 @@
 // (P7) When there is no slot left a plan is over. What needs none, since it was missed or is to be queued, is asked for all the time, but
 //      not in each plan: with a thousand queues that wait, most of the leader's time would go there.
 
-import { isFull, isOnHold, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
+import { isFull, isOnHold, ratesOpenAtMs, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
 import type { Obstacle } from "../jobs/apply/admission.ts";
 import { ResultCursor } from "../jobs/items.ts";
 import { hasOwnControls, pauseOf, type ShardClass } from "../jobs/tables/classes.ts";
@@ -22,6 +22,7 @@ import { liveState } from "../jobs/tables/livetable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { lane } from "../jobs/state.ts";
 import type { State } from "../jobs/state.ts";
+import { countedAttempts } from "../jobs/steps.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
@@ -80,6 +81,7 @@ export class Planner {
   /** Whether the lines lack some runs that could start. Until they have them, a fair queue can't tell whose turn it is (H36). */
   isReading = false;
   private nowMs = 0;
+  private queueOpensAtMs = Number.POSITIVE_INFINITY;
   /** When a plan last started many, and whether that was a moment ago. */
   private drainedAtMs = Number.NEGATIVE_INFINITY;
   private isDraining = false;
@@ -154,6 +156,11 @@ export class Planner {
   /** When the rate of a waiting key next allows a start. */
   get keyOpensAtMs(): number {
     return this.lines.opensAtMs;
+  }
+
+  /** The same for any rate that held a run back in the last plan. */
+  get rateOpensAtMs(): number {
+    return Math.min(this.lines.opensAtMs, this.queueOpensAtMs);
   }
 
   earliestTurns(): ReadonlyMap<number, number> | undefined {
@@ -273,6 +280,7 @@ export class Planner {
     let left = budget;
     this.isOut = false;
     this.isParking = false;
+    this.queueOpensAtMs = Number.POSITIVE_INFINITY;
     const { asksAll } = this;
     this.asksAll = false;
     for (let looks = 0; left > 0 && looks < SCANS_PER_PLAN; looks++) {
@@ -332,6 +340,7 @@ export class Planner {
     // What its own job holds it waits for aside, or stops: else it would hide those behind it, and `cancel_running` would never cancel.
     if (this.state.settings.halt === undefined && pauseOf(line.shared) === undefined && this.waitsForOwn(line)) return false;
     (barrier === "key" || barrier === "key_rate" ? from : from.share).limitedAtMs = nowMs;
+    if (barrier === "rate") this.queueOpensAtMs = Math.min(this.queueOpensAtMs, ratesOpenAtMs(line.shared, from.share.inFlight, nowMs));
     if (barrier === "key") {
       this.claims.lacks(line, "key");
       this.lines.parkKey(line);
@@ -369,10 +378,10 @@ export class Planner {
   private readonly isClaimed = (node: NodeRow): boolean => this.claims.keepsNode(node, this.asking as RunLine, this.sinceMs);
 
   /** A session with a free slot and what those of the line need, taken in turn; 0 for none. */
-  private place(line: RunLine, isBarred = this.isClaimed): number {
+  private place(line: RunLine, isBarred = this.isClaimed, slot = 0): number {
     if (line.flow.isBehindQueueing) return 0;
     this.asking = line;
-    const session = this.pools.take(line, isBarred);
+    const session = this.pools.take(line, isBarred, slot && countedAttempts(this.state, slot));
     if (session === 0) return 0;
     this.claims.started(line);
     this.lines.turns.proposed(line, this.nowMs);
@@ -385,7 +394,7 @@ export class Planner {
   private planReady(line: RunLine, item: number, slot: number): number {
     const { live } = this.state;
     if (!live.awaitsAttempt(slot) || this.waitsForOwn(line)) return this.park(line);
-    const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line);
+    const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line, this.isClaimed, slot);
     if (session === 0) return 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
     this.note(item, live.timerAtMs[slot] as number);
@@ -395,7 +404,7 @@ export class Planner {
   /** One that other suspects keep from a free slot waits aside, so that it holds up nobody behind it. */
   private placeSuspect(line: RunLine, slot: number): number {
     const crowded: NodeRow[] = [];
-    const session = this.place(line, (node) => (this.suspects.fits(slot, node) ? this.isClaimed(node) : crowded.push(node) > 0));
+    const session = this.place(line, (node) => (this.suspects.fits(slot, node) ? this.isClaimed(node) : crowded.push(node) > 0), slot);
     if (session === 0) return crowded.length > 0 ? this.park(line) : 0;
     this.suspects.add(slot, session);
     return session;

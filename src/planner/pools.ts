@@ -6,6 +6,7 @@
 // (O4) Workers that exit when idle get only the runs that fit nowhere else. The fullest such worker is tried first, so that the others can
 //      go idle. These workers are sorted on demand, at most once per plan.
 // (O5) A worker gets several starts of a plan in a row if it calls their type light, so that they share a response.
+// (O6) Sick nodes come after even those. A node that keeps failing a type isn't eligible for it, apart from trials (H58).
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -16,6 +17,17 @@ import type { Reserved } from "./reserved.ts";
 import { isNodeTag, nodeInTag } from "../definition/copies.ts";
 import { limits } from "../limits.ts";
 
+/** What the leader knows about the nodes' health. dispatch/fitness.ts explains each member. */
+export interface Fitness {
+  readonly version: number;
+  isGone(session: number): boolean;
+  isLastChoice(session: number): boolean;
+  shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[];
+  admits(session: number, needs: ClassSpec, as: "trial" | "overflow"): boolean;
+  takesNewJobs(session: number): boolean;
+}
+
+type IsBarred = (node: NodeRow) => boolean;
 type Pool = { readonly id: number; readonly first: NodeRow };
 
 /** The sessions that are eligible for a class. */
@@ -29,12 +41,13 @@ type Candidates = {
   /** The session that got the last light run of this plan, and how many it has got in a row (O5). */
   group?: { readonly node: NodeRow; count: number } | undefined;
   /**
-   * `leaving` lists the workers that exit when idle (O4). `last` lists those of them that have free slots, fullest first. It is a cache,
+   * `leaving` lists the last choices (O4, O6). `last` lists those of them that have free slots, fullest first. It is a cache,
    * valid only for plan number `lastPlan`.
    */
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
+  readonly shunned: readonly NodeRow[];
   /** The sessions with enough CPU and memory, cached by resource request because many classes request the same amounts. */
   readonly bySize: Map<string, readonly NodeRow[]>;
 };
@@ -44,6 +57,8 @@ export class Pools {
   /** Whether a run in the latest plan found all of its eligible sessions full. */
   isShort = false;
   lightTypesOf: (session: number) => readonly string[] | undefined = () => undefined;
+  fitness: Fitness | undefined;
+  private fitnessVersion = 0;
   private readonly reserved: Reserved;
   private plan = 0;
   private offered = 0;
@@ -64,13 +79,17 @@ export class Pools {
     this.reserved = reserved;
   }
 
-  begin(sessions: readonly NodeRow[]): void {
+  begin(usable: readonly NodeRow[]): void {
+    const { fitness } = this;
+    const isGone = ({ session }: NodeRow): boolean => fitness?.isGone(session) === true;
+    const sessions = usable.some(isGone) ? usable.filter((node) => !isGone(node)) : usable;
     this.plan++;
     this.isShort = false;
     const { numbers, offers } = this;
     const rules = sessions[0]?.rules;
     const isAsBefore = sessions.length === numbers.length && rules?.tellTypes === this.tellTypes && rules.nameTags === this.nameTags;
-    if (!isAsBefore || !sessions.every(({ session, offer }, at) => session === numbers[at] && offer === offers[at])) this.group(sessions);
+    const areSame = isAsBefore && sessions.every(({ session, offer }, at) => session === numbers[at] && offer === offers[at]);
+    if (!areSame || this.fitnessVersion !== (fitness?.version ?? 0)) this.group(sessions);
     this.count();
   }
 
@@ -88,7 +107,9 @@ export class Pools {
     const { sessions } = this;
     const count = Math.min(sessions.length, limits.startNewSessionsMax);
     const part = Array.from({ length: count }, () => sessions[this.offered++ % sessions.length] as NodeRow);
-    const numbers = part.filter((node) => !leavesIdle(node)).map(({ session }) => session);
+    const numbers = part
+      .filter((node) => !leavesIdle(node) && this.fitness?.takesNewJobs(node.session) !== false)
+      .map(({ session }) => session);
     const light = new Map<string, number>();
     numbers.forEach((session, at) => this.lightTypesOf(session)?.forEach((type) => light.set(type, (light.get(type) ?? 0) | (1 << at))));
     return { sessions: numbers, light };
@@ -112,6 +133,7 @@ export class Pools {
       return pool.id;
     });
     this.sessions = sessions;
+    this.fitnessVersion = this.fitness?.version ?? 0;
     this.numbers = sessions.map(({ session }) => session);
     this.offers = sessions.map(({ offer }) => offer);
     this.tellTypes = sessions[0]?.rules.tellTypes ?? false;
@@ -129,8 +151,7 @@ export class Pools {
     if (known !== undefined) return known;
     const { sessions, leaving, bySize } = this.fitting(needs);
     const size = `${needs.resources?.cpuMilli} ${needs.resources?.memoryMib}`;
-    const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
-    const suited = bySize.get(size) ?? [...sessions, ...leaving].filter(isLarge);
+    const suited = bySize.get(size) ?? largeEnough([...sessions, ...leaving], needs);
     bySize.set(size, suited);
     this.suitedFor.set(needs, suited);
     return suited;
@@ -140,10 +161,24 @@ export class Pools {
     return this.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
   }
 
-  /** Reserves a slot and resources for a run from this line. Returns the session, or 0 if none has room. */
-  take(line: RunLine, isClaimed: (node: NodeRow) => boolean = () => false): number {
-    const { reserved } = this;
+  /** Reserves a slot and resources for a run that has used `attempts` already. Returns the session, or 0 if none has room. */
+  take(line: RunLine, isClaimed: IsBarred = () => false, attempts = 0): number {
     const fitting = this.fitting(line.needs);
+    const { delivery, retry } = line.needs;
+    const canFail = fitting.shunned.length > 0 && delivery !== "at_most_once" && attempts + 1 < retry.maxAttempts;
+    if (!canFail) return this.takeEligible(fitting, line, isClaimed);
+    const takeShunned = (as: "trial" | "overflow"): number => {
+      const hasRoom = (node: NodeRow): boolean => this.reserved.shortage(node, line.needs) === 0 && !isClaimed(node);
+      const found = fitting.shunned.find(
+        (node) => hasRoom(node) && !this.isSick(node) && this.fitness?.admits(node.session, line.needs, as),
+      );
+      return found === undefined ? 0 : this.given(found, line);
+    };
+    return takeShunned("trial") || this.takeEligible(fitting, line, isClaimed) || takeShunned("overflow");
+  }
+
+  private takeEligible(fitting: Candidates, line: RunLine, isClaimed: IsBarred): number {
+    const { reserved } = this;
     if (fitting.plan !== this.plan) this.open(fitting);
     const { sessions, open, group } = fitting;
     if (group !== undefined && this.mayJoin(group, line) && !isClaimed(group.node)) {
@@ -177,12 +212,13 @@ export class Pools {
     return count < limits.lightGroupMax && this.isLight(node, line) && reserved.freeOf(node) > 0 && reserved.spares(node, line.needs);
   }
 
-  /** As a last resort, picks one of the workers that exit when idle. The busiest one is tried first (O4). */
-  private takeLast(fitting: Candidates, line: RunLine, isClaimed: (node: NodeRow) => boolean): number {
+  /** As a last resort, picks one of the workers that exit when idle, the busiest first (O4), or else a sick node (O6). */
+  private takeLast(fitting: Candidates, line: RunLine, isClaimed: IsBarred): number {
     const { reserved } = this;
     if (fitting.lastPlan !== this.plan) {
       fitting.lastPlan = this.plan;
-      const byFullness = fitting.leaving.map((node) => ({ node, empty: reserved.freeOf(node) / node.slots }));
+      const emptiness = (node: NodeRow): number => (this.isSick(node) ? 2 : reserved.freeOf(node) / node.slots);
+      const byFullness = fitting.leaving.map((node) => ({ node, empty: emptiness(node) }));
       fitting.last = byFullness.sort((one, other) => one.empty - other.empty).map(({ node }) => node);
     }
     const { last } = fitting;
@@ -193,6 +229,10 @@ export class Pools {
       else return this.given(node, line);
     }
     return 0;
+  }
+
+  private isSick({ session }: NodeRow): boolean {
+    return this.fitness?.isLastChoice(session) === true;
   }
 
   private given({ session }: NodeRow, line: RunLine): number {
@@ -228,20 +268,31 @@ export class Pools {
     const named = this.named(needs);
     // Check the job's requirements once per pool instead of once per session (O1).
     const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id));
-    const name = named ? `sessions ${named.map(({ session }) => session).join(" ")}` : [...ids].join(" ");
+    const eligible = (): readonly NodeRow[] => named ?? this.sessions.filter((_, at) => ids.has(this.poolOf[at] as number));
+    const shunned = this.fitness?.shunned(needs, () => largeEnough(eligible(), needs)) ?? [];
+    const name = `${named ? `sessions ${numbersOf(named)}` : [...ids].join(" ")} without ${numbersOf(shunned)}`;
     let fitting = this.byPools.get(name);
     if (fitting === undefined) {
-      const all = named ?? this.sessions.filter((_, at) => ids.has(this.poolOf[at] as number));
-      const leaving = all.filter(leavesIdle);
-      const sessions = leaving.length === 0 ? all : all.filter((node) => !leavesIdle(node));
+      const all = eligible().filter((node) => !shunned.includes(node));
+      const { sessions = [], leaving = [] } = Object.groupBy(all, (node) =>
+        leavesIdle(node) || this.isSick(node) ? "leaving" : "sessions",
+      );
       // Vary the starting point, or the first session would get extra work every time sessions come and go.
       const turn = this.plan % Math.max(1, sessions.length);
-      fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, bySize: new Map() };
+      fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, shunned, bySize: new Map() };
       this.byPools.set(name, fitting);
     }
     this.byNeeds.set(needs, fitting);
     return fitting;
   }
+}
+
+function numbersOf(nodes: readonly NodeRow[]): string {
+  return nodes.map(({ session }) => session).join(" ");
+}
+
+function largeEnough(nodes: readonly NodeRow[], needs: ClassSpec): readonly NodeRow[] {
+  return nodes.filter(({ offer, slots }) => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs));
 }
 
 function leavesIdle({ worker }: NodeRow): boolean {

@@ -114,6 +114,7 @@ export class SimulatedCluster {
     this.wheel = new Wheel(memory.items, memory.dueAtMs, memory.lanes, lane.count, 0);
     this.state = new State(capacity, memory, this.wheel, this.cold);
     this.state.historySink = this.history;
+    this.state.groups.hasExactTimers = true;
     this.watch();
     this.queries = new Queries(this.state, this.history, this.cold, clock.reading());
   }

@@ -159,6 +159,8 @@ export class CoreLink {
         return this.settleOpened.resolve();
       case "alive":
         return this.watch.answered();
+      case "ask_alive":
+        return this.post({ kind: "alive" });
       case "changed":
         for (const reply of unpackReplies(message.replies)) this.calls?.take(reply);
         return message.outcomes.forEach(({ id, reply, error }) => settle(this.changes, id, reply, error && received(error)));

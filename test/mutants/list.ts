@@ -45,6 +45,7 @@ import { overruns } from "./overruns.ts";
 import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
+import { fitness } from "./fitness.ts";
 import { bodies } from "./bodies.ts";
 import { damage } from "./damage.ts";
 import { joining } from "./joining.ts";
@@ -98,7 +99,7 @@ export const mutants: readonly Mutant[] = [
   ...upserts,
   ...hooks,
   ...lifeCycle,
-  ...newStarts,
+  ...newStarts, ...fitness,
   ...results,
   ...steps,
   ...workflows,

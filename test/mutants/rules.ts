@@ -61,6 +61,7 @@ export const timelines: readonly string[] = [
   ...lettered("H52", "d"),
   ...lettered("H54", "c"),
   ...lettered("H55", "b"),
+  ...lettered("H58", "e"),
   ...lettered("H53", "f"),
 ];
 

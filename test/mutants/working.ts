@@ -167,7 +167,7 @@ export const working: readonly Mutant[] = [
   }),
   mutant("H6k", "runs that crash their worker are retried together", plannerSuspects, {
     file: "src/planner/planner.ts",
-    find: "isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line)",
+    find: "isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line, this.isClaimed, slot)",
     put: "this.place(line)",
   }),
   mutant("H6k", "a suspect that waits holds up other retries", plannerSuspects, {

@@ -21,6 +21,8 @@ export type Save = (sequence: number, saved: SavedHere, done: () => void) => voi
 
 export type FaceWeather = {
   failRate: number; slowRate: number; slowMs: number; hangMs: number; givesAllBack?: boolean; resultOf?: (sequence: number) => string;
+  /** With this, nothing is given back or saved, and every attempt is reported here too. */
+  plain?: { started(jobId: string, node: string): void; ended(jobId: string, isOver: boolean): void };
 };
 
 /** One in so many attempts is given back, as if its target were away: by the token, so that it draws no number. */
@@ -43,6 +45,8 @@ export class SimFace {
   private readonly attempts = new Map<number, Attempt>();
   private readonly stopped = new Set<number>();
   private readonly waiting = new Set<number>();
+  /** Its thread does nothing any more. */
+  isBlocked = false;
 
   constructor(
     world: World,
@@ -66,6 +70,7 @@ export class SimFace {
 
   start(batch: StartBatch): void {
     const { world } = this;
+    if (this.weather.plain) return this.startPlain(batch, this.weather.plain);
     const lateMs = world.chance(0.02) ? this.weather.hangMs * world.random() : world.between(0, 2);
     for (let i = 0; i < batch.count; i++) {
       const sequence = batch.sequences[i] as number;
@@ -77,6 +82,21 @@ export class SimFace {
       const checkpoint = told === undefined ? undefined : (JSON.parse(told) as SavedHere);
       const seen = { sequence, token, node: this.node, checkpoint };
       world.at(lateMs, () => this.begin(seen, timeoutMs, batch.notAfterMs, isGivenBack), this.process);
+    }
+  }
+
+  private startPlain({ sequences, tokens, details }: StartBatch, events: NonNullable<FaceWeather["plain"]>): void {
+    if (this.isBlocked) return;
+    for (const [i, sequence] of sequences.entries()) {
+      const [jobId, startAtMs] = [detailsOf(details, i, sequence)?.jobId ?? "", this.wallMs()];
+      this.started({ sequence, token: tokens[i] as number, node: this.node, atMs: this.world.nowMs });
+      events.started(jobId, this.node);
+      const end = (): void => {
+        if (this.isBlocked) return;
+        events.ended(jobId, true);
+        this.result(sequence, tokens[i] as number, resultOutcome.completed, startAtMs, "");
+      };
+      this.world.at(this.world.between(1, 40), end, this.process);
     }
   }
 

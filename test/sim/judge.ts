@@ -152,7 +152,8 @@ export class Judge {
   private readonly tokens: Tokens;
   private readonly world: World;
   private readonly executions: Executions;
-  private readonly warnings = new Warnings();
+  /** Undefined where the executors neither warn nor give up. */
+  warnings: Warnings | undefined = new Warnings();
   private readonly invariants: Invariants;
   private readonly onceOnly = new Set<number>();
   private readonly triggers = new Set<number>();
@@ -327,7 +328,7 @@ export class Judge {
       this.causes.event(event);
       this.revisions.event(event);
       this.followers.event(event, recordOf(event));
-      this.warnings.event(state, event, recordOf(event));
+      this.warnings?.event(state, event, recordOf(event));
       this.oracle.event(
         event,
         () => records.shift() as (typeof records)[number],

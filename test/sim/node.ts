@@ -5,6 +5,7 @@ import { PawlError } from "../../src/base/errors.ts";
 import { assemble } from "../../src/cluster/assemble.ts";
 import type { Assembled } from "../../src/cluster/assemble.ts";
 import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
+import { MainThreadProbe } from "../../src/cluster/health/own-symptoms.ts";
 import type { Pace } from "../../src/cluster/time/pace.ts";
 import type { FoundStored } from "../../src/cluster/recovery/stored.ts";
 import type { Voter } from "../../src/cluster/voter.ts";
@@ -259,7 +260,9 @@ export class SimNode {
   }
 
   private assemble(process: Process, system: System, disk: SimDisk): Promise<Assembled> {
+    const mainThread: MainThreadProbe = new MainThreadProbe(() => void (this.isMainThreadBlocked || mainThread.answered()));
     return assemble({
+      mainThread,
       id: this.id,
       birth: ++this.births,
       founders: this.founders.map((id) => ({ id, peer: `${id}:1`, api: `${id}:2` })),
@@ -484,6 +487,14 @@ export class SimNode {
     this.disk.hung = "none";
     this.network.detach(this.id);
     this.storage.crash();
+  }
+
+  get isMainThreadBlocked(): boolean {
+    return this.simFace?.isBlocked === true;
+  }
+
+  blockMainThread(): void {
+    if (this.simFace) this.simFace.isBlocked = true;
   }
 
   slow(rate: number): void {

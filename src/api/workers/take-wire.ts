@@ -67,6 +67,7 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
     lightTypes: body.light_types,
     waitMs: waitMsOf(body.wait ?? "0s"),
     keepsOpen: body.keep_open,
+    mayMove: body.features?.includes("move"),
     limit: Math.min(body.limit ?? limits.takeBatchMax, limits.takeBatchMax),
     isLeaving: body.leaving === true,
   };

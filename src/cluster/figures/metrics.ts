@@ -11,6 +11,7 @@ import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { listedNodes, nodeState, nodeStates } from "../../jobs/views/nodes.ts";
 import { setCount } from "../../jobs/tables/managedrows.ts";
 import { orphansOf } from "../../jobs/views/pods.ts";
+import { unfitReasons } from "../../jobs/views/unfit-nodes.ts";
 import { limits } from "../../limits.ts";
 import type { PeerStatus } from "../../raft/types.ts";
 import type { Assembled } from "../assemble.ts";
@@ -198,6 +199,10 @@ function workers(out: Exposition, { state, leadership, attached, workers: { coun
   const states = listedNodes(state, wallMs).filter(({ worker }) => worker !== undefined).map((row) => nodeState(row, leaving));
   const counted = nodeStates.map((name) => [name, states.filter((each) => each === name).length] as const);
   out.labelled("pawl_workers", "gauge", "Workers that aren't members, by state. Reported by the leader.", "state", counted);
+  const { unfit } = leadership.desk.fitness;
+  const countOf = (name: string): number => new Set(unfit.filter(({ reason }) => reason === name).map(({ id }) => id)).size;
+  const avoided = unfitReasons.map((name) => [name, countOf(name)] as const);
+  out.labelled("pawl_nodes_avoided", "gauge", "Nodes that new runs are steered away from. Reported by the leader.", "reason", avoided);
 }
 
 /** Of this node, in processors and MiB. */

@@ -66,6 +66,7 @@ export class HealthMonitor {
     const findings = judgeHealth({
       ...stateFacts(replica.state),
       ...this.waits(),
+      unfit: replica.leadership?.desk.fitness.unfit,
       nowMs,
       members,
       hasMajority: replica.hasMajority,
@@ -137,7 +138,8 @@ export class HealthMonitor {
     if (watch.cached !== undefined && beganMs < watch.cached.untilMs) return watch.cached.facts;
     const slotWaits: SlotWait[] = [];
     const known = waitFacts(state, (onNoNode) => leadership.waits(onNoNode, (wait) => slotWaits.push(wait)));
-    const sample = { nowMs: replica.clock.read().nowMs, monotonicMs: beganMs, slotWaits, silent: leadership.desk.silent };
+    const { silent, fitness } = leadership.desk;
+    const sample = { nowMs: replica.clock.read().nowMs, monotonicMs: beganMs, slotWaits, silent, unfit: fitness.unfit };
     const facts = { ...known, stuck: watch.stuck.look(sample) };
     watch.cached = { facts, untilMs: beganMs + limits.countsRest * (system.monotonicMs() - beganMs - healthLimits.cheapCountMs) };
     return facts;

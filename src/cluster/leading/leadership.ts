@@ -12,12 +12,12 @@
 import { ByteWriter } from "../../base/bytes.ts";
 import { LeaderDesk } from "../../dispatch/desk.ts";
 import type { DeskIo } from "../../dispatch/desk.ts";
-import { beginEntry, writeCommand } from "../../jobs/command.ts";
+import { beginEntry } from "../../jobs/command.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { retryBeyondLast } from "../../jobs/alertretry.ts";
 import { countedAttempts } from "../../jobs/steps.ts";
-import { checkProposable, upgradePending } from "../../jobs/versions.ts";
+import { upgradePending } from "../../jobs/versions.ts";
 import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { keyForLog, seenKey } from "../../jobs/tables/keys.ts";
@@ -33,6 +33,7 @@ import { givenBackUntil, retryAt } from "../../planner/retry.ts";
 import type { OnNoNode, OnSlotWait } from "../../planner/waits.ts";
 import { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { Raft } from "../../raft/raft.ts";
+import type { RaftStatus } from "../../raft/types.ts";
 import type { System } from "../../system.ts";
 import type { TrustedClock } from "../time/clock.ts";
 import { growthRefusal } from "../members/jobcapacity.ts";
@@ -50,6 +51,7 @@ import type { Steward } from "./steward.ts";
 import type { Timings } from "../figures/timings.ts";
 import { CopyKeeper } from "./copykeeper.ts";
 import { EntryPace } from "./entry-pace.ts";
+import { EntryWriter } from "./entry-writer.ts";
 import { KeyUpkeep } from "../../planner/key-upkeep.ts";
 import { newJobWaitsMs } from "../../jobs/apply/startnew.ts";
 import { nextTendingMs, tendCommand } from "../../planner/workflow-changes.ts";
@@ -80,6 +82,8 @@ export type LeadershipIo = Pick<DeskIo, "send" | "refuse" | "counts"> &
     readonly steward: Pick<Steward, "tick" | "isLowering" | "whyUnfit">;
     readonly housekeeping: HousekeepingParts;
     readonly timings: Timings;
+    /** How far each member has acknowledged the log. */
+    readonly logs?: () => RaftStatus;
   };
 
 type Wheel = DueLists & { nextWakeMs(): number };
@@ -92,6 +96,7 @@ export class Leadership {
   private readonly members: RoomParts;
   private readonly lookout: Lookout;
   private readonly timings: Timings;
+  private readonly logs: LeadershipIo["logs"];
   private readonly state: State;
   private readonly system: System;
   private readonly clock: TrustedClock;
@@ -106,6 +111,7 @@ export class Leadership {
   /** When there was last nothing that could be put into an entry, and how much waited then. */
   private nothingAtMs = Number.NEGATIVE_INFINITY;
   private nothingOf = 0;
+  private lookedAtClockMs = 0;
   private readonly beganAtMs: number;
   private lastElapsedAtMs: number;
   /** The last entry was full, and all that was planned in it starts at once. */
@@ -141,6 +147,7 @@ export class Leadership {
     this.steward = io.steward;
     this.members = io.housekeeping;
     this.timings = io.timings;
+    this.logs = io.logs;
     this.state = state;
     this.system = system;
     this.clock = clock;
@@ -171,6 +178,7 @@ export class Leadership {
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);
     this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs, mayOverrun);
+    this.planner.pools.fitness = this.desk.fitness;
     this.planner.pools.lightTypesOf = (session) => this.desk.lightTypesOf(session);
     this.keyUpkeep = new KeyUpkeep(state, () => this.planner.earliestTurns());
   }
@@ -191,6 +199,7 @@ export class Leadership {
   /** What a leader does on its own. Called in every turn. */
   tick(nowMs: number): void {
     this.steward.tick(nowMs);
+    this.desk.fitness.review(nowMs, this.logs);
     if (this.founding !== undefined && !this.found(this.founding, nowMs)) return;
     this.housekeeping.tick(nowMs);
     this.housekeeping.keeps.tick(nowMs, () => this.clock.read().nowMs);
@@ -290,7 +299,10 @@ export class Leadership {
     if (!isWaiting) return Number.POSITIVE_INFINITY;
     // What is due but finds no slot, and changes while the clock is in doubt, wait for something else to happen.
     const stuck = this.nothingAtMs > this.pace.lastAtMs && this.nothingOf === this.waiting;
-    return stuck ? this.nothingAtMs + (this.planner.isReading ? 1 : limits.rereadMs) : this.pace.nextMs(this.isNothingDue);
+    if (!stuck) return this.pace.nextMs(this.isNothingDue);
+    // A rate that was open at that look didn't help, so waking for it would only spin.
+    const opensInMs = this.planner.rateOpensAtMs - this.lookedAtClockMs;
+    return this.nothingAtMs + (this.planner.isReading ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
   }
 
   /** Before that no entry leaves, unless many items come to wait for it. */
@@ -309,7 +321,8 @@ export class Leadership {
   /** What is due and does not start, and why. */
   waits(onNoNode?: OnNoNode, onSlotWait?: OnSlotWait): Waits {
     const silent = this.state.version > 3 ? this.desk.silent : undefined;
-    return { ...this.planner.waits(this.clock.read().nowMs, onNoNode, onSlotWait), leaving: this.desk.leaving, silent };
+    const { leaving, fitness } = this.desk;
+    return { ...this.planner.waits(this.clock.read().nowMs, onNoNode, onSlotWait), leaving, silent, unfit: fitness.unfit };
   }
 
   private get waiting(): number {
@@ -410,6 +423,7 @@ export class Leadership {
     if (this.proposals.confirming) this.clock.confirm();
     const reading = this.clock.read();
     if (reading.trusted) this.clock.plans(reading.nowMs);
+    this.lookedAtClockMs = reading.trusted ? reading.nowMs : Number.POSITIVE_INFINITY;
     const out = new EntryWriter(this.state, this.entryBytes);
     beginEntry(out.bytes, { clockMs: reading.nowMs, elapsedMs: nowMs - this.lastElapsedAtMs });
     const before = this.desk.resultsWaiting;
@@ -496,33 +510,6 @@ export class Leadership {
     } catch (error) {
       waiting.answer(refusalOf(error));
     }
-  }
-}
-
-/** An entry in the making: the bytes, and who waits for the reply of which command. */
-class EntryWriter {
-  readonly bytes: ByteWriter;
-  readonly changes: (Waiting | undefined)[] = [];
-  commands = 0;
-  private readonly state: State;
-
-  constructor(state: State, bytes: ByteWriter) {
-    this.state = state;
-    this.bytes = bytes;
-  }
-
-  /** Throws, and leaves the entry as it was, when the command may not be proposed yet. */
-  command(command: Command, waiting?: Waiting): void {
-    const from = this.bytes.length;
-    writeCommand(this.bytes, command);
-    try {
-      checkProposable(this.state, this.bytes.written(from));
-    } catch (error) {
-      this.bytes.cut(from);
-      throw error;
-    }
-    this.changes.push(waiting);
-    this.commands++;
   }
 }
 

@@ -56,6 +56,11 @@ export function queueObstacle(queue: QueueRow, nowMs: number, taken = 0): "queue
   return queue.opensAtMs(taken, nowMs) > nowMs ? "rate" : undefined;
 }
 
+/** When the queue's rates, the operator's and the owner's, next allow a start. */
+export function ratesOpenAtMs({ queue, own }: ShardClass, taken: number, nowMs: number): number {
+  return Math.max(queue.opensAtMs(taken, nowMs), own?.opensAtMs(taken, nowMs) ?? 0);
+}
+
 function exceedsRate({ keys, jobsMax }: State, shared: ShardClass, key: KeyId, nowMs: number, before: number): boolean {
   return keys.opensAtMs(key, shared, Math.max(0, before), nowMs) > nowMs || keys.lacksRateRoom(key, shared, jobsMax);
 }

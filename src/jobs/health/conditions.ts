@@ -11,6 +11,7 @@ import { healthLimits } from "../../limits/health.ts";
 import { commands } from "./advice.ts";
 import type { Finding, HealthFacts, MemberFacts, Severity, TokenFacts } from "./facts.ts";
 import { missingLinks } from "./links.ts";
+import { failingNodes, slowNodes } from "./unfit-nodes.ts";
 import { differentVersions, versionHolds } from "./upgrades.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -102,6 +103,8 @@ export const conditions = {
   queue_paused: { class: "warning", command: "pawl queue ls", find: pausedQueues },
   paused: { class: "warning", command: "pawl cluster resume", find: ({ isPaused }) => when(isPaused, "the cluster is paused") },
 
+  node_slow: { class: "note", command: "pawl node ls", find: slowNodes },
+  node_failing: { class: "note", command: "pawl execution ls --status retrying", find: failingNodes },
   no_backups: {
     class: "note",
     command: "pawl backup schedule --help",

@@ -2,6 +2,7 @@
 
 import type { DiskOutlook } from "../../base/freespace.ts";
 import type { Permission } from "../access.ts";
+import type { UnfitNode } from "../views/unfit-nodes.ts";
 
 export type Severity = "warning" | "critical";
 
@@ -82,6 +83,7 @@ export type HealthFacts = {
   readonly fullQuotas?: readonly { readonly namespace: string; readonly what: string }[];
   readonly withoutNode?: readonly RunsWithoutNode[];
   readonly stuck?: readonly StuckRuns[];
+  readonly unfit?: readonly UnfitNode[] | undefined;
   /** Jobs that keep failing while newer runs replace theirs. `jobId` is one of them. */
   readonly failingJobs?: readonly { readonly namespace: string; readonly count: number; readonly jobId: string }[];
   /** Why workflows have lately been unable to create a child. */

@@ -7,6 +7,7 @@ import { lastErrorOf } from "../apply/alert-messages.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { podWait } from "../views/pods.ts";
+import { isAvoidedBy, type UnfitNode } from "../views/unfit-nodes.ts";
 import { eligibleNodes } from "../views/waiting.ts";
 import type { StuckKind, StuckRuns } from "./facts.ts";
 
@@ -28,6 +29,7 @@ export type WaitSample = {
   readonly slotWaits: readonly SlotWait[];
   /** Nodes that count as up, but get no new runs. */
   readonly silent: readonly string[];
+  readonly unfit?: readonly UnfitNode[] | undefined;
 };
 
 type Found = { readonly job: number; readonly count: number; reason(): string };
@@ -100,13 +102,13 @@ export class StuckRunWatch {
     }
   }
 
-  private *stalled({ monotonicMs, slotWaits, silent }: WaitSample): Generator<Found> {
+  private *stalled({ monotonicMs, slotWaits, silent, unfit = [] }: WaitSample): Generator<Found> {
     const before = this.stalls;
     this.stalls = new Map();
     for (const { group, progress, needs, job, count } of slotWaits) {
       let stall = this.stalls.get(group);
       if (stall === undefined) {
-        const [known, reason] = [before.get(group), this.whyStalled(needs, silent)];
+        const [known, reason] = [before.get(group), this.whyStalled(needs, silent, unfit)];
         const continues = reason !== undefined && known?.reason !== undefined && known.progress === progress;
         this.stalls.set(group, (stall = { progress, reason, sinceMs: continues ? known.sinceMs : monotonicMs }));
       }
@@ -116,9 +118,10 @@ export class StuckRunWatch {
   }
 
   /** Returns undefined if the nodes that can run it are busy. */
-  private whyStalled(needs: RunNeeds, silent: readonly string[]): string | undefined {
+  private whyStalled(needs: RunNeeds, silent: readonly string[], unfit: readonly UnfitNode[]): string | undefined {
     const able = eligibleNodes(this.state, needs);
-    const free = able.find((node) => !silent.includes(node.id) && hasRoom(node, needs));
+    const isAvoided = (id: string): boolean => silent.includes(id) || unfit.some((node) => node.id === id && isAvoidedBy(needs, node));
+    const free = able.find((node) => !isAvoided(node.id) && hasRoom(node, needs));
     if (free !== undefined) return `${free.id} has room for it, but it doesn't start`;
     // An HTTP worker may be silent while it works.
     if (able.some(({ id, running }) => running > 0 || !silent.includes(id))) return undefined;

@@ -2,7 +2,7 @@
 // attempts, a rate to remember, or a turn in a fair queue that still matters. The leader says when to forget those (planner/key-upkeep.ts).
 
 import { limits } from "../../limits.ts";
-import { nextFreeAtMs, opensAtMs } from "../../definition/rate.ts";
+import { nextFreeAtMs, opensAtMs, type RateRules } from "../../definition/rate.ts";
 import type { KeyRate, ShardClass } from "./classes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import type { Space } from "./groups.ts";
@@ -39,6 +39,7 @@ export class ConcurrencyKeys {
   lastArrival = 0;
   /** From state version 6, "60/1m" and "1/1s" are one rate. */
   comparesRatesByValue = false;
+  readonly rateRules: RateRules = { hasSlack: false };
   /** Derived: how many classes still include a key, as before state version 5 (apply/reclass.ts). */
   interned = 0;
   /** How often a key has had an attempt end in this process, and the latest such keys. Not state. */
@@ -101,7 +102,7 @@ export class ConcurrencyKeys {
 
   /** When the class's rate next allows a start with this key, after `before` others at `nowMs`. */
   opensAtMs(key: KeyId, { rate }: ShardClass, before = 0, nowMs = 0): number {
-    return rate === undefined ? 0 : opensAtMs(rate, this.freeAtMs(key, rate), before, nowMs);
+    return rate === undefined ? 0 : opensAtMs(rate, this.rateRules, this.freeAtMs(key, rate), before, nowMs);
   }
 
   private scopeOf(rate: KeyRate): number {
@@ -128,7 +129,7 @@ export class ConcurrencyKeys {
     if (rate === undefined && !queue.isFair) return;
     const [key, max] = [this.of(job, shared), keyTimesMax(jobsMax)];
     if (rate !== undefined && key !== undefined) {
-      this.rates.set(key, this.scopeOf(rate), nextFreeAtMs(rate, this.freeAtMs(key, rate), clockMs), max);
+      this.rates.set(key, this.scopeOf(rate), nextFreeAtMs(rate, this.rateRules, this.freeAtMs(key, rate), clockMs), max);
       if (this.rates.hasOther(key, [rate.scope, rate.valueScope], clockMs)) {
         this.mixedRates.set(shared.space, { jobType: shared.spec.jobType, rate: shared.spec.rate as string, atMs: clockMs });
       }

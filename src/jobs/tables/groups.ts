@@ -3,7 +3,7 @@
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { isPrivateQueue, ownerOf } from "../../definition/queues.ts";
-import { nextFreeAtMs, opensAtMs, type Rate } from "../../definition/rate.ts";
+import { nextFreeAtMs, opensAtMs, spanMs, type Rate, type RateRules } from "../../definition/rate.ts";
 import { DEFAULT_QUEUE, type ClassSpec, type JobSpec } from "../../definition/spec.ts";
 import { keyIdOf, wordOf, type KeyId } from "./key-ids.ts";
 import type { StepLogs, StepUsage } from "./steplogs.ts";
@@ -46,8 +46,10 @@ export class QueueRow {
   classes = 0;
   isFair = false;
   private cachedId: KeyId | undefined;
+  private readonly rules: RateRules;
 
-  constructor(name: string, family: QueueFamily = { weight: 1, queues: 0 }) {
+  constructor(name: string, family: QueueFamily = { weight: 1, queues: 0 }, rules: RateRules = { hasSlack: false }) {
+    this.rules = rules;
     this.name = name;
     this.family = family;
   }
@@ -70,19 +72,19 @@ export class QueueRow {
   /** Returns when the rate limit will next allow a start. `before` is the number of other runs assumed to start at `nowMs`. */
   opensAtMs(before = 0, nowMs = 0): number {
     const rate = this.settings?.rate;
-    return rate === undefined ? 0 : opensAtMs(rate, this.freeAtMs, before, nowMs);
+    return rate === undefined ? 0 : opensAtMs(rate, this.rules, this.freeAtMs, before, nowMs);
   }
 
   /** Called when the rate or the clock changes. Makes sure that the next run waits no longer than the current rate requires. */
   keepRate(nowMs: number): void {
     const rate = this.settings?.rate;
-    if (rate !== undefined) this.freeAtMs = Math.min(this.freeAtMs, nowMs + ((rate.burst + 1) * rate.perMs) / rate.count);
+    if (rate !== undefined) this.freeAtMs = Math.min(this.freeAtMs, nowMs + spanMs(rate, this.rules, rate.burst + 1));
   }
 
   started(atMs: number): void {
     this.starts++;
     const rate = this.settings?.rate;
-    if (rate !== undefined) this.freeAtMs = nextFreeAtMs(rate, this.freeAtMs, atMs);
+    if (rate !== undefined) this.freeAtMs = nextFreeAtMs(rate, this.rules, this.freeAtMs, atMs);
   }
 }
 
@@ -128,6 +130,9 @@ export type NamespaceView = {
 } & StepQuota;
 
 export class Groups {
+  /** Only `pawl/testing` sets this, before the first entry. */
+  hasExactTimers = false;
+  readonly rateRules: RateRules = { hasSlack: false };
   readonly spaces = new Map<string, Space>();
   readonly queues = new Map<string, QueueRow>();
   /** By the queue's name, without `OWN`. */
@@ -178,14 +183,14 @@ export class Groups {
     const family = this.families.get(familyNameOf(name)) ?? { weight: 1, queues: 0 };
     family.queues++;
     this.families.set(familyNameOf(name), family);
-    const created = new QueueRow(name, family);
+    const created = new QueueRow(name, family, this.rateRules);
     this.queues.set(name, created);
     this.followFairness(name);
     return created;
   }
 
   private ownedRow(name: string): QueueRow {
-    const row = this.owned.get(name) ?? new QueueRow(OWN + name);
+    const row = this.owned.get(name) ?? new QueueRow(OWN + name, undefined, this.rateRules);
     this.owned.set(name, row);
     return row;
   }

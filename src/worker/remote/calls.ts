@@ -61,6 +61,8 @@ export type TakeCall = {
   readonly waitMs: number;
   /** The call goes on waiting once its results are stored, and leaves new attempts to an older call of the same worker. */
   readonly keepsOpen?: boolean | undefined;
+  /** The worker would rather be refused than wait for a member that has fallen behind. */
+  readonly mayMove?: boolean | undefined;
   readonly limit: number;
   readonly isLeaving: boolean;
 };

@@ -49,8 +49,9 @@ function watch({ judgeHealth, stateFacts, waitFacts, StuckRunWatch }: Internals,
     const { nowMs } = clock;
     const slotWaits: Stuck.SlotWait[] = [];
     const waits = waitFacts(state, (onNoNode) => leadership.waits(onNoNode, (wait) => slotWaits.push(wait)));
-    const stuck = stuckRuns.look({ nowMs, monotonicMs: nowMs, slotWaits, silent: leadership.desk.silent });
-    const findings = judgeHealth({ ...stateFacts(state), ...waits, stuck, nowMs, members: [], hasMajority: true });
+    const { unfit } = leadership.waits();
+    const stuck = stuckRuns.look({ nowMs, monotonicMs: nowMs, slotWaits, silent: leadership.desk.silent, unfit });
+    const findings = judgeHealth({ ...stateFacts(state), ...waits, stuck, unfit, nowMs, members: [], hasMajority: true });
     const worst = findings.find((each) => each.class !== "note")?.class;
     return [...new Set([...(worst === undefined ? [] : [worst]), ...findings.map((each) => `${each.class} ${each.code}`)])];
   };

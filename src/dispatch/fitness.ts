@@ -1,0 +1,220 @@
+// Answers "can this node take new work?" from everything that the leader knows (H58). It only steers new runs: leases, adoption and
+// every-node copies go by the desk's `usable` alone.
+
+import type { ClassSpec } from "../definition/spec.ts";
+import { resultOutcome } from "../jobs/items.ts";
+import type { State } from "../jobs/state.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { rowsBySession } from "../jobs/tables/sessionrows.ts";
+import type { UnfitNode } from "../jobs/views/unfit-nodes.ts";
+import { fitnessLimits } from "../limits/fitness.ts";
+import { Failures, typeName, type FailingType, type ResultTally } from "./failures.ts";
+import { Symptoms, type Delay, type SymptomMessage } from "./symptoms.ts";
+
+export interface Leases {
+  usable(session: number, nowMs: number): boolean;
+  /** The member through which a worker was last heard. */
+  gateOf(session: number): string | undefined;
+  /** Whether a member's beats have stopped. One that is leaving still serves its workers. */
+  isQuiet(session: number, nowMs: number): boolean;
+}
+
+/** What is known of one node, or of the member that a worker calls. */
+type Signs = { readonly isGone: boolean; readonly delay: Delay | undefined };
+type Fitness = "gone" | "last_choice" | "fit";
+/** The sessions that keep failing one job type, and those that speak against them. */
+type Verdict = { readonly type: FailingType; readonly doubted: ReadonlyMap<number, ResultTally>; readonly witnesses: ReadonlySet<number> };
+type Logs = { readonly commit: number; readonly peers: readonly { readonly id: string; readonly match: number }[] };
+
+/** An attempt that goes to sleep has done its part. */
+const SUCCESSES: readonly number[] = [resultOutcome.completed, resultOutcome.warned, resultOutcome.snoozed];
+const NONE: readonly NodeRow[] = [];
+
+export function fitnessOf(own: Signs, member: Signs | undefined): Fitness {
+  if (own.isGone) return "gone";
+  return own.delay !== undefined || member?.isGone === true || member?.delay !== undefined ? "last_choice" : "fit";
+}
+
+export class NodeFitness {
+  /** Rises whenever `isLastChoice` or `shunned` would answer differently. */
+  version = 0;
+  private readonly failures = new Failures();
+  private readonly symptoms = new Symptoms();
+  private readonly state: State;
+  private readonly leases: Leases;
+  private lastChoices: ReadonlySet<number> = new Set();
+  private verdicts: ReadonlyMap<string, Verdict> = new Map();
+  private doubted: ReadonlySet<number> = new Set();
+  private summary = "";
+  private nowMs = 0;
+  private reviewAtMs = Number.NEGATIVE_INFINITY;
+  private running: { readonly atMs: number; readonly types: ReadonlyMap<number, ReadonlySet<string>> } | undefined;
+
+  constructor(state: State, leases: Leases) {
+    this.state = state;
+    this.leases = leases;
+  }
+
+  /** `gate` is the member that passed the message on, if it is about a worker. */
+  reported(from: string, { session, symptom, forMs }: SymptomMessage, nowMs: number, gate: string | undefined): void {
+    // The worker may have hung up because it has moved to another member.
+    if (this.state.nodes.withSession(session)?.id !== from || this.leases.gateOf(session) !== gate) return;
+    if (symptom === "hung_up") this.symptoms.gone.add(session);
+    else this.symptoms.delayed(session, { kind: symptom, forMs }, nowMs);
+    this.reviewAtMs = nowMs;
+  }
+
+  exited(member: string): void {
+    const session = this.state.nodes.find(member)?.session ?? 0;
+    if (session !== 0) this.symptoms.gone.add(session);
+    this.reviewAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  heard(session: number, hasMoved: boolean): void {
+    if (this.symptoms.gone.delete(session) || (hasMoved && this.lastChoices.has(session))) this.reviewAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** The attempt in `slot` has this result. A handler that gives up has judged its payload, which says nothing about the node. */
+  ended(slot: number, outcome: number, nowMs: number): void {
+    const { state, failures } = this;
+    const isFailure = outcome === resultOutcome.failed || outcome === resultOutcome.timeout;
+    if (!isFailure && failures.types.size === 0) return;
+    const [session, sequence] = [state.live.session[slot] as number, state.live.sequence[slot] as number];
+    if (isFailure) failures.failed(state.classOfLive(slot), session, sequence, nowMs);
+    else if (SUCCESSES.includes(outcome)) failures.completed(state.classOfLive(slot), session, sequence, nowMs);
+  }
+
+  sessionClosed(session: number): void {
+    this.symptoms.forget(session);
+  }
+
+  /** Called in every turn of the leader, before it plans. */
+  review(nowMs: number, logs?: () => Logs): void {
+    this.nowMs = nowMs;
+    if (nowMs < this.reviewAtMs && !this.failures.hasNews) return;
+    this.reviewAtMs = nowMs + fitnessLimits.reviewMs;
+    this.failures.hasNews = false;
+    const { nodes } = this.state;
+    const { commit = 0, peers = [] } = logs?.() ?? {};
+    const members = peers.map(({ id, match }) => ({ session: nodes.find(id)?.session ?? 0, match })).filter(({ session }) => session !== 0);
+    this.symptoms.compareLogs(members, commit, nowMs);
+    const { lastChoices, verdicts } = this;
+    this.lastChoices = this.findLastChoices();
+    this.verdicts = this.judgeFailures();
+    if (lastChoices.size + verdicts.size + this.lastChoices.size + this.verdicts.size === 0) return;
+    this.doubted = new Set([...this.verdicts.values()].flatMap(({ doubted }) => [...doubted.keys()]));
+    const judged = [...this.verdicts].map(([name, { doubted, witnesses }]) => [name, [...doubted.keys()], [...witnesses]]);
+    const summary = JSON.stringify([[...this.lastChoices], judged]);
+    if (summary !== this.summary) this.version++;
+    this.summary = summary;
+  }
+
+  private signsOf(session: number): Signs {
+    return { isGone: this.symptoms.gone.has(session), delay: this.symptoms.delayOf(session, this.nowMs) };
+  }
+
+  private memberSigns(id: string): Signs {
+    const session = this.state.nodes.find(id)?.session ?? 0;
+    const signs = this.signsOf(session);
+    return this.leases.isQuiet(session, this.nowMs) ? { ...signs, isGone: true } : signs;
+  }
+
+  private findLastChoices(): ReadonlySet<number> {
+    const found = new Set<number>();
+    const members = new Map<string, Signs>();
+    for (const { session } of this.state.nodes.rows) {
+      if (session === 0) continue;
+      const gate = this.leases.gateOf(session);
+      if (gate !== undefined && !members.has(gate)) members.set(gate, this.memberSigns(gate));
+      if (fitnessOf(this.signsOf(session), gate === undefined ? undefined : members.get(gate)) === "last_choice") found.add(session);
+    }
+    return found;
+  }
+
+  private judgeFailures(): ReadonlyMap<string, Verdict> {
+    const { failures, state, nowMs } = this;
+    const verdicts = new Map<string, Verdict>();
+    failures.expire((session) => state.nodes.withSession(session) !== undefined, nowMs);
+    for (const [name, type] of failures.types) {
+      const doubted = new Map([...type.tallies].filter(([, tally]) => tally.isDoubted));
+      if (doubted.size === 0) continue;
+      const hasSuspect = [...doubted.values()].some(({ isSuspect }) => isSuspect);
+      const speaks = (session: number): boolean => {
+        const tally = type.tallies.get(session);
+        // Before anything has completed, it is enough to be running the type without having failed it.
+        return tally === undefined ? hasSuspect || this.runningTypes(session)?.has(name) === true : tally.isWitness;
+      };
+      const sessions = state.nodes.rows.map(({ session }) => session);
+      const witnesses = new Set(sessions.filter((each) => !doubted.has(each) && this.leases.usable(each, nowMs) && speaks(each)));
+      if (witnesses.size > 0) verdicts.set(name, { type, doubted, witnesses });
+    }
+    return verdicts;
+  }
+
+  private runningTypes(session: number): ReadonlySet<string> | undefined {
+    const { state, nowMs } = this;
+    if (this.running === undefined || nowMs - this.running.atMs >= fitnessLimits.runningScanMs) {
+      const typesOf = (slots: readonly number[]): Set<string> =>
+        new Set(slots.filter((slot) => state.occupies(slot)).map((slot) => typeName(state.classOfLive(slot))));
+      this.running = { atMs: nowMs, types: new Map([...rowsBySession(state.live)].map(([each, slots]) => [each, typesOf(slots)])) };
+    }
+    return this.running.types.get(session);
+  }
+
+  isGone(session: number): boolean {
+    return this.symptoms.gone.size > 0 && this.symptoms.gone.has(session);
+  }
+
+  isLastChoice(session: number): boolean {
+    return this.lastChoices.has(session);
+  }
+
+  /** Of the nodes that are eligible for these runs, those to keep them from: at most half, and none without a witness among the rest. */
+  shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[] {
+    const verdict = this.verdicts.size === 0 ? undefined : this.verdicts.get(typeName(needs));
+    const nodes = verdict === undefined ? NONE : eligible();
+    if (verdict === undefined || !nodes.some(({ session }) => verdict.witnesses.has(session))) return NONE;
+    const streakOf = ({ session }: NodeRow): number => verdict.doubted.get(session)?.streak ?? 0;
+    const worstFirst = nodes.filter(({ session }) => verdict.doubted.has(session)).sort((one, other) => streakOf(other) - streakOf(one));
+    return worstFirst.slice(0, Math.floor(nodes.length / 2));
+  }
+
+  /** Whether a shunned node may get a run that can afford to fail: as its next trial, or as `overflow` while it isn't suspect yet. */
+  admits(session: number, needs: ClassSpec, as: "trial" | "overflow"): boolean {
+    const tally = this.verdicts.get(typeName(needs))?.doubted.get(session);
+    if (tally === undefined || (as === "overflow" ? tally.isSuspect : !this.isTrialDue(tally))) return false;
+    tally.trialAtMs = this.nowMs;
+    return true;
+  }
+
+  private isTrialDue({ trialAtMs }: ResultTally): boolean {
+    return this.nowMs - trialAtMs >= fitnessLimits.trialEveryMs;
+  }
+
+  /** Whether a job may start there in the entry that creates it (H29). Only the planner starts trials, so none may while one is due. */
+  takesNewJobs(session: number): boolean {
+    if (this.lastChoices.has(session) || this.doubted.has(session)) return false;
+    for (const { doubted } of this.verdicts.values()) for (const tally of doubted.values()) if (this.isTrialDue(tally)) return false;
+    return true;
+  }
+
+  /** For health, metrics and `job why`. */
+  get unfit(): UnfitNode[] {
+    const { nodes } = this.state;
+    const found: UnfitNode[] = [];
+    for (const { id, session } of nodes.rows) {
+      if (!this.leases.usable(session, this.nowMs)) continue;
+      const { isGone, delay } = this.signsOf(session);
+      if (isGone) found.push({ id, reason: "gone" });
+      else if (delay !== undefined) found.push({ id, reason: delay.kind, forMs: Math.round(delay.forMs) });
+      else if (this.lastChoices.has(session)) found.push({ id, reason: "member" });
+      for (const { type, doubted } of this.doubted.has(session) ? this.verdicts.values() : []) {
+        const tally = doubted.get(session);
+        if (tally === undefined || !tally.isDoubted) continue;
+        const { streak: failures, confirmed } = tally;
+        found.push({ id, reason: "failing", namespace: type.namespace, jobType: type.jobType, failures, confirmed });
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,32 @@
+// Limits for steering new runs away from sick nodes.
+
+export const fitnessLimits = {
+  /** A member asks its main thread at the first beat after this long. */
+  probeEveryMs: 700,
+  /** A node is a last choice once its main thread or its log is this late, and stays one for `symptomKeptMs` after that. */
+  symptomMinMs: 1_000,
+  symptomKeptMs: 5_000,
+  /** Health mentions it from this delay on. */
+  symptomNoteMs: 1_400,
+  /** How often a member that is behind may ask a worker to try another. */
+  moveEveryMs: 10_000,
+  /** How often the leader reconsiders, unless it hears something new. */
+  reviewMs: 100,
+  /** A node is suspect after this many failures in a row, of which this many runs then completed elsewhere. */
+  suspectFailures: 5,
+  suspectConfirmations: 3,
+  /** Last attempts avoid a node after this many failures in a row. */
+  doubtFailures: 10,
+  /** A node's successes count as evidence only while it fails at most this share of its recent attempts. */
+  witnessFailureShare: 0.25,
+  recentAttempts: 32,
+  trialEveryMs: 3_000,
+  /** How long evidence lasts without a new result: that against a suspect node, and any other. */
+  suspectKeptMs: 300_000,
+  evidenceKeptMs: 60_000,
+  /** How long a scan of what the nodes are running stays valid. */
+  runningScanMs: 1_000,
+  /** How many job types and failed runs the leader keeps evidence about. Beyond that, it ignores new types and forgets the oldest runs. */
+  failingTypesMax: 1_024,
+  failedRunsMax: 16_384,
+} as const;

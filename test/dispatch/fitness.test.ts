@@ -1,0 +1,174 @@
+// Which nodes the leader steers new runs away from, and which it must not (H58). test/sim/progress.test.ts plays whole clusters.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MainThreadProbe } from "../../src/cluster/health/own-symptoms.ts";
+import { Failures } from "../../src/dispatch/failures.ts";
+import { NodeFitness } from "../../src/dispatch/fitness.ts";
+import { judgeHealth } from "../../src/jobs/health/conditions.ts";
+import { resultOutcome } from "../../src/jobs/items.ts";
+import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
+import { fitnessLimits } from "../../src/limits/fitness.ts";
+import { at as once, Machine, plainClass, spec } from "../jobs/machine.ts";
+
+class Leader {
+  readonly machine = new Machine();
+  readonly gates = new Map<number, string>();
+  readonly sessions = ["a", "b", "c", "d"].map((id) => this.machine.up(id)) as [number, number, number, number];
+  readonly fitness = new NodeFitness(this.machine.state, {
+    usable: (session) => session !== 0,
+    gateOf: (session) => this.gates.get(session),
+    isQuiet: () => false,
+  });
+  nowMs = 0;
+  private jobs = 0;
+
+  /** Plays one run, whose attempts fail on the sessions in `failsOn`, and then complete on `completesOn`. */
+  run(failsOn: readonly number[], completesOn?: number): void {
+    const { machine, fitness } = this;
+    const jobId = `job-${++this.jobs}`;
+    machine.create(jobId, spec(once(machine.clockMs)), machine.clockMs);
+    machine.fire(jobId, 0, this.sessions[0]);
+    const slot = machine.only(jobId);
+    for (const [at, session] of [...failsOn, completesOn ?? []].flat().entries()) {
+      machine.state.live.session[slot] = session;
+      fitness.ended(slot, at < failsOn.length ? resultOutcome.failed : resultOutcome.completed, this.nowMs);
+    }
+    machine.state.live.session[slot] = this.sessions[0];
+    machine.result(slot, "completed");
+  }
+
+  pass(ms: number): void {
+    this.fitness.review((this.nowMs += ms));
+  }
+
+  shunned(among = "abcd", needs = plainClass): string {
+    this.pass(fitnessLimits.reviewMs);
+    const nodes = [...among].map((id) => this.machine.state.nodes.find(id) as NodeRow);
+    const shunned = this.fitness.shunned(needs, () => nodes);
+    return shunned.map(({ id }) => id).join("");
+  }
+
+  get notes(): string[] {
+    const calm = { nowMs: 0, hasMajority: true, isPaused: false, members: [], undeliveredAlerts: [], withdrawn: [] };
+    const findings = judgeHealth({ ...calm, unfit: this.fitness.unfit }).filter(({ code }) => code.startsWith("node_"));
+    return findings.map((each) => `${each.class} ${each.nodeId}: ${each.text}`);
+  }
+}
+
+function times(count: number, each: (at: number) => void): void {
+  for (let at = 0; at < count; at++) each(at);
+}
+
+test("a node is suspect for one type once its failed runs complete elsewhere, until it succeeds", () => {
+  const leader = new Leader();
+  const [a, b] = leader.sessions;
+  times(4, () => leader.run([a], b));
+  assert.equal(leader.shunned(), "");
+  leader.run([a], b);
+  assert.equal(leader.shunned(), "a");
+  assert.deepEqual(leader.notes, [
+    "note a: in default, a has failed its last 5 attempts of noop jobs, and 5 of those runs completed elsewhere",
+  ]);
+  assert.equal(leader.shunned("abcd", { ...plainClass, jobType: "mail" }), "");
+  assert.equal(leader.shunned("abcd", { ...plainClass, namespace: "shop" }), "");
+  assert.equal(leader.shunned("a"), "", "it gets what no other node is eligible for");
+  const admits = (as: "trial" | "overflow"): boolean => leader.fitness.admits(a, plainClass, as);
+  assert.deepEqual([admits("overflow"), admits("trial"), admits("trial")], [false, true, false]);
+  assert.deepEqual([leader.fitness.takesNewJobs(a), leader.fitness.takesNewJobs(b)], [false, true]);
+  leader.pass(fitnessLimits.trialEveryMs);
+  assert.deepEqual([leader.fitness.takesNewJobs(b), admits("trial")], [false, true]);
+  leader.run([], a);
+  assert.deepEqual([leader.shunned(), leader.notes], ["", []]);
+});
+
+test("at most half of the eligible nodes are shunned, the worst first", () => {
+  const leader = new Leader();
+  const [a, b, c, d] = leader.sessions;
+  for (const [at, session] of [a, b, c].entries()) times(5 + at, () => leader.run([session], d));
+  assert.deepEqual([leader.shunned(), leader.shunned("abd")], ["cb", "b"]);
+});
+
+test("bad payloads, an outage and runs that always fail at first make no node suspect", () => {
+  const plays: Readonly<Record<string, (leader: Leader) => void>> = {
+    "bad payloads": (leader) => times(40, (at) => leader.run([leader.sessions[at % 4] as number])),
+    "a pinned job": (leader) => times(9, () => [leader.run([leader.sessions[0]]), leader.run([], leader.sessions[1])]),
+    "an outage": (leader) => {
+      times(40, (at) => leader.run([leader.sessions[at % 4] as number]));
+      times(8, () => leader.run([leader.sessions[0]], leader.sessions[1]));
+    },
+    "two failures each": (leader) => times(40, () => leader.run(leader.sessions.slice(0, 2), leader.sessions[1])),
+  };
+  for (const [name, play] of Object.entries(plays)) {
+    const leader = new Leader();
+    play(leader);
+    assert.deepEqual([leader.shunned(), leader.notes], ["", []], name);
+  }
+});
+
+test("after ten failures, a node still gets what can afford to fail, and a minute later everything", () => {
+  const leader = new Leader();
+  const [a, b] = leader.sessions;
+  times(10, () => [leader.run([a]), leader.run([], b)]);
+  assert.deepEqual([leader.shunned(), leader.shunned("ac"), leader.fitness.admits(a, plainClass, "overflow")], ["a", "", true]);
+  leader.pass(fitnessLimits.evidenceKeptMs);
+  assert.equal(leader.shunned(), "");
+});
+
+test("the evidence is bounded", () => {
+  const failures = new Failures();
+  times(2 * fitnessLimits.failingTypesMax, (at) => failures.failed({ ...plainClass, jobType: `t${at}` }, 1, at, 0));
+  assert.equal(failures.types.size, fitnessLimits.failingTypesMax);
+  failures.expire(() => true, fitnessLimits.suspectKeptMs);
+  assert.equal(failures.types.size, 0);
+});
+
+test("a hang-up counts only from the worker's current member, and until it is heard again", () => {
+  const { fitness, gates, sessions } = new Leader();
+  const hangUp = { kind: "symptom", session: sessions[3], symptom: "hung_up", forMs: 0 } as const;
+  gates.set(hangUp.session, "a");
+  fitness.reported("d", hangUp, 0, "b");
+  fitness.reported("c", hangUp, 0, "a");
+  assert.equal(fitness.isGone(hangUp.session), false);
+  fitness.reported("d", hangUp, 0, "a");
+  assert.equal(fitness.isGone(hangUp.session), true);
+  fitness.heard(hangUp.session, false);
+  assert.equal(fitness.isGone(hangUp.session), false);
+});
+
+test("a member that is late is a last choice for a while, as are its workers, and health names it", () => {
+  const leader = new Leader();
+  const { fitness, gates, sessions } = leader;
+  gates.set(sessions[3], "a");
+  fitness.reported("a", { kind: "symptom", session: sessions[0], symptom: "blocked", forMs: 12_345 }, 0, undefined);
+  const logs = {
+    commit: 9,
+    peers: [
+      { id: "b", match: 8 },
+      { id: "c", match: 9 },
+    ],
+  };
+  for (const nowMs of [0, 2_000]) fitness.review(nowMs, () => logs);
+  assert.deepEqual(
+    sessions.map((session) => fitness.isLastChoice(session)),
+    [true, true, false, true],
+  );
+  assert.deepEqual(leader.notes, [
+    "note a: the main thread of a hasn't responded for 12.3 s, so it gets only runs that fit nowhere else",
+    "note b: b has fallen 2 s behind the log, so it gets only runs that fit nowhere else",
+  ]);
+  leader.pass(2_000 + fitnessLimits.symptomKeptMs);
+  assert.deepEqual(fitness.unfit, []);
+});
+
+test("the main thread is asked about once a second, and a pause of the whole process doesn't count against it", () => {
+  let asks = 0;
+  const probe = new MainThreadProbe(() => asks++);
+  assert.deepEqual(
+    [0, 500, 1_000].map((nowMs) => probe.blockedMs(nowMs)),
+    [0, 500, 1_000],
+  );
+  probe.answered();
+  assert.deepEqual([probe.blockedMs(1_500), asks], [0, 2]);
+  assert.ok(probe.blockedMs(60_000) < fitnessLimits.symptomMinMs);
+});

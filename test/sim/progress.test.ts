@@ -1,0 +1,116 @@
+// Runs start on time while faults last (P13), and rates are delivered but never exceeded (H16.7).
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { plainClass } from "../jobs/machine.ts";
+import { seeds } from "../support/seeds.ts";
+import { mostInPeriod } from "./progress-oracle.ts";
+import { lastingFaults, SickCluster, type Order } from "./progress.ts";
+
+const QUEUES = { narrow: { max: 2 }, paced: { rate: { count: 5, perMs: 1_000, burst: 0 } } };
+
+function drawOrder({ simulation: { world } }: SickCluster): Order {
+  const rule = world.pick([{}, {}, {}, { key: world.pick(["a", "b", "c"]) }, { queue: "narrow" }, { queue: "paced" }, { isUrgent: true }]);
+  return { pool: world.pick(["members", "workers"] as const), ...rule };
+}
+
+for (const [name, { knownInMs, strike }] of Object.entries(lastingFaults)) {
+  test(`P13: runs start on time despite ${name}`, async (t) => {
+    for (const [at, seed] of [...seeds(1)].entries()) {
+      t.diagnostic(`PAWL_SEED=${seed}`);
+      const cluster = new SickCluster(seed, QUEUES);
+      const { oracle, simulation } = cluster;
+      const load = (spared?: Order["pool"]): void => {
+        const order = drawOrder(cluster);
+        if (order.pool !== spared) cluster.submit(order);
+      };
+      await cluster.begin();
+      await cluster.play(simulation.world.between(1_000, 2_000), 100, load);
+      // Runs that fill a sick node's slots would protect later ones from it, so every other play spares its pool for a while.
+      const spared = at % 2 === 1 ? undefined : name.endsWith("worker") ? "workers" : "members";
+      await cluster.play(1_000, 100, () => load(spared));
+      // A run that was submitted a moment ago may be on its way to that node.
+      oracle.window = { fromMs: simulation.world.nowMs - 1_000, toMs: simulation.world.nowMs + knownInMs };
+      const before = oracle.judged;
+      strike(cluster);
+      await cluster.play(knownInMs, 100, () => load(spared));
+      await cluster.play(12_000, 100, load);
+      assert.ok(oracle.judged - before > 30, `only ${oracle.judged - before} runs were judged`);
+    }
+  });
+}
+
+async function backlogWith(seed: number, takesMs: number, broken: number, order: Partial<Order> = {}): Promise<SickCluster> {
+  const cluster = new SickCluster(seed);
+  await cluster.begin();
+  for (const [at, worker] of cluster.workers.entries()) Object.assign(worker, { takesMs, isBroken: at < broken });
+  // No run is judged here. The tests count dead letters.
+  cluster.oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
+  for (let left = 40; left > 0; left--) cluster.submit({ pool: "workers", ...order });
+  await cluster.play(25 * takesMs, 1_000, () => undefined);
+  return cluster;
+}
+
+test("H58: broken workers don't turn a backlog into dead letters, however long the jobs take", async () => {
+  for (const seed of seeds(1)) {
+    for (const [takesMs, broken] of [
+      [2_000, 1],
+      [2_000, 2],
+      [8_000, 1],
+    ] as const) {
+      const { unfinished } = await backlogWith(seed, takesMs, broken);
+      assert.ok(unfinished.size <= 1, `PAWL_SEED=${seed}: ${unfinished.size} of 40 failed with ${broken} broken and ${takesMs} ms a job`);
+    }
+  }
+});
+
+test("H58: a repaired worker gets a trial, and then its share", async () => {
+  const cluster = await backlogWith(1, 1_000, 1);
+  const unfit = (): unknown => cluster.simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit.map(({ id }) => id);
+  assert.deepEqual(unfit(), ["w1"]);
+  for (const worker of cluster.workers) Object.assign(worker, { takesMs: 30, isBroken: false });
+  const once = { retry: { ...plainClass.retry, maxAttempts: 1 } };
+  for (const policies of [once, { delivery: "at_most_once" }] as const) {
+    await cluster.play(4_000, 200, () => cluster.submit({ pool: "workers", policies }));
+  }
+  assert.deepEqual(unfit(), ["w1"], "a trial is never a last attempt");
+  await cluster.play(1_000, 200, () => cluster.submit({ pool: "workers" }));
+  assert.deepEqual(unfit(), []);
+});
+
+test("H58: if every worker fails, none is avoided", async () => {
+  const { attempts, simulation } = await backlogWith(1, 200, 4);
+  assert.deepEqual(new Set(attempts.values()), new Set([plainClass.retry.maxAttempts]));
+  assert.deepEqual(simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit, []);
+});
+
+for (const count of [1, 7, 14, 200]) {
+  for (const rule of ["queue", "key"] as const) {
+    test(`H16.7: a backlog gets 95 % of its ${rule}'s ${count} a second, and never more, also across an election`, async () => {
+      const cluster = new SickCluster(count, { paced: { rate: { count, perMs: 1_000, burst: 0 } } });
+      const { simulation, oracle } = cluster;
+      const { world, judge } = simulation;
+      await cluster.begin();
+      oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
+      const { state } = judge.reference;
+      const { watcher } = state;
+      const starts: number[] = [];
+      state.watcher = { ...watcher, started: (slot, session) => [watcher.started(slot, session), starts.push(state.clockMs)] };
+      const keyed = { policies: { concurrencyKey: "default/k", rate: `${count}/1s`, maxConcurrent: 100 } };
+      // The backlog is filled in rare steps, so that new jobs don't wake the leader.
+      const everyMs = Math.min(1_000, 5_000 / count);
+      const fill = (): void => {
+        for (let left = 40; left > 0; left--) cluster.submit({ pool: "workers", ...(rule === "key" ? keyed : { queue: "paced" }) });
+      };
+      for (const worker of cluster.workers) worker.takesMs = 3_000 / count;
+      const forMs = count < 100 ? 15_000 : 2_000;
+      await cluster.play(forMs, everyMs, fill);
+      assert.ok(starts.length >= (0.95 * count * forMs) / 1_000, `${starts.length} starts in ${forMs} ms`);
+      const before = starts.length;
+      simulation.crash(cluster.member("leader"), world.between(0, 100), "killed");
+      await cluster.play(4_000, everyMs, fill);
+      assert.ok(starts.length > before);
+      assert.ok(mostInPeriod(starts, 1_000) <= count, `${mostInPeriod(starts, 1_000)} starts in one second`);
+    });
+  }
+}
