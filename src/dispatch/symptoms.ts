@@ -30,14 +30,13 @@ export class Symptoms {
 
   delayed(session: number, delay: Delay, nowMs: number): void {
     const known = this.delayOf(session, nowMs);
-    // A slow disk's delay rises and falls with each write.
     const forMs = known?.kind === delay.kind ? Math.max(known.forMs, delay.forMs) : delay.forMs;
     if (known?.kind !== "blocked" || delay.kind === "blocked") this.delays.set(session, { kind: delay.kind, forMs, seenAtMs: nowMs });
   }
 
   delayOf(session: number, nowMs: number): Delay | undefined {
     const delay = this.delays.get(session);
-    if (delay === undefined || nowMs - delay.seenAtMs < fitnessLimits.symptomKeptMs) return delay;
+    if (delay === undefined || nowMs - delay.seenAtMs < fitnessLimits.symptomKeptMs[delay.kind]) return delay;
     this.delays.delete(session);
     return undefined;
   }

@@ -3,9 +3,10 @@
 export const fitnessLimits = {
   /** A member asks its main thread at the first beat after this long. */
   probeEveryMs: 700,
-  /** A node is a last choice once its main thread or its log is this late, and stays one for `symptomKeptMs` after that. */
+  /** A node is a last choice once its main thread or its log is this late. */
   symptomMinMs: 1_000,
-  symptomKeptMs: 5_000,
+  /** How long it stays one. A blocked thread is reported with every beat, but a slow disk's delay rises and falls with each write. */
+  symptomKeptMs: { blocked: 1_200, behind: 5_000 },
   /** Health mentions it from this delay on. */
   symptomNoteMs: 1_400,
   /** How often a member that is behind may ask a worker to try another. */

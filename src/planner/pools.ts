@@ -41,12 +41,15 @@ type Candidates = {
   /** The session that got the last light run of this plan, and how many it has got in a row (O5). */
   group?: { readonly node: NodeRow; count: number } | undefined;
   /**
-   * `leaving` lists the last choices (O4, O6). `last` lists those of them that have free slots, fullest first. It is a cache,
+   * `leaving` lists the workers that exit when idle (O4). `last` lists those of them that have free slots, fullest first. It is a cache,
    * valid only for plan number `lastPlan`.
    */
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
+  /** The last choices, in the order of their turns in plan number `sickPlan` (O6). */
+  readonly sick: NodeRow[];
+  sickPlan: number;
   readonly shunned: readonly NodeRow[];
   /** The sessions with enough CPU and memory, cached by resource request because many classes request the same amounts. */
   readonly bySize: Map<string, readonly NodeRow[]>;
@@ -149,9 +152,9 @@ export class Pools {
   suited(needs: ClassSpec): readonly NodeRow[] {
     const known = this.suitedFor.get(needs);
     if (known !== undefined) return known;
-    const { sessions, leaving, bySize } = this.fitting(needs);
+    const { sessions, leaving, sick, bySize } = this.fitting(needs);
     const size = `${needs.resources?.cpuMilli} ${needs.resources?.memoryMib}`;
-    const suited = bySize.get(size) ?? largeEnough([...sessions, ...leaving], needs);
+    const suited = bySize.get(size) ?? largeEnough([...sessions, ...leaving, ...sick], needs);
     bySize.set(size, suited);
     this.suitedFor.set(needs, suited);
     return suited;
@@ -199,8 +202,9 @@ export class Pools {
         return this.given(node, line);
       }
     }
-    this.isShort ||= sessions.length > 0 && open.length === 0;
-    return fitting.leaving.length === 0 ? 0 : this.takeLast(fitting, line, isClaimed);
+    this.isShort ||= sessions.length + fitting.sick.length > 0 && open.length === 0;
+    const session = fitting.leaving.length === 0 ? 0 : this.takeLast(fitting, line, isClaimed);
+    return session !== 0 || fitting.sick.length === 0 ? session : this.takeSick(fitting, line, isClaimed);
   }
 
   private isLight({ session, worker }: NodeRow, { needs }: RunLine): boolean {
@@ -212,13 +216,12 @@ export class Pools {
     return count < limits.lightGroupMax && this.isLight(node, line) && reserved.freeOf(node) > 0 && reserved.spares(node, line.needs);
   }
 
-  /** As a last resort, picks one of the workers that exit when idle, the busiest first (O4), or else a sick node (O6). */
+  /** Picks one of the workers that exit when idle. The busiest one is tried first (O4). */
   private takeLast(fitting: Candidates, line: RunLine, isClaimed: IsBarred): number {
     const { reserved } = this;
     if (fitting.lastPlan !== this.plan) {
       fitting.lastPlan = this.plan;
-      const emptiness = (node: NodeRow): number => (this.isSick(node) ? 2 : reserved.freeOf(node) / node.slots);
-      const byFullness = fitting.leaving.map((node) => ({ node, empty: emptiness(node) }));
+      const byFullness = fitting.leaving.map((node) => ({ node, empty: reserved.freeOf(node) / node.slots }));
       fitting.last = byFullness.sort((one, other) => one.empty - other.empty).map(({ node }) => node);
     }
     const { last } = fitting;
@@ -229,6 +232,19 @@ export class Pools {
       else return this.given(node, line);
     }
     return 0;
+  }
+
+  /** Sick nodes take turns, the emptiest first, because all nodes may be sick from nothing but work. */
+  private takeSick(fitting: Candidates, line: RunLine, isClaimed: IsBarred): number {
+    const { reserved } = this;
+    const { sick } = fitting;
+    const usedOf = (node: NodeRow): number => node.slots - reserved.freeOf(node);
+    if (fitting.sickPlan !== this.plan) sick.sort((one, other) => usedOf(one) - usedOf(other));
+    fitting.sickPlan = this.plan;
+    const at = sick.findIndex((node) => reserved.freeOf(node) > 0 && reserved.spares(node, line.needs) && !isClaimed(node));
+    if (at < 0) return 0;
+    sick.push(...sick.splice(0, at + 1));
+    return this.given(sick.at(-1) as NodeRow, line);
   }
 
   private isSick({ session }: NodeRow): boolean {
@@ -274,12 +290,11 @@ export class Pools {
     let fitting = this.byPools.get(name);
     if (fitting === undefined) {
       const all = eligible().filter((node) => !shunned.includes(node));
-      const { sessions = [], leaving = [] } = Object.groupBy(all, (node) =>
-        leavesIdle(node) || this.isSick(node) ? "leaving" : "sessions",
-      );
+      const tierOf = (node: NodeRow): string => (this.isSick(node) ? "sick" : leavesIdle(node) ? "leaving" : "sessions");
+      const { sessions = [], leaving = [], sick = [] } = Object.groupBy(all, tierOf);
       // Vary the starting point, or the first session would get extra work every time sessions come and go.
       const turn = this.plan % Math.max(1, sessions.length);
-      fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, shunned, bySize: new Map() };
+      fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, sick, sickPlan: 0, shunned, bySize: new Map() };
       this.byPools.set(name, fitting);
     }
     this.byNeeds.set(needs, fitting);

@@ -18,6 +18,7 @@ export const ONCE = { delivery: "at_most_once" } as const;
 export const STEP_MS = 100;
 
 export class Cluster {
+  behindMs = 0;
   readonly machine = new Machine();
   readonly members = [this.member(), this.member()] as const;
   desk: LeaderDesk;
@@ -68,6 +69,7 @@ export class Cluster {
       {
         state: () => this.machine.state,
         recordOf: () => undefined,
+        behindMs: () => this.behindMs,
         declareLargeValues: () => false,
         toLeader,
         submit: (change, _, answer) => (this.refusal ? answer(this.refusal) : void this.submitted.push([change, answer])),

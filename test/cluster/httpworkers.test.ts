@@ -65,6 +65,22 @@ test("an open call keeps the worker alive, and one that was hung up doesn't", ()
   assert.equal(cluster.session, 0);
 });
 
+test("a member that is behind asks only a willing worker to move, and not again at once", () => {
+  const cluster = attached();
+  cluster.behindMs = 1_000;
+  assert.deepEqual([{}, { mayMove: true }, { mayMove: true }].map((fields) => cluster.call(fields).kind), ["taken", "refused", "taken"]);
+});
+
+test("a hang-up reaches the leader only from state version 7, which older members can't read", () => {
+  for (const version of [6, 7]) {
+    const cluster = new Cluster(version);
+    cluster.call();
+    cluster.open({ waitMs: 60_000 });
+    cluster.hangUp();
+    assert.equal(cluster.sent.some(({ kind }) => kind === "symptom"), version === 7);
+  }
+});
+
 test("a busy but silent worker keeps what it was sent, but not what was assigned later", () => {
   const patient = { worker: { ...worker, lostAfterMs: 60_000 } };
   const cluster = attached(patient);
@@ -189,6 +205,7 @@ test("a member that is loading a snapshot doesn't treat a worker's tokens as unk
     {
       state: () => undefined,
       recordOf: () => undefined,
+      behindMs: () => 0,
       declareLargeValues: () => false,
       submit: () => undefined,
       toLeader: () => undefined,

@@ -140,7 +140,7 @@ test("a member that is late is a last choice for a while, as are its workers, an
   const leader = new Leader();
   const { fitness, gates, sessions } = leader;
   gates.set(sessions[3], "a");
-  fitness.reported("a", { kind: "symptom", session: sessions[0], symptom: "blocked", forMs: 12_345 }, 0, undefined);
+  fitness.reported("a", { kind: "symptom", session: sessions[0], symptom: "blocked", forMs: 12_345 }, 1_500, undefined);
   const logs = {
     commit: 9,
     peers: [
@@ -157,7 +157,7 @@ test("a member that is late is a last choice for a while, as are its workers, an
     "note a: the main thread of a hasn't responded for 12.3 s, so it gets only runs that fit nowhere else",
     "note b: b has fallen 2 s behind the log, so it gets only runs that fit nowhere else",
   ]);
-  leader.pass(2_000 + fitnessLimits.symptomKeptMs);
+  leader.pass(2_000 + fitnessLimits.symptomKeptMs.behind);
   assert.deepEqual(fitness.unfit, []);
 });
 

@@ -40,6 +40,18 @@ for (const [name, { knownInMs, strike }] of Object.entries(lastingFaults)) {
   });
 }
 
+test("H58: if every member is slow, they still share the work", async () => {
+  const cluster = new SickCluster(1);
+  const { simulation, oracle } = cluster;
+  await cluster.begin();
+  oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
+  for (const node of simulation.nodes) node.blockMainThread();
+  await simulation.until(simulation.world.nowMs + 3_000);
+  await cluster.play(300, 100, () => cluster.submit({ pool: "members" }));
+  const members = simulation.judge.reference.state.nodes.rows.filter(({ worker }) => worker === undefined);
+  assert.deepEqual(members.map(({ running }) => running), [1, 1, 1]);
+});
+
 async function backlogWith(seed: number, takesMs: number, broken: number, order: Partial<Order> = {}): Promise<SickCluster> {
   const cluster = new SickCluster(seed);
   await cluster.begin();
