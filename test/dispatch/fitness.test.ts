@@ -140,7 +140,6 @@ test("a member that is late is a last choice for a while, as are its workers, an
   const leader = new Leader();
   const { fitness, gates, sessions } = leader;
   gates.set(sessions[3], "a");
-  fitness.reported("a", { kind: "symptom", session: sessions[0], symptom: "blocked", forMs: 12_345 }, 1_500, undefined);
   const logs = {
     commit: 9,
     peers: [
@@ -148,7 +147,9 @@ test("a member that is late is a last choice for a while, as are its workers, an
       { id: "c", match: 9 },
     ],
   };
-  for (const nowMs of [0, 2_000]) fitness.review(nowMs, () => logs);
+  fitness.review(0, () => logs);
+  fitness.reported("a", { kind: "symptom", session: sessions[0], symptom: "blocked", forMs: 12_345 }, 1_500, undefined);
+  fitness.review(2_000, () => logs);
   assert.deepEqual(
     sessions.map((session) => fitness.isLastChoice(session)),
     [true, true, false, true],

@@ -79,6 +79,7 @@ export class TakeSession {
   private offersKeepOpen = false;
   private offersGroups = false;
   private offersLargeValues = false;
+  private mayMove = false;
   private secondDueAtMs = 0;
   private readonly trickle = new Trickle();
   private ticking: Timer | undefined;
@@ -231,7 +232,7 @@ export class TakeSession {
   private post(fields: object, waitMs: number, stop: AbortController): Promise<TakeAnswer | PawlError> {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort());
     const path = `${API}/workers/${this.settings.name}/take`;
-    const features = this.offersLargeValues ? '"features":["steps","large_values"],' : '"features":["steps"],';
+    const features = `"features":["steps"${this.offersLargeValues ? ',"large_values"' : ""}${this.mayMove ? ',"move"' : ""}],`;
     const newer = (this.offersSteps ? features : "") + (this.mayOverrun ? this.overrunField : "");
     this.lightTypes?.expire(this.system.monotonicMs());
     const types = this.lightTypes?.types.filter((type) => Object.hasOwn(this.settings.handlers, type)) ?? [];
@@ -322,6 +323,7 @@ export class TakeSession {
     this.offersSteps ||= answer.features?.includes("steps") === true;
     this.offersLargeValues ||= answer.features?.includes("large_values") === true;
     this.hasWorkflows = answer.features?.includes("workflows") ?? this.hasWorkflows;
+    this.mayMove = answer.features?.includes("move") === true;
     this.offersKeepOpen = answer.features?.includes("keep_open") === true;
     this.offersGroups = answer.features?.includes("light_types") === true;
     if (answer.attempts.length > 0) this.trickle.note(answer.attempts.length, this.system.monotonicMs());

@@ -21,6 +21,7 @@ export const callFeatures = [
   ["light_types", "lightTypes"],
   ["large_values", "largeValues"],
   ["current_step", "currentSteps"],
+  ["move", "symptoms"],
 ] as const;
 
 export const callOutcomes = ["completed", "failed", "timeout", "declined", "interrupted", "snoozed"] as const;

@@ -33,7 +33,7 @@ class Ledger:
     def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int, slots: int) -> None:
         self.newest = 0
         self.is_leaving = False
-        self.offers_steps = self.offers_large_values = self.has_workflows = False
+        self.offers_steps = self.offers_large_values = self.has_workflows = self.may_move = False
         #: The job types whose handlers Pawl waits for after a timeout.
         self.overrun_types: list[str] = []
         self._async_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]
@@ -106,6 +106,7 @@ class Ledger:
             self._takes_current_step = "current_step" in features if features else self._takes_current_step
             self.offers_steps = self.offers_steps or "steps" in features
             self.offers_large_values = self.offers_large_values or "large_values" in features
+            self.may_move = "move" in features
             self.has_workflows = "workflows" in features if features else self.has_workflows
             # With prefetch, the attempts of a group could wait for each other while other workers are idle.
             self._takes_groups = "light_types" in features and self._slots == self._concurrency

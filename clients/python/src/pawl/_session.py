@@ -151,6 +151,8 @@ class Session:
 
     def _fields(self) -> dict[str, Any]:
         declared = ["steps", "large_values"] if self._ledger.offers_large_values else ["steps"]
+        if self._ledger.may_move:
+            declared.append("move")
         features = {"features": declared} if self._ledger.offers_steps else {}
         if self._ledger.overrun_types:
             features["overrun_types"] = self._ledger.overrun_types
