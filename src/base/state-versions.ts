@@ -150,6 +150,8 @@ export const introducedIn = {
   symptoms: 7,
   /** A fast rate makes up for a little lateness. */
   rateSlack: 7,
+  /** A member runs HTTP and email alerts beyond its slots. */
+  spareAlertSlots: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

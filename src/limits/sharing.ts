@@ -7,6 +7,8 @@ export const sharingLimits = {
   overtakesMax: 20,
   /** How often a waiting run tries to claim suitable nodes that no older run has claimed. */
   claimLookMs: 500,
+  /** How many HTTP or email alerts a member may run beyond its slots. Apply reads this, so a change needs a new state version. */
+  spareAlertSlots: 2,
   /** How many more rates, and turns, of concurrency keys are remembered than the cluster can have jobs. */
   keyTimesSpare: 4_096,
   /** Once this many keys of a line can start a run, its further runs wait in a backlog (planner/key-backlog.ts). */

@@ -14,6 +14,7 @@ import { limits } from "../limits.ts";
 import { RunClaim, type RunLine, type ClaimTarget, type QueueShare } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
+import { spareSlots } from "../jobs/spare-slots.ts";
 
 export interface Heads {
   /** When the line's first item began waiting. Undefined if that item isn't due, or is blocked by its own job's concurrency limit. */
@@ -93,7 +94,9 @@ export class Claims {
     return this.holdsBack(line, sinceMs, "queue", line.flow.share) ? "queue" : undefined;
   }
 
+  /** An alert that needs only a slot passes any claim on a member (H60). */
   keepsNode(node: NodeRow, line: RunLine, sinceMs: number): boolean {
+    if (spareSlots(node, line.needs) > 0 && line.needs.resources === undefined) return false;
     return this.isUsed && this.holdsBack(line, sinceMs, "node", node);
   }
 

@@ -1,12 +1,14 @@
 // Finds the line in which a due item waits (lines.ts), and makes it if there is none.
 // (L4) An execution needs the type, resources and template in its pinned definition (H12). If the job's needs have changed, it joins a
 //      separate line. Otherwise it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
-//      Runs with steps or required abilities have their own lines too, because only some workers take them.
+//      Runs with steps or required abilities have their own lines too, because only some workers take them. So do alerts,
+//      which can start while the jobs before them find no slot (H60).
 
 import { supports } from "../base/state-versions.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { needsOf, requiredAbilities } from "../jobs/apply/admission.ts";
 import { mustNotSkip } from "../jobs/run-room.ts";
+import { mayUseSpareSlot } from "../jobs/spare-slots.ts";
 import type { State } from "../jobs/state.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import { runKind } from "../jobs/tables/livetable.ts";
@@ -40,6 +42,7 @@ export class LineIndex {
     const shared = state.classOf(job);
     const isPinned = slot !== 0 && state.live.version[slot] !== state.jobs.revision[job];
     const own = isPinned ? needsOf(state, slot) : shared.spec;
+    if (mayUseSpareSlot(state, job, own)) return this.pinnedLine(slot, shared, { ...own, mayUseSpareSlot: true }, job);
     if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
     if (requiredAbilities(state, slot) !== 0) return this.pinnedLine(slot, shared, own);
     if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
@@ -77,21 +80,33 @@ export class LineIndex {
 
   /**
    * Finds or creates a separate line for an execution that uses steps, or whose requirements differ from its job's current ones (L4). Such
-   * a line is freed once it is empty.
+   * a line is freed once it is empty. For an alert that is due, `slot` is 0.
    */
-  private pinnedLine(slot: number, shared: ShardClass, { jobType, namespace, resources, placement, hasLargeValues }: ClassSpec): Line {
+  private pinnedLine(slot: number, shared: ShardClass, own: LineNeeds, job = this.state.live.job[slot] as number): Line {
     const { live, jobs } = this.state;
+    const { jobType, namespace, resources, placement, hasLargeValues, mayUseSpareSlot: isAlert = false } = own;
     const [needsSteps, needsRoom] = [live.needsSteps(slot), live.kindOf(slot) === runKind.waiting];
     const abilities = requiredAbilities(this.state, slot);
-    const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues}`;
+    const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues} ${isAlert && (slot === 0 ? "due" : "ready")}`;
     const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
-    const name = `${jobs.class[live.job[slot] as number]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${abilities} ${size} ${where}`;
+    const name = `${jobs.class[job]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${abilities} ${size} ${where}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
     const created = this.make(
       shared,
-      { ...shared.spec, jobType, namespace, resources, placement, hasLargeValues, needsSteps, needsRoom, abilities },
-      true,
+      {
+        ...shared.spec,
+        jobType,
+        namespace,
+        resources,
+        placement,
+        hasLargeValues,
+        needsSteps,
+        needsRoom,
+        abilities,
+        mayUseSpareSlot: isAlert,
+      },
+      slot !== 0,
     );
     created.isOver = true;
     created.pinnedAs = name;

@@ -7,6 +7,7 @@ import type { KeyRate } from "../jobs/tables/classes.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import type { RunLine } from "./line.ts";
+import { spareSlots } from "../jobs/spare-slots.ts";
 
 const amounts = ["cpuMilli", "memoryMib"] as const;
 
@@ -32,8 +33,9 @@ export class Reserved {
    * Scores how far the node is from fitting a run. It adds up the missing CPU, memory and slots, each as a fraction of the node's capacity.
    * If `before` is given, that run is assumed to start first.
    */
-  shortage(node: NodeRow, { resources }: ClassSpec, before?: ClassSpec): number {
-    let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node)) / Math.max(1, node.slots);
+  shortage(node: NodeRow, needs: ClassSpec, before?: ClassSpec): number {
+    const { resources } = needs;
+    let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node) - spareSlots(node, needs)) / Math.max(1, node.slots);
     for (const name of amounts) {
       const [needed = 0, offered = 0] = [resources?.[name], node.offer?.[name]];
       const taken = node[name] + (this[name].get(node.session) ?? 0) + (before?.resources?.[name] ?? 0);

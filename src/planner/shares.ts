@@ -168,5 +168,5 @@ function needsKey(needs: LineNeeds): string {
   const { jobType, namespace, placement, resources, needsSteps = false, needsRoom = false, abilities = 0 } = needs;
   const { tags, mode } = placement;
   const size = [resources?.cpuMilli, resources?.memoryMib, needs.hasLargeValues];
-  return JSON.stringify([jobType, namespace, tags, mode, size, needsSteps, needsRoom, abilities]);
+  return JSON.stringify([jobType, namespace, tags, mode, size, needsSteps, needsRoom, abilities, needs.mayUseSpareSlot]);
 }

@@ -1,6 +1,7 @@
 // Tells a node that is working off a backlog from one that has stalled, by when it last gave out what a waiting run lacks (H46f).
 
 import type { ClassSpec } from "../definition/spec.ts";
+import type { SpareSlotNeeds } from "../jobs/spare-slots.ts";
 import type { State } from "../jobs/state.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
@@ -21,7 +22,9 @@ export class Stalls {
     this.nodes = nodes;
   }
 
-  started(session: number, { resources }: ClassSpec, nowMs: number): void {
+  started(session: number, { resources, mayUseSpareSlot }: SpareSlotNeeds, nowMs: number): void {
+    // An alert starts even on a member that has stalled.
+    if (mayUseSpareSlot === true) return;
     const times = this.timesOf(session);
     times.slot = nowMs;
     if (resources !== undefined) for (const name of RESOURCES) if (resources[name] > 0) times[name] = nowMs;

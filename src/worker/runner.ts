@@ -335,6 +335,8 @@ export class Runner {
   private isFull({ details, sequences }: StartBatch, i: number): boolean {
     const mostRunning = 2 * this.options.slots;
     if (this.running < mostRunning) return false;
+    // With one slot, the spare ones for alerts are more than that (H60).
+    if (this.running < this.options.slots + limits.spareAlertSlots && detailsOf(details, i, 0)?.news !== undefined) return false;
     const ownHung = this.hungByJob.get(runIdsOf(details, i, sequences[i] as number).jobId ?? "") ?? 0;
     return this.running - this.hung + ownHung >= mostRunning || this.hung >= limits.hungHandlersMax;
   }

@@ -87,7 +87,7 @@ export const jobs: readonly Mutant[] = [
   }),
   mutant("H1e", "slots are not checked, and entries in flight do not count", SEEDS, {
     file: "src/jobs/apply/admission.ts",
-    find: "return node.running < node.slots && placeable(",
+    find: "return hasSlot && placeable(",
     put: "return placeable(",
   }, {
     file: "src/planner/reserved.ts",

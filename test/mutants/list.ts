@@ -56,6 +56,7 @@ import { lifeCycle } from "./life-cycle.ts";
 import { actions } from "./actions.ts";
 import { keptCounts } from "./counts.ts";
 import { families } from "./families.ts";
+import { targets } from "./targets.ts";
 import { space } from "./space.ts";
 
 export const mutants: readonly Mutant[] = [
@@ -76,6 +77,7 @@ export const mutants: readonly Mutant[] = [
   ...overruns,
   ...stopping,
   ...keyOrder,
+  ...targets,
   ...largeValues,
   ...bulk,
   ...limiting,

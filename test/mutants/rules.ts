@@ -63,6 +63,7 @@ export const timelines: readonly string[] = [
   ...lettered("H55", "b"),
   ...lettered("H58", "e"),
   ...lettered("H53", "f"),
+  ...lettered("H60", "b"),
 ];
 
 /** Why there is nothing to put back. */

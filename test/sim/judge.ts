@@ -10,6 +10,7 @@
 //   I3                   counts() after every entry and every restart; ending.ts demands that nothing hangs
 //   I4                   afterTurn()     I5  faults/damage.ts     I6  faults/clocks.ts, pauses.ts, sim.test.ts     I10  limitsHold()
 //   I12                  places.ts: limits of jobs, keys and queues at each start
+//   I110                 places.ts: only a member exceeds its slots, by two HTTP or email alerts
 //   I11                  rejected()
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down
@@ -100,6 +101,7 @@ import { LifeCycle, namespacesCountRuns } from "./life-cycle.ts";
 import type { Actions } from "./actions.ts";
 import { wholeDefinition } from "../../src/jobs/views/bodies.ts";
 import type { Families } from "./families.ts";
+import { supports } from "../../src/base/state-versions.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
 type Shown = { readonly index: number; readonly seen: Seen };
@@ -404,7 +406,9 @@ export class Judge {
       }
       demand(row.session === 0 || row.running === count, "I3", `${where}: ${row.id} counts ${row.running} running, rows say ${count}`);
       const mayAdopt = row.worker?.offer.pool !== undefined;
-      demand(count <= SLOTS || row.session === 0 || mayAdopt, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
+      // Whatever starts beyond the slots is an alert (I110).
+      const spare = row.worker === undefined && supports(state, "spareAlertSlots") ? 2 : 0;
+      demand(count <= SLOTS + spare || row.session === 0 || mayAdopt, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
     }
   }
 

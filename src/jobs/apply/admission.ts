@@ -16,12 +16,13 @@ import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { BINDING_BITS, hasAbilities } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
+import { spareSlots, withSpareSlots, type SpareSlotNeeds } from "../spare-slots.ts";
 
 /** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
 
 /** What a run requires of a node. `abilities` comes from requiredAbilities(). */
-export type RunNeeds = ClassSpec & { readonly needsSteps?: boolean; readonly abilities?: number };
+export type RunNeeds = SpareSlotNeeds & { readonly needsSteps?: boolean; readonly abilities?: number };
 
 export type Obstacle = "job" | "key" | "key_rate" | "queue" | "rate" | "queue_paused" | "cluster_paused";
 
@@ -79,7 +80,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   const shared = state.classOf(job);
   if (runsMost(state, slot, shared) || sharedObstacle(state, shared, state.keys.of(job, shared), state.clockMs) !== undefined) return false;
   if (live.kindOf(slot) === runKind.waiting && stepsObstacle(state, shared.space) !== undefined) return false;
-  return hasRoom(node, needsOf(state, slot));
+  return hasRoom(node, withSpareSlots(state, job, needsOf(state, slot)));
 }
 
 /** The abilities that a node must have declared to continue this run (H37). */
@@ -199,9 +200,10 @@ export function needsOf(state: State, slot: number): ClassSpec {
 }
 
 /** Whether a node may run the job and has a free slot and enough resources. */
-export function hasRoom(node: NodeRow, spec: ClassSpec): boolean {
+export function hasRoom(node: NodeRow, spec: SpareSlotNeeds): boolean {
   if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec) || lacksLargeValues(node, spec)) return false;
-  return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, spec) && hasResources(node, spec);
+  const hasSlot = node.running < node.slots + spareSlots(node, spec);
+  return hasSlot && placeable(node, spec.placement) && acceptsJob(node, spec) && hasResources(node, spec);
 }
 
 /** Whether a node is eligible for a class of jobs, regardless of its load. */

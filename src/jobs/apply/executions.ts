@@ -59,6 +59,7 @@ import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
 import { listLeftovers } from "./applyleftovers.ts";
+import { withSpareSlots } from "../spare-slots.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -96,7 +97,8 @@ function addExecution(state: State, job: number, scheduledAtMs: number, from: nu
   }
   event(state, eventCode["execution.queued"], slot, 0);
   // Most start in the entry that makes them: those need no place among the ready ones in the wheel.
-  if (node && !isSuspect(state, slot) && hasRoom(node, state.classOf(job).spec)) startExecution(state, slot, node);
+  const needs = withSpareSlots(state, job, state.classOf(job).spec);
+  if (node && !isSuspect(state, slot) && hasRoom(node, needs)) startExecution(state, slot, node);
   else queue(state, slot, state.clockMs);
   return slot;
 }
