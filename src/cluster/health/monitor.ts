@@ -3,6 +3,7 @@
 import type { DiskOutlook } from "../../base/freespace.ts";
 import { sizeOf } from "../../base/ranges.ts";
 import { judgeHealth } from "../../jobs/health/conditions.ts";
+import { FullSlotWatch } from "../../jobs/health/full-slots.ts";
 import { judgeHolders, lostRecords } from "../../jobs/health/holders.ts";
 import { recordsText, spanText } from "../../jobs/health/holders-view.ts";
 import type { HealthFacts, HealthReport, MemberFacts, NodeSettings } from "../../jobs/health/facts.ts";
@@ -42,11 +43,13 @@ type MonitorParts = Pick<HousekeepingParts, "cold" | "capabilitiesOf"> & {
   readonly sources: HealthSources | undefined;
 };
 
+type Watches = { readonly stuck: StuckRunWatch; readonly slots: FullSlotWatch; cached?: { facts: WaitFacts; untilMs: number } };
+
 export class HealthMonitor {
   readonly secrets: SecretCheck;
   private readonly parts: MonitorParts;
   /** Belongs to one leadership. */
-  private readonly watches = new WeakMap<object, { readonly stuck: StuckRunWatch; cached?: { facts: WaitFacts; untilMs: number } }>();
+  private readonly watches = new WeakMap<object, Watches>();
 
   constructor(parts: MonitorParts) {
     const { cold, system, sources, replica } = parts;
@@ -132,7 +135,7 @@ export class HealthMonitor {
     const { system, replica } = this.parts;
     const { state, leadership } = replica;
     if (leadership === undefined) return {};
-    const watch = this.watches.get(leadership) ?? { stuck: new StuckRunWatch(state) };
+    const watch = this.watches.get(leadership) ?? { stuck: new StuckRunWatch(state), slots: new FullSlotWatch(state) };
     this.watches.set(leadership, watch);
     const beganMs = system.monotonicMs();
     if (watch.cached !== undefined && beganMs < watch.cached.untilMs) return watch.cached.facts;
@@ -140,7 +143,7 @@ export class HealthMonitor {
     const known = waitFacts(state, (onNoNode) => leadership.waits(onNoNode, (wait) => slotWaits.push(wait)));
     const { silent, fitness } = leadership.desk;
     const sample = { nowMs: replica.clock.read().nowMs, monotonicMs: beganMs, slotWaits, silent, unfit: fitness.unfit };
-    const facts = { ...known, stuck: watch.stuck.look(sample) };
+    const facts = { ...known, stuck: watch.stuck.look(sample), slotHolders: watch.slots.look(sample) };
     watch.cached = { facts, untilMs: beganMs + limits.countsRest * (system.monotonicMs() - beganMs - healthLimits.cheapCountMs) };
     return facts;
   }

@@ -126,6 +126,7 @@ export const conditions = {
         command: `pawl job ls --type ${shellQuote(jobType)}`,
       })),
   },
+  slots_full: { class: "note", command: "pawl queue ls", find: fullSlots },
   erasure_waiting: { class: "note", command: "pawl job erasures", find: (facts) => lateErasure(facts, false) },
   retention_behind: {
     class: "note",
@@ -357,6 +358,17 @@ function stuckRuns({ stuck = [] }: HealthFacts): Match[] {
       privacy: { namespace, permission: "jobs:read", redacted, named: `${redacted}, ${which}` },
     };
   });
+}
+
+/** A queue can have jobs of any namespace, so only a caller who may read them all learns its name. */
+function fullSlots({ slotHolders = [] }: HealthFacts): Match[] {
+  const redacted = "due runs have waited a minute in which no slot came free";
+  return slotHolders.map(({ queue, held, total }) => ({
+    subject: queue,
+    text: `${redacted}; the queue ${queue} holds ${formatCount(held)} of the ${counted(total, "slot")} that they could use`,
+    command: "pawl execution ls --status running",
+    privacy: { namespace: "*", permission: "jobs:read", redacted },
+  }));
 }
 
 function failingJobs({ failingJobs: failing = [] }: HealthFacts): Match[] {

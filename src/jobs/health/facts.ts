@@ -65,6 +65,9 @@ export type RunsWithoutNode = Stuck & { readonly need?: string; readonly isPlann
 export type StuckKind = "handed_back" | "pod" | "stalled";
 export type StuckRuns = Stuck & { readonly kind: StuckKind; readonly jobType: string; readonly example?: Example | undefined };
 
+/** A queue whose runs hold `held` of the `total` slots that due runs wait for, none of which has come free for a while. */
+export type SlotHolder = { readonly queue: string; readonly held: number; readonly total: number };
+
 /** A set of schedules that has the version `present`, and whose newest caller had `release`. */
 export type OutdatedSet = Readonly<Record<"namespace" | "name", string> & Record<"present" | "release" | "sinceMs", number>>;
 
@@ -84,6 +87,7 @@ export type HealthFacts = {
   readonly withoutNode?: readonly RunsWithoutNode[];
   readonly stuck?: readonly StuckRuns[];
   readonly unfit?: readonly UnfitNode[] | undefined;
+  readonly slotHolders?: readonly SlotHolder[];
   /** Jobs that keep failing while newer runs replace theirs. `jobId` is one of them. */
   readonly failingJobs?: readonly { readonly namespace: string; readonly count: number; readonly jobId: string }[];
   /** Why workflows have lately been unable to create a child. */

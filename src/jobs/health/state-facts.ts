@@ -21,7 +21,7 @@ import type { HealthFacts, LimitUse, TokenFacts } from "./facts.ts";
 import { MissingNodes } from "./missing-nodes.ts";
 import { hasRunRoomIn } from "../run-room.ts";
 
-export type WaitFacts = Pick<HealthFacts, "withoutNode" | "inPausedQueues" | "stuck">;
+export type WaitFacts = Pick<HealthFacts, "withoutNode" | "inPausedQueues" | "stuck" | "slotHolders">;
 
 export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajority" | "members"> {
   const up = state.nodes.rows.filter(({ session }) => session !== 0);

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Leadership } from "../../../src/cluster/leading/leadership.ts";
 import type * as Conditions from "../../../src/jobs/health/conditions.ts";
+import type * as FullSlots from "../../../src/jobs/health/full-slots.ts";
 import type * as Facts from "../../../src/jobs/health/state-facts.ts";
 import type * as Stuck from "../../../src/jobs/health/stuck-runs.ts";
 import type { State } from "../../../src/jobs/state.ts";
@@ -20,13 +21,17 @@ export type HealthProbe = () => readonly HealthSample[];
 type Cluster = { readonly state: State; readonly leadership?: Leadership; readonly options: { readonly clock: SimulatedClock } };
 type Internals = typeof Conditions &
   typeof Facts &
+  Partial<typeof FullSlots> &
   typeof Stuck & { readonly SimulatedCluster: { readonly prototype: { open(this: Cluster): Promise<void> } } };
 
 const MODULES = ["testing/cluster", "jobs/health/conditions", "jobs/health/state-facts", "jobs/health/stuck-runs"];
+/** The last release lacks these. */
+const NEW_MODULES = ["jobs/health/full-slots"];
 
 export async function healthProbe(checkout: string): Promise<HealthProbe> {
-  const files = MODULES.map((name) => join(checkout, "dist", `${name}.js`));
-  if (!files.every((file) => existsSync(file))) return () => [];
+  const fileOf = (name: string): string => join(checkout, "dist", `${name}.js`);
+  if (!MODULES.every((name) => existsSync(fileOf(name)))) return () => [];
+  const files = [...MODULES, ...NEW_MODULES].map(fileOf).filter((file) => existsSync(file));
   const internals = Object.assign({}, ...(await Promise.all(files.map((file) => import(pathToFileURL(file).href))))) as Internals;
   const { prototype } = internals.SimulatedCluster;
   const { open } = prototype;
@@ -41,17 +46,20 @@ export async function healthProbe(checkout: string): Promise<HealthProbe> {
   };
 }
 
-function watch({ judgeHealth, stateFacts, waitFacts, StuckRunWatch }: Internals, cluster: Cluster, samples: HealthSample[]): void {
+function watch(internals: Internals, cluster: Cluster, samples: HealthSample[]): void {
+  const { judgeHealth, stateFacts, waitFacts, StuckRunWatch, FullSlotWatch } = internals;
   const { state } = cluster;
   const { clock } = cluster.options;
   const stuckRuns = new StuckRunWatch(state);
+  const fullSlots = FullSlotWatch && new FullSlotWatch(state);
   const findingsOf = (leadership: Leadership): string[] => {
     const { nowMs } = clock;
     const slotWaits: Stuck.SlotWait[] = [];
     const waits = waitFacts(state, (onNoNode) => leadership.waits(onNoNode, (wait) => slotWaits.push(wait)));
     const { unfit } = leadership.waits();
-    const stuck = stuckRuns.look({ nowMs, monotonicMs: nowMs, slotWaits, silent: leadership.desk.silent, unfit });
-    const findings = judgeHealth({ ...stateFacts(state), ...waits, stuck, unfit, nowMs, members: [], hasMajority: true });
+    const seen = { nowMs, monotonicMs: nowMs, slotWaits, silent: leadership.desk.silent, unfit };
+    const watched = { stuck: stuckRuns.look(seen), slotHolders: fullSlots?.look(seen) ?? [] };
+    const findings = judgeHealth({ ...stateFacts(state), ...waits, ...watched, unfit, nowMs, members: [], hasMajority: true });
     const worst = findings.find((each) => each.class !== "note")?.class;
     return [...new Set([...(worst === undefined ? [] : [worst]), ...findings.map((each) => `${each.class} ${each.code}`)])];
   };

@@ -11,4 +11,9 @@ export type Intended = {
   covers(difference: Difference, program: Program): boolean;
 };
 
-export const intended: readonly Intended[] = [];
+export const intended: readonly Intended[] = [
+  {
+    whyNoProgramSuffers: "The note slots_full is new advice. A note changes neither the cluster's health nor any alert.",
+    covers: ({ kind, subject }) => kind === "health" && subject === "note slots_full",
+  },
+];
