@@ -289,6 +289,7 @@ class RemoteWorker implements RunningWorker {
     });
     openExecutors(executors, {
       withdraw: (types) => this.post({ kind: "withdrawn", types }),
+      cannotReach: (targets) => this.post({ kind: "targets", targets }),
       endedTokens: async (tokens) => (await this.ask("tokens", { tokens }))?.found,
     });
     if (options.exitWhenIdleMs !== undefined) this.watchIdle(options.exitWhenIdleMs);

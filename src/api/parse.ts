@@ -6,6 +6,7 @@ import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";
 import { parseDuration, parseInstant } from "../base/time.ts";
 import { checkCodes } from "../definition/codes.ts";
+import { checkTargetWait } from "../definition/targets.ts";
 import { parseFields } from "../definition/convert.ts";
 import { carriesPayload, DEFAULT_QUEUE, isTimed, keyIn, usualQueue, withFittingTrace } from "../definition/spec.ts";
 import type { BootSpec, ClassSpec, JobPatch, JobSpec, ScheduleSpec, WhenSpec } from "../definition/spec.ts";
@@ -80,6 +81,7 @@ function fieldChecks(body: NewJobBody, known: Known, nowMs: number, jobId: strin
     () => known.jobTypes().includes(body.job_type) && known.validatePayload(body.job_type, body.payload ?? null, body.alert != null),
     () => checkEncoding(body.output_encoding),
     () => checkCodes(body, body.job_type),
+    () => checkTargetWait(body, body.job_type),
     ...durationChecks("schedule", body.schedule, ["every", "jitter"]),
     ...durationChecks("alert", body.alert, ["after", "at_most_every"]),
     ...[...policyFields, ...propertyFields].flatMap((field) => [
@@ -121,6 +123,7 @@ function checkedSpec(body: NewJobBody, known: Known, nowMs: number, jobId: strin
   requireType(body.job_type, known);
   checkEncoding(body.output_encoding);
   checkCodes(body, body.job_type);
+  checkTargetWait(body, body.job_type);
   if (schedule.kind === "at") checkOwnLimit(body.max_concurrent, body.concurrency_key);
   checkKeyRate(body, undefined);
   checkQueueOwner(body.queue, body.namespace);
@@ -197,6 +200,7 @@ export function jobPatchOf(
   if (change.job_type !== undefined) requireType(change.job_type, known);
   checkEncoding(change.output_encoding);
   checkCodes(change, change.job_type ?? present?.class.jobType);
+  checkTargetWait(change, change.job_type ?? present?.class.jobType);
   if (change.depends_on !== undefined) checkUnchanged(change.depends_on, present?.schedule);
   if (change.alert === null && present?.schedule.kind === "alert") throw irremovable("alert");
   const schedule = whenOf({ ...change, depends_on: undefined }, jobId, nowMs);

@@ -1,5 +1,5 @@
-// Error messages for attempts that were handed back without counting as failures. This happens if the node's disk is full, or if the
-// cluster can't store the run's steps yet.
+// Error messages for attempts that were handed back without counting as failures. This happens if the node's disk is full, if the
+// cluster can't store the run's steps yet, or if an HTTP job's target is unreachable.
 
 type RunCounts = { readonly attempt: number; readonly losses?: number | undefined; readonly error?: string | undefined };
 
@@ -21,4 +21,22 @@ export const NO_ROOM_FOR_STEPS = "no room for its steps yet";
  */
 export function awaitsUpgrade({ losses, error = "" }: Omit<RunCounts, "attempt">): boolean {
   return losses !== undefined && /\bmembers?\b.{0,40}\bupgraded\b/.test(error);
+}
+
+const UNSENT = "request not sent: ";
+/** Why else a node hands back a request: its circuit breaker is open, or it is a worker that is too old. */
+const HELD_BACK = [/^\S+ not attempted because \d+ connections in a row failed; /, /^the worker \S+ runs an older version of Pawl /];
+/** A worker hands these back only for a while, and then fails them with the same text. */
+const REFUSED_BY_WORKER = /^on the worker \S+ (?:\S+ has an address that )?HTTP jobs may not reach/;
+
+export function unsentError(error: string): string {
+  return UNSENT + error;
+}
+
+/** If the run's error is about a request that was never sent and used no attempt, returns the reason. */
+export function whyUnsent({ attempt, losses, error = "" }: RunCounts): string | undefined {
+  if (losses === undefined) return undefined;
+  if (error.startsWith(UNSENT)) return error.slice(UNSENT.length);
+  if (attempt === losses && REFUSED_BY_WORKER.test(error)) return error;
+  return HELD_BACK.some((form) => form.test(error)) ? error : undefined;
 }

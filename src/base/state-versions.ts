@@ -152,6 +152,8 @@ export const introducedIn = {
   rateSlack: 7,
   /** A member runs HTTP and email alerts beyond its slots. */
   spareAlertSlots: 7,
+  /** `wait_for_target`: the outcome `unsent`, parked runs, and the nodes' reports of unreachable targets. */
+  targetWaits: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

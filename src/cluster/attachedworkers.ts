@@ -112,6 +112,7 @@ export class AttachedWorkers {
       if (one === undefined) continue;
       if (message.kind === "beat") this.beat(one, message);
       if (message.kind === "results") one.session.results(message.batch, this.system.monotonicMs());
+      if (message.kind === "targets") one.session.cannotReach(message.targets, this.system.monotonicMs());
       if (message.kind === "gone") this.gone(one, message.isOver);
     }
   }

@@ -35,7 +35,7 @@ import { logSizesFor } from "../storage/log/logsegments.ts";
 import { usualPace } from "./time/pace.ts";
 import type { Answering, Order } from "./leading/proposals.ts";
 import { packReplies } from "./call-replies.ts";
-import { bytesOf, sendable } from "./port.ts";
+import { bytesOf, replaced, sendable } from "./port.ts";
 import type { ChangeOutcome, CoreOptions, CoreToFace, FaceToCore } from "./port.ts";
 import { answerFor, figuresFor } from "./overview.ts";
 import { timed } from "./figures/timings.ts";
@@ -374,6 +374,8 @@ export class Host {
         return this.mainThread.answered();
       case "withdrawn":
         return this.withdraw?.(message.types);
+      case "targets":
+        return this.session?.cannotReach(message.targets, this.system.monotonicMs());
       case "hand_over":
         return this.assembled?.replica.leave();
       case "stay":
@@ -537,8 +539,4 @@ export class Host {
     await this.core.close();
     this.parts.post({ kind: "stopped" });
   }
-}
-
-function replaced(): PawlError {
-  return new PawlError("unavailable", "this node is installing a snapshot; retry shortly, or try another node");
 }

@@ -29,6 +29,11 @@ export function sendable({ code, message, outcome, field, reason }: PawlError): 
   return { code, message, outcome, field, ...(reason && { reason }) };
 }
 
+/** The response while the core has no replica. */
+export function replaced(): PawlError {
+  return new PawlError("unavailable", "this node is installing a snapshot; retry shortly, or try another node");
+}
+
 export function received(error: SentError): PawlError {
   return new PawlError(error.code, error.message, { outcome: error.outcome, field: error.field, reason: error.reason });
 }
@@ -94,6 +99,8 @@ export type FaceToCore =
   | { readonly kind: "stay"; readonly id: number; readonly graceLeftMs: number }
   /** The job types that this node can't run right now. */
   | { readonly kind: "withdrawn"; readonly types: readonly string[] }
+  /** The targets that this node can't reach (H61). */
+  | { readonly kind: "targets"; readonly targets: readonly string[] }
   /** Whether somebody waits for "events". */
   | { readonly kind: "want_events"; readonly wanted: boolean }
   /** Each thread's loop answers the other's "ask_alive" with "alive". */

@@ -4,6 +4,7 @@
 // - api/parse.ts handles `job_type`, `payload`, `schedule`, `depends_on` and `alert`, and any rule that involves several fields.
 
 import { limits } from "../limits.ts";
+import { targetLimits } from "../limits/targets.ts";
 import { QUEUE } from "./queues.ts";
 import { RATE } from "./rate.ts";
 import type { FieldRows } from "./row.ts";
@@ -160,6 +161,12 @@ export const policyRows = {
     key: "hasLargeValues", kind: "boolean", optional: true, since: 6,
     schema: { description: "Allow results, steps and signals of up to 256 KiB each. Only workers that support this run the job" },
     flag: "--large-values", help: "allow results, steps and signals of up to 256 KiB each", see: "steps.md#large-values",
+  },
+  /** How long a run of an HTTP job waits for an unreachable target without using attempts, such as "7d". */
+  wait_for_target: {
+    key: "targetWaitMs", kind: "duration", minMs: targetLimits.waitMinMs, maxMs: targetLimits.waitMaxMs, optional: true, since: 7,
+    flag: "--wait-for-target <duration>", help: "how long a request waits for an unreachable target without using attempts",
+    see: "http.md#wait-for-a-target",
   },
 } as const satisfies FieldRows;
 

@@ -6,6 +6,7 @@ import type { policyRows, propertyRows } from "./fields.ts";
 import type { Changeable, Values } from "./row.ts";
 import { isOmitted, policyFields, propertyFields } from "./table.ts";
 import type { FieldValues } from "./table.ts";
+import { withFittingWait } from "./targets.ts";
 
 export type GapPolicy = "run_at_gap_end" | "skip";
 export type OverlapPolicy = "first" | "second" | "both";
@@ -143,7 +144,7 @@ export type JobPatch = Partial<Values<Changeable<typeof propertyRows>>> & {
 };
 
 export function patched(spec: JobSpec, patch: JobPatch): JobSpec {
-  const merged = patchedClass(spec, patch.class ?? {});
+  const merged = withFittingWait(patchedClass(spec, patch.class ?? {}));
   const properties = propertyFields.filter(({ fixed }) => !fixed).map(({ key }) => [key, (patch as FieldValues)[key] ?? undefined]);
   return withFittingTrace({
     ...withFittingCodes({ ...spec, ...defined(Object.fromEntries(properties)) }, merged.jobType),

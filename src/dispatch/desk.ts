@@ -50,6 +50,8 @@ export interface DeskIo {
   readonly alarm?: ((message: string) => void) | undefined;
   /** A wall clock was reported by a node (H13). */
   wallClock(node: string, wallMs: number, nowMs: number): void;
+  /** A node reported the targets that it can't reach (H61). */
+  unreachable?(node: string, report: Extract<WorkerMessage, { kind: "targets" }>, nowMs: number): void;
 }
 
 type Lease = {
@@ -249,6 +251,7 @@ export class LeaderDesk {
     if (message.kind === "attach") return gate === undefined ? undefined : this.attach(message, nowMs, gate);
     if (message.kind === "beat") return this.beat(from, message, nowMs, gate);
     if (message.kind === "symptom") return this.fitness.reported(from, message, nowMs, gate);
+    if (message.kind === "targets") return this.io.unreachable?.(from, message, nowMs);
     if (message.kind === "bye") return this.left(from, message.session);
     this.hasWorkerResults ||= message.kind === "results" && gate !== undefined;
     if (message.kind === "results") return this.takeResults(from, message.items, nowMs);
@@ -335,8 +338,9 @@ export class LeaderDesk {
       if (item.isLong && !(runs && this.state.classOfLive(slot).hasLargeValues)) [item.outcome, item.text] = withoutText(item.outcome);
       // The attempt may outlive this result, and then has another.
       if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
-      const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout;
       if (runs) this.fitness.ended(slot, item.outcome, nowMs);
+      const isUnsent = item.outcome === resultOutcome.unsent;
+      const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout || isUnsent;
       // A distance: both instants are of the node's clock, which may be another time than the leader's.
       const waitMs = item.retryAtMs === 0 ? 0 : item.retryAtMs - item.endAtMs;
       const isGivenBack = item.outcome === resultOutcome.notStarted && waitMs > 0 && this.state.version > 1;
@@ -487,6 +491,7 @@ export class LeaderDesk {
 function logAs(item: ResultCursor, version: number): void {
   if (item.outcome === resultOutcome.gaveUp) item.outcome = resultOutcome.failed;
   else if (item.outcome === resultOutcome.lost && !supports(version, "pods")) item.outcome = resultOutcome.failed;
+  else if (item.outcome === resultOutcome.unsent && !supports(version, "targetWaits")) item.outcome = resultOutcome.failed;
   else if (item.outcome === resultOutcome.snoozed && !supports(version, "steps")) item.outcome = resultOutcome.notStarted;
   else if (version < 3) [item.outcome, item.text] = [resultOutcome.completed, splitWarned(item.text).result];
 }

@@ -39,6 +39,8 @@ export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
       return ["results", message.session, message.items];
     case "held":
       return ["held", message.term, message.session, flat(message.held)];
+    case "targets":
+      return ["targets", message.session, [...message.targets]];
     case "bye":
       return ["bye", message.session];
     case "symptom":
@@ -77,6 +79,8 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
       return { kind, session: number(a), items: resultItems(bytes(b)) };
     case "held":
       return { kind, term: number(a), session: number(b), held: heldOf(c) };
+    case "targets":
+      return { kind, session: number(a), targets: list(b).map(text) };
     case "bye":
       return { kind, session: number(a) };
     case "symptom":

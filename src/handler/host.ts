@@ -63,5 +63,7 @@ export type RunOutcome =
       readonly snooze?: Snooze;
       /** It may have run, but its outcome is gone. An at-most-once run ends as unknown. Others start again without using a retry. */
       readonly isLost?: true;
+      /** The request of a job with `wait_for_target` was never sent. */
+      readonly isUnsent?: true;
       readonly deadline?: Deadline;
     };

@@ -6,7 +6,9 @@ import { bothLimits } from "../definition/large-values.ts";
 import { limits } from "../limits.ts";
 import { warnedText } from "./warnings.ts";
 
-export const planType = { due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10 } as const;
+export const planType = {
+  due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10, park: 11, release: 12,
+} as const;
 
 /** Bytes of each plan item, type byte included. */
 const DUE_BYTES = 31;
@@ -24,6 +26,8 @@ const planBytes: ReadonlyMap<number, number> = new Map([
   [planType.yield, YIELD_BYTES],
   [planType.paused, RANGE_BYTES],
   [planType.skip, DUE_BYTES],
+  [planType.park, START_BYTES],
+  [planType.release, START_BYTES],
 ]);
 
 /** Which types of plan items there are, as bits 1 << type; undefined when one is not known or not whole. */
@@ -77,8 +81,22 @@ export class PlanWriter {
   }
 
   start(slot: number, sequence: number, attempt: number, session: number): void {
+    this.run(planType.start, slot, sequence, attempt, session);
+  }
+
+  /** The execution waits for its target (H61). */
+  park(slot: number, sequence: number, attempt: number): void {
+    this.run(planType.park, slot, sequence, attempt, 0);
+  }
+
+  /** A parked execution is ready again. */
+  release(slot: number, sequence: number, attempt: number): void {
+    this.run(planType.release, slot, sequence, attempt, 0);
+  }
+
+  private run(type: number, slot: number, sequence: number, attempt: number, session: number): void {
     this.count++;
-    this.out.u8(planType.start);
+    this.out.u8(type);
     this.out.u32(slot);
     this.out.u48(sequence);
     this.out.u16(attempt);
@@ -168,7 +186,7 @@ export class PlanCursor {
     const { view, at } = this;
     if (at >= view.byteLength) return false;
     this.type = view.getUint8(at);
-    if (this.type === planType.start) {
+    if (this.type === planType.start || this.type >= planType.park) {
       this.slot = view.getUint32(at + 1, true);
       this.sequence = view.getUint32(at + 5, true) + view.getUint16(at + 9, true) * 2 ** 32;
       this.attempt = view.getUint16(at + 11, true);
@@ -202,9 +220,10 @@ export class PlanCursor {
  * How an attempt ended. The numbers are part of the log's format, and with NAMED have no gaps. From version 3 of the state on, `warned`
  * has completed, with the text of warnings.ts; `gaveUp` wants no retry, and a leader logs it as `failed` without a next attempt.
  * From version 4 on, `snoozed` has a Snooze as its text, and `lost` may have run but left no outcome.
+ * From version 7 on, `unsent` couldn't reach its target. It is logged like `failed`, and counts as that unless the run may wait (H61).
  */
 export const resultOutcome = {
-  completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4, warned: 6, gaveUp: 7, snoozed: 8, lost: 9,
+  completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4, warned: 6, gaveUp: 7, snoozed: 8, lost: 9, unsent: 10,
 } as const;
 /** From version 3 of the state on: completed, with the id of its job in place of a text. */
 const NAMED = 5;
@@ -290,7 +309,7 @@ export function resultsAreWhole(items: Uint8Array): boolean {
   const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
   let at = 0;
   while (at + RESULT_BYTES <= items.length) {
-    if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) > resultOutcome.lost) return false;
+    if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) > resultOutcome.unsent) return false;
     if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) === NAMED && textBytes(view, at) > SHORT_TEXT_MAX_BYTES) return false;
     at += RESULT_BYTES + textBytes(view, at);
   }

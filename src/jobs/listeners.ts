@@ -1,5 +1,8 @@
 // What apply tells the parts of a node that aren't state: its timers, and whoever runs or plans its jobs.
 
+import { assert } from "../base/errors.ts";
+import type { HistorySink } from "./history.ts";
+
 /** The wheel as apply sees it. Items: job number n is item n; live row s is item jobRoom + 1 + s. */
 export interface Timers {
   arm(item: number): void;
@@ -35,4 +38,9 @@ export const ignoring: Watcher = {
   settled: () => undefined,
   sessionOpened: () => undefined,
   sessionClosed: () => undefined,
+};
+
+export const closedHistory: HistorySink = {
+  append: () => assert(false, "the history is not open"),
+  dropBefore: () => assert(false, "the history is not open"),
 };

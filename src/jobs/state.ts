@@ -61,6 +61,7 @@ import { Holds } from "./tables/holds.ts";
 import { Skips } from "./tables/skips.ts";
 import { EveryNodeTable } from "./tables/everynode.ts";
 import { Streaks } from "./tables/streaks.ts";
+import { TargetWaits } from "./tables/target-waits.ts";
 import { Hooks } from "./families/hook-table.ts";
 import { CompletedRuns } from "./tables/completions.ts";
 import { Segments } from "./tables/segments.ts";
@@ -68,7 +69,7 @@ import { EndedCounts } from "./tables/ended-counts.ts";
 import { Erasures } from "./tables/erasures.ts";
 import { MemoryBodies } from "./bodies.ts";
 import type { BodyReader, BodySink } from "./bodies.ts";
-import { ignoring, type StateHash, type Timers, type Watcher } from "./listeners.ts";
+import { closedHistory, ignoring, type StateHash, type Timers, type Watcher } from "./listeners.ts";
 import { FamilyTable } from "./families/family-table.ts";
 import { Mailboxes } from "./tables/mailboxes.ts";
 import { Ties } from "./tables/ties.ts";
@@ -86,11 +87,6 @@ export function timerMemory(capacity: Capacity): TimerMemory {
   const items = jobRows(capacity) + liveRoom(capacity) + 2;
   return { dueAtMs: new Float64Array(items), lanes: new Uint8Array(items), items };
 }
-
-const closedHistory: HistorySink = {
-  append: () => assert(false, "the history is not open"),
-  dropBefore: () => assert(false, "the history is not open"),
-};
 
 /** A small cluster need not keep more events than its few rows bring about in a while. */
 const EVENTS_KEPT_PER_ROW = 16;
@@ -119,6 +115,7 @@ export class State {
   readonly skips: Skips;
   readonly completions: CompletedRuns;
   readonly streaks: Streaks;
+  readonly targetWaits: TargetWaits;
   readonly steps: StepLogs;
   readonly ties: Ties;
   readonly mailboxes: Mailboxes;
@@ -229,6 +226,7 @@ export class State {
     this.skips = new Skips(this.cold);
     this.completions = new CompletedRuns(this.cold);
     this.streaks = new Streaks(this.cold);
+    this.targetWaits = new TargetWaits(this.cold);
     this.steps = new StepLogs(this.cold, ({ root, extras }) => {
       if (extras?.mailbox !== undefined) this.mailboxes.drop(extras.mailbox);
       if (extras?.hasFamily === true) this.families.close(root);
@@ -434,6 +432,7 @@ export class State {
       [coldKeys.hooks, (key, value) => this.hooks.restore(number(key), value)],
       [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
       [coldKeys.streaks, (key, value) => this.streaks.restore(number(key), value)],
+      [coldKeys.targetWaits, (key, value) => this.targetWaits.restore(number(key), value)],
       [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],
       [coldKeys.formerNodes, (key, value) => formerNodes.restore(key, value)],
       [coldKeys.parents, (key, value) => this.everyNode.restoreParent(number(key), value)],

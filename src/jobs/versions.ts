@@ -64,7 +64,8 @@ export const ownVersions: Versions = {
     .set(commandKind.giveUpHistory, introducedIn.lostHistory).set(commandKind.file, introducedIn.filing)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield]))
-    .set(planType.paused, introducedIn.lifeCycleRules).set(planType.skip, introducedIn.lifeCycleRules),
+    .set(planType.paused, introducedIn.lifeCycleRules).set(planType.skip, introducedIn.lifeCycleRules)
+    .set(planType.park, introducedIn.targetWaits).set(planType.release, introducedIn.targetWaits),
 };
 
 /** For the handshake: a leader raises the state's version to the lowest of all members'. */
@@ -150,12 +151,19 @@ function workflowField(change: Parameters<typeof neededBy>[0]): string | undefin
 }
 
 function workflowNeed(change: Parameters<typeof neededBy>[0]): Need | undefined {
+  if (waitsForTarget(change)) return { version: introducedIn.targetWaits, field: "wait_for_target" };
   if (usesLargeValues(change)) return { version: introducedIn.largeValues, field: "large_values" };
   if (change.kind === "store_steps" && change.writes.some(usesStops)) return { version: introducedIn.stoppingWork, field: "stops" };
   const restart = change.kind === "create_many" ? new Bulk(change.batch).mode : change.kind === "trigger" ? change : undefined;
   if (restart?.keepsSignals === true) return { version: introducedIn.carriedSignals, field: "keep_signals" };
   const field = workflowField(change);
   return field === undefined ? undefined : { version: introducedIn.workflows, field };
+}
+
+/** The fields of these jobs aren't looked at if the change needs something else, which may be older. */
+function waitsForTarget(change: Parameters<typeof neededBy>[0]): boolean {
+  if (change.kind === "signal") return change.start?.class.targetWaitMs !== undefined;
+  return change.kind === "create_many" && new Bulk(change.batch).classes.some((text) => text.includes('"targetWaitMs":'));
 }
 
 function usesLargeValues(change: Parameters<typeof neededBy>[0]): boolean {

@@ -46,6 +46,7 @@ import { waitsIn, type OnNoNode, type OnSlotWait } from "./waits.ts";
 import { SkipAwareWriter } from "./skips.ts";
 import { takeSpareSlot } from "./spare-slots.ts";
 import { Suspects } from "./suspects.ts";
+import { Targets } from "./targets.ts";
 import { readyNodeOf, servedOnNodeSince } from "../jobs/everynode.ts";
 
 export type { DueLists, Planned };
@@ -71,6 +72,7 @@ export class Planner {
   readonly pools = new Pools(this.reserved);
   private readonly claims: Claims;
   readonly deadlines: Deadlines;
+  readonly targets: Targets;
   /** The run in question: its line, and since when it has waited. */
   private asking: RunLine | undefined;
   private sinceMs = 0;
@@ -113,6 +115,7 @@ export class Planner {
     this.book = book;
     this.writer = new SkipAwareWriter(state, book);
     this.usable = usable;
+    this.targets = new Targets(state, usable, electedAtMs);
     this.lookedAfterSinceMs = servedSinceMs;
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
@@ -214,7 +217,7 @@ export class Planner {
     while (!this.isOut && writer.count - before < budget && item.next()) {
       for (const job of releasedBy(state, item)) {
         const line = this.lines.emptyLineFor(job);
-        if (line === undefined) continue;
+        if (line === undefined || line.needs.targetWaitMs !== undefined) continue;
         const { shared, flow: { share } } = line;
         const isBehind = share.isFair || ((shared.queue.settings ?? shared.own?.settings) !== undefined && share.isOpen);
         this.sinceMs = nowMs;
@@ -312,6 +315,11 @@ export class Planner {
     this.sinceMs = lines.waitingSinceMs(item);
     // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
     if (lines.fallsBack(line)) return 0;
+    if (this.targets.consider(line, item, this.writer)) {
+      this.note(item, this.state.memory.dueAtMs[item] as number);
+      lines.shift(line);
+      return 1;
+    }
     if (this.isBarred(line, from, nowMs)) return 0;
     const isOrdered = line.key !== undefined && lines.keepsOrder(item) && !this.waitsForOwn(line);
     if (isOrdered && this.pools.hasRoomFor(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
@@ -376,7 +384,8 @@ export class Planner {
     return this.state.liveOfItem(item) === 0 && staysDue(this.state, item) ? undefined : this.lines.waitingSinceMs(item);
   }
 
-  private readonly isClaimed = (node: NodeRow): boolean => this.claims.keepsNode(node, this.asking as RunLine, this.sinceMs);
+  private readonly isClaimed = (node: NodeRow): boolean =>
+    this.targets.avoids(node, this.asking) || this.claims.keepsNode(node, this.asking as RunLine, this.sinceMs);
 
   /** A session with a free slot and what those of the line need, taken in turn; 0 for none. */
   private place(line: RunLine, isBarred = this.isClaimed, slot = 0): number {
@@ -397,7 +406,7 @@ export class Planner {
     const { live } = this.state;
     if (!live.awaitsAttempt(slot) || this.waitsForOwn(line)) return this.park(line);
     const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line, this.isClaimed, slot);
-    if (session === 0) return 0;
+    if (session === 0) return this.targets.isHeldBack && this.lines.head(line) === item ? this.park(line) : 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
     this.note(item, live.timerAtMs[slot] as number);
     return 1;
@@ -471,7 +480,8 @@ export class Planner {
     const { overlap } = line.shared.spec;
     const session = this.place(line);
     const isFullSkip = state.version > 1 && overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
-    if (session === 0 && !isFullSkip && (!this.isToQueue(line, nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
+    const mayWait = session === 0 && !isFullSkip && !this.targets.isHeldBack;
+    if (mayWait && (!this.isToQueue(line, nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
     if (session === 0 && !isFullSkip) this.countQueueing(line);
     const isNewest = !isCaughtUp && (overlap === "queue" || overlap === "cancel_running");
     const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;

@@ -118,7 +118,8 @@ function countBySample(state: State, lines: Lines, line: WaitList, { count, reas
     const slot = state.liveOfItem(item);
     const job = jobOf(state, item);
     const isAway = reason === "self" && state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
-    const isApart = reason === "self" && slot !== 0 && isSuspect(state, slot) && !runsMost(state, slot, state.classOf(job));
+    const avoidsNodes = slot !== 0 && (isSuspect(state, slot) || state.classOf(job).spec.targetWaitMs !== undefined);
+    const isApart = reason === "self" && avoidsNodes && !runsMost(state, slot, state.classOf(job));
     const own = isApart ? "slot" : reason;
     const one = { count: times, reason: isAway ? "placement" : own, dueAtMs: state.memory.dueAtMs[item] as number };
     add(state.spaceOf(job), state.classOf(job).queue, one, job);

@@ -365,6 +365,10 @@ export class CoreLink {
     this.opened.then(() => this.post({ kind: "withdrawn", types }), () => undefined);
   }
 
+  cannotReach(targets: readonly string[]): void {
+    this.opened.then(() => this.post({ kind: "targets", targets }), () => undefined);
+  }
+
   private send(change: Change, key: KeyUse | undefined): Promise<ChangeReply> {
     const id = ++this.lastId;
     return new Promise((resolve, reject) => {

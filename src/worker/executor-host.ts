@@ -3,7 +3,7 @@
 import { limits } from "../limits.ts";
 import type { EndedTokens, Executor, ExecutorHost } from "./executor.ts";
 
-type ClusterLink = Pick<ExecutorHost, "endedTokens"> & { withdraw(types: readonly string[]): void };
+type ClusterLink = Pick<ExecutorHost, "endedTokens" | "cannotReach"> & { withdraw(types: readonly string[]): void };
 
 export function openExecutors(executors: ReadonlyMap<string, Executor>, link: ClusterLink): void {
   const withdrawn = new Set<string>();
@@ -15,6 +15,7 @@ export function openExecutors(executors: ReadonlyMap<string, Executor>, link: Cl
         else withdrawn.add(type);
         link.withdraw([...withdrawn]);
       },
+      cannotReach: (targets) => link.cannotReach?.(targets),
       endedTokens: (tokens) =>
         askInParts(
           link,

@@ -43,6 +43,8 @@ export type { EndedTokens };
 export type ExecutorHost = {
   /** Withdraws the executor's job type, or offers it again. Running attempts go on, but pods move to a worker that offers it. */
   setOffered(isOffered: boolean): void;
+  /** Replaces the list of targets that this node can't reach (H61). */
+  cannotReach?(targets: readonly string[]): void;
   /** Finds out, by a linearizable read, which of these fencing tokens can never run again. Undefined if the cluster doesn't answer. */
   endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined>;
 };
@@ -62,6 +64,8 @@ export type RunContext = HostedAttempt & {
   /** The job's `exit_codes` or `status_codes`. */
   readonly codes?: string | undefined;
   readonly isLostIfEvicted?: boolean;
+  /** The job has `wait_for_target`. */
+  readonly waitsForTarget?: boolean;
   /** What happened, where its job is an alert. */
   readonly news?: Briefing | undefined;
   /** The secrets that its payload refers to; undefined where it refers to none that is there. */

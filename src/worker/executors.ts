@@ -3,7 +3,7 @@
 import path from "node:path";
 import type { Usage } from "../jobs/views.ts";
 import type { System } from "../system.ts";
-import type { Executor, Logger } from "./executor.ts";
+import type { Executor, ExecutorHost, Logger } from "./executor.ts";
 import type { Handler, PluginRow } from "./plugin.ts";
 import { inheritanceWarning, withholdCapabilities } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
@@ -88,9 +88,12 @@ export async function buildExecutors(options: ExecutorOptions): Promise<Map<stri
 
 /** What sends requests is loaded with the first job that has one; at once where there are settings of it, which may be wrong. */
 async function httpOf({ system, httpAllow, httpRefuse = [], httpCa }: ExecutorOptions): Promise<Executor> {
+  let host: ExecutorHost | undefined;
   const load = async (): Promise<Executor> => {
     const { httpExecutor } = await import("./http.ts");
-    return httpExecutor({ system, allowAddresses: httpAllow, refuseAddresses: httpRefuse, ca: httpCa });
+    const executor = httpExecutor({ system, allowAddresses: httpAllow, refuseAddresses: httpRefuse, ca: httpCa });
+    if (host !== undefined) executor.open?.(host);
+    return executor;
   };
   if (httpAllow.length + httpRefuse.length > 0 || httpCa !== undefined) return load();
   let loading: Promise<Executor> | undefined;
@@ -99,6 +102,7 @@ async function httpOf({ system, httpAllow, httpRefuse = [], httpCa }: ExecutorOp
     type: "http",
     validate: (payload) => void parseRequest(payload),
     run: async (context) => (loaded ??= await (loading ??= load())).run(context),
+    open: (given) => void (host = given),
     restingCount: () => loaded?.restingCount?.() ?? 0,
     close: () => loaded?.close?.(),
   };

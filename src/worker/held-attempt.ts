@@ -35,6 +35,8 @@ export type RunnerAttempt = {
 
 export function verdictOn({ verdict, pod }: RunnerAttempt, outcome: RunOutcome): RunnerAttempt["verdict"] {
   if (verdict === "cancelled" || verdict === "given_back") return verdict;
+  // Its time ran out while it was still connecting.
+  if (!outcome.ok && outcome.isUnsent === true) return undefined;
   if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
   // The pod of an overdue attempt that is gone, or didn't exit by itself, was probably stopped by its last worker.
   return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;

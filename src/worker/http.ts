@@ -21,6 +21,8 @@ import { Circuits } from "./http/circuit-breaker.ts";
 import { KeptConnections, singleConnection, unneeded } from "./http/connections.ts";
 import { Exchange } from "./http/exchange.ts";
 import { signatureHeaders } from "./http/signatures.ts";
+import { TargetProbes } from "./http/target-probes.ts";
+import { targetOf } from "../definition/targets.ts";
 import { toldPayloads } from "./alerts/webhook.ts";
 import { parseRequest } from "./request.ts";
 import { missingSecret } from "./secrets/references.ts";
@@ -32,6 +34,7 @@ export function httpExecutor(options: GuardOptions): Executor {
   const guard = new Guard(options);
   const circuits = new Circuits(system);
   const connect = circuits.watching(guard.connect);
+  const probes = new TargetProbes(system, guard.connect);
   const kept = new KeptConnections(system, connect);
   const exchangeAlone = (sending: Sending): Promise<RunOutcome> => new Promise((resolve) => {
     const client = singleConnection(sending.origin, connect);
@@ -49,7 +52,7 @@ export function httpExecutor(options: GuardOptions): Executor {
       if (isComplete || connection === undefined) return resolve(outcome);
       const isFutile = connection.wasFutile && !signal.aborted && system.monotonicMs() < lateMs;
       kept.discard(origin, connection);
-      resolve(isFutile ? exchangeAlone(sending) : outcome);
+      resolve(isFutile ? exchangeAlone({ ...sending, watch: undefined }) : outcome);
     });
     kept.lend(origin, signal, (lent) => {
       connection = lent;
@@ -61,10 +64,12 @@ export function httpExecutor(options: GuardOptions): Executor {
     const request = parseRequest(payload, context.secretOf ?? missingSecret);
     const signatures = signatureHeaders(request, context, system.wallMs());
     const { origin } = request.url;
-    const restMs = context.mayGiveBack === true ? circuits.restMs(origin) : 0;
+    const mayWait = context.waitsForTarget === true && context.mayGiveBack === true;
+    const restMs = context.mayGiveBack === true && !mayWait ? circuits.restMs(origin) : 0;
     if (restMs > 0) return givenBack(request.url, restMs, system);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
-    const sending = { request, origin, signatures, context, circuits, system };
+    const watch = mayWait ? probes.watch(targetOf(context.payload), request.url) : undefined;
+    const sending = { request, origin, signatures, context, circuits, system, watch };
     return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);
   };
   return {
@@ -74,9 +79,11 @@ export function httpExecutor(options: GuardOptions): Executor {
       const { payload, news, executionId } = context;
       return news === undefined ? send(payload, context) : sendInTurn(toldPayloads(payload, news, executionId), context, send);
     },
+    open: (host) => void (probes.report = (targets) => host.cannotReach?.(targets)),
     restingCount: () => circuits.openCount,
     close() {
       kept.close(new Error("the node is stopping"));
+      probes.close();
       guard.close();
     },
   };

@@ -405,6 +405,7 @@ export class Runner {
       ...(details.keepsResult === undefined ? {} : { keepsResult: details.keepsResult }),
       ...(details.codes === undefined ? {} : { codes: details.codes }),
       ...(details.hasLargeValues && { hasLargeValues: true }),
+      ...(details.waitsForTarget && { waitsForTarget: true }),
       ...(details.isLostIfEvicted && { isLostIfEvicted: true }),
       ...(details.inputs === undefined ? {} : { inputs: details.inputs }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),
@@ -507,6 +508,8 @@ export class Runner {
       this.results.add(sequence, token, resultOutcome.snoozed, startAtMs, endAtMs, snoozeText(outcome.snooze, outcome.error));
     } else if (outcome.isLost === true && verdict === undefined && this.takesLosses) {
       this.results.add(sequence, token, resultOutcome.lost, startAtMs, endAtMs, outcome.error);
+    } else if (outcome.isUnsent === true && verdict === undefined) {
+      this.results.add(sequence, token, resultOutcome.unsent, startAtMs, endAtMs, outcome.error);
     } else {
       const failed = outcome.isFinal === true ? resultOutcome.gaveUp : resultOutcome.failed;
       const unsuccessful = verdict === "cancelled" ? resultOutcome.cancelled : failed;

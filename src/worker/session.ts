@@ -27,6 +27,7 @@ import type { AttemptTable } from "./attempttable.ts";
 import { DetailsWriter, expectedDetailBytes } from "./startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
 import { ResultWindow } from "./result-window.ts";
+import { TargetReports, type TargetReport } from "./target-reports.ts";
 
 export type SessionMessage =
   /** Asks for a session. `known`: the newest session of its own that the node has applied. */
@@ -57,6 +58,7 @@ export type SessionMessage =
       /** The job types that it takes in groups. */
       readonly lightTypes?: readonly string[];
     }
+  | TargetReport
   /** Packed result items (src/jobs/items.ts). */
   | { readonly kind: "results"; readonly session: number; readonly items: Uint8Array }
   /** Answer to reconcile: every attempt that the node still answers for. */
@@ -99,6 +101,7 @@ export class WorkerSession {
   private nextBeatMs = 0;
   private readonly running = new RunningAttempts();
   private readonly finished = new FinishedAttempts();
+  private readonly targets = new TargetReports();
   private arrivals: number[] = [];
   /** What ended in this call and was not sent yet: thousands may wait for their entry meanwhile, which need not be looked through. */
   private fresh: number[] = [];
@@ -170,6 +173,18 @@ export class WorkerSession {
     if (this.session === 0) this.join();
     else this.io.toLeader({ kind: "beat", node, session: this.session, sentAtMs: nowMs, wallMs, leaving: this.leaving });
     this.resend(nowMs, limits.resultResendMs);
+    this.reportTargets(nowMs);
+  }
+
+  /** Replaces the list of targets that this node can't reach (H61). */
+  cannotReach(targets: readonly string[], nowMs: number): void {
+    this.targets.set(targets);
+    this.reportTargets(nowMs);
+  }
+
+  private reportTargets(nowMs: number): void {
+    const report = this.session !== 0 && supports(this.state, "targetWaits") ? this.targets.take(this.session, nowMs) : undefined;
+    if (report !== undefined) this.io.toLeader(report);
   }
 
   private join(): void {

@@ -33,6 +33,7 @@ export type StartDetails = {
   /** Its `exit_codes` or `status_codes`: a job has only those that fit its type. */
   readonly codes?: string;
   readonly isLostIfEvicted?: true;
+  readonly waitsForTarget?: true;
   readonly keepOutputMs?: number;
   /** Of a job that runs after others: the executions that it follows, in the order in which its job names their jobs. */
   readonly upstream?: readonly UpstreamRun[];
@@ -155,6 +156,7 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number, f
   if (heartbeatMs !== undefined) details.heartbeatMs = heartbeatMs;
   if (spec.keepsResult) details.keepsResult = true;
   if (spec.class.hasLargeValues) details.hasLargeValues = true;
+  if (spec.class.targetWaitMs !== undefined) details.waitsForTarget = true;
   if (spec.outputEncoding) details.outputEncoding = spec.outputEncoding;
   if (spec.schedule.kind === "alert") details.everyMs = spec.schedule.everyMs;
   if (about) Object.assign(details, about);

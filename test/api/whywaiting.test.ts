@@ -312,3 +312,25 @@ test("H46: why names no job that holds nothing back", async () => {
   };
   for (const [name, cluster] of Object.entries(cases)) assert.equal((await cluster.why("mail"))[0], "It is due and about to start.", name);
 });
+
+test("a request that was never sent isn't called a failed attempt, and a parked run names its target", async () => {
+  const cluster = new Cluster();
+  cluster.entry([{ kind: "raiseVersion", to: 7 }]);
+  for (const [jobId, targetWaitMs] of [["held", undefined] as const, ["parked", HOUR] as const]) {
+    cluster.create(jobId, spec(at(NOON), { jobType: "http", targetWaitMs }, { payload: { url: "https://cloud.test/secret" } }), NOON);
+    cluster.fire(jobId, 0, cluster.session);
+  }
+  const onHold = "cloud.test: not attempted because 10 connections in a row failed; requests are on hold until noon";
+  cluster.result(cluster.only("held"), "notStarted", NOON + HOUR, onHold);
+  assert.match((await cluster.why("held"))[0], /A request wasn't sent, which used no attempt: cloud.test: .* It will be retried/);
+  const slot = cluster.only("parked");
+  cluster.result(slot, "unsent", 0, "cloud.test: connection refused");
+  cluster.clockMs += SECOND;
+  cluster.plan((writer) => writer.park(slot, cluster.state.live.sequence[slot] as number, 1));
+  const [text, next] = await cluster.why("parked");
+  assert.match(
+    text,
+    /waiting for its target https:..cloud.test, which is unreachable, until .* no attempt: cloud.test: connection refused.$/,
+  );
+  assert.match(next, /check the target/);
+});

@@ -64,6 +64,7 @@ export const timelines: readonly string[] = [
   ...lettered("H58", "e"),
   ...lettered("H53", "f"),
   ...lettered("H60", "b"),
+  ...lettered("H61", "h"),
 ];
 
 /** Why there is nothing to put back. */

@@ -23,6 +23,8 @@ export type FaceWeather = {
   failRate: number; slowRate: number; slowMs: number; hangMs: number; givesAllBack?: boolean; resultOf?: (sequence: number) => string;
   /** With this, nothing is given back or saved, and every attempt is reported here too. */
   plain?: { started(jobId: string, node: string): void; ended(jobId: string, isOver: boolean): void };
+  /** Whether a node finds the target of a job with `wait_for_target` unreachable. */
+  isCutOff?: (node: string) => boolean;
 };
 
 /** One in so many attempts is given back, as if its target were away: by the token, so that it draws no number. */
@@ -78,7 +80,11 @@ export class SimFace {
       const timeoutMs = batch.timeoutsMs[i] as number;
       this.waiting.add(token);
       const isGivenBack = batch.mayGiveBack === true && (token % GIVEN_BACK_OF === 0 || this.weather.givesAllBack === true);
-      const told = detailsOf(batch.details, i, sequence)?.checkpoint;
+      const { checkpoint: told, waitsForTarget } = detailsOf(batch.details, i, sequence) ?? {};
+      if (waitsForTarget && this.weather.isCutOff?.(this.node)) {
+        world.at(lateMs, () => this.refuse(sequence, token), this.process);
+        continue;
+      }
       const checkpoint = told === undefined ? undefined : (JSON.parse(told) as SavedHere);
       const seen = { sequence, token, node: this.node, checkpoint };
       world.at(lateMs, () => this.begin(seen, timeoutMs, batch.notAfterMs, isGivenBack), this.process);
@@ -126,6 +132,11 @@ export class SimFace {
       },
       this.process,
     );
+  }
+
+  private refuse(sequence: number, token: number): void {
+    this.waiting.delete(token);
+    this.result(sequence, token, resultOutcome.unsent, this.wallMs(), "connection refused");
   }
 
   private saveOn(sequence: number, attempt: Attempt, n: number): void {

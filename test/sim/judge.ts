@@ -11,6 +11,7 @@
 //   I4                   afterTurn()     I5  faults/damage.ts     I6  faults/clocks.ts, pauses.ts, sim.test.ts     I10  limitsHold()
 //   I12                  places.ts: limits of jobs, keys and queues at each start
 //   I110                 places.ts: only a member exceeds its slots, by two HTTP or email alerts
+//   I111                 targets.test.ts: a run that waits for its target uses no attempt, and causes no writes
 //   I11                  rejected()
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down

@@ -51,7 +51,7 @@ groups:
           summary: More than 5% of the runs in {{ $labels.job }} start over 10 seconds late.
           description: "`pawl queue ls` shows what they wait for. Add slots or workers, or raise the limit that holds them back."
       - alert: PawlRunsWaiting
-        expr: max by (job, for) (pawl_waiting{for=~"slot|placement|handed_back|pod"}) > 0
+        expr: max by (job, for) (pawl_waiting{for=~"slot|placement|handed_back|pod|target"}) > 0
         for: 15m
         labels:
           severity: warning

@@ -1,6 +1,7 @@
 // Fits an explanation's next step to the actions that the job offers, so that it never suggests one that is refused or repeats work.
 
 import type { JobView } from "../../jobs/views.ts";
+import { TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { runNow } from "./blockers.ts";
 import type { Cause } from "./facts.ts";
 
@@ -8,6 +9,8 @@ export function offeredStep({ jobId, actions, triggerRepeats, blockers, keepsId 
   if (keepsId === true) return `it was cancelled permanently; \`pawl job rm ${jobId}\` frees its ID`;
   if (actions === undefined) return next;
   const canWake = actions.includes("wake");
+  // A run that is woken while its target is unreachable is only parked again.
+  if (run?.waitingFor?.text.startsWith(TARGET_WAIT) === true) return next;
   if (canWake && run?.status === "retrying" && blockers === undefined) return `${next}; \`pawl job wake ${jobId}\` retries it now`;
   if (next !== runNow(jobId) || (actions.includes("trigger") && triggerRepeats === undefined)) return next;
   if (canWake && triggerRepeats === "job") return `\`pawl job wake ${jobId}\` runs it now instead`;

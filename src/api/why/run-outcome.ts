@@ -1,7 +1,7 @@
 // Explains the outcome or current status of a run.
 
-import { HOOK_WAIT, ON_HOLD } from "../../jobs/views/waiting.ts";
-import { awaitsUpgrade, wasNeverStarted } from "../../base/notstarted.ts";
+import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
+import { awaitsUpgrade, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
@@ -77,7 +77,8 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
         const text = `It is waiting for all members to be upgraded, because it uses steps or snoozes. It will check again${again}.`;
         return { code: "waiting", text, next: "`pawl cluster status` shows each member's version" };
       }
-      const soFar = wasNeverStarted(run) ? NEVER_STARTED : `Attempt ${run.failedAttempts || run.attempt} failed: ${error}.`;
+      const failure = `Attempt ${run.failedAttempts || run.attempt} failed: ${error}.`;
+      const soFar = wasNeverStarted(run) ? NEVER_STARTED : (unsentText(run) ?? failure);
       return { code: "waiting", text: `${soFar} It will be retried${again}.`, next: shows };
     }
     case "queued":
@@ -112,7 +113,15 @@ function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): E
   if (!attempt || ((run.isDeferred || awaitsUpgrade(run)) && attempt === 1)) return wait;
   if (run.isDeferred) return { ...wait, text: `${wait.text} An earlier attempt may have done part of the work.` };
   if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${NEVER_STARTED}` };
-  return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
+  const earlier = unsentText(run) ?? `Attempt ${attempt} didn't succeed, and may have done part of the work.`;
+  return { ...wait, text: `${wait.text} ${earlier}` };
+}
+
+function unsentText(run: ExecutionView): string | undefined {
+  const reason = run.jobType === "http" ? whyUnsent(run) : undefined;
+  if (reason === undefined) return undefined;
+  const earlier = run.attempt > (run.losses ?? 0) ? " An earlier attempt failed, and may have done part of the work." : "";
+  return `A request wasn't sent, which used no attempt: ${reason}.${earlier}`;
 }
 
 function startText({ kind, startAtMs, scheduledAtMs, losses }: ExecutionView): string {
@@ -222,6 +231,8 @@ function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
   return nowMs - dueAtMs > limits.aboutToStartMs;
 }
 
+const CHECK_TARGET = "check the target and the network; the run starts by itself once a node can connect";
+
 export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Explanation {
   const { job } = facts;
   // A run has no `waitingFor` until the replicated clock reaches its due time. Before that, report whatever is blocking the job.
@@ -236,7 +247,8 @@ export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, du
   const { reason, text } = wait;
   const begin = reason === "upstream" ? "It is waiting" : "It is due, but is waiting";
   const blocker = job.blockers?.find((each) => each.text === text);
-  const step = blocker === undefined ? steps[reason](job) : stepFor(job, blocker);
+  const usual = text.startsWith(TARGET_WAIT) ? CHECK_TARGET : steps[reason](job);
+  const step = blocker === undefined ? usual : stepFor(job, blocker);
   const next = [step, leftoverAdvice(job.jobId, text) ?? []].flat().join("; ");
   return { code: "waiting", text: `${begin}${afterWaiting(text)}.`, next };
 }

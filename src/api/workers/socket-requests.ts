@@ -8,6 +8,7 @@ import { splitWarned, warnedText } from "../../jobs/warnings.ts";
 import { unowned } from "../../definition/steps.ts";
 import { waitKinds } from "../../definition/workflows.ts";
 import { limits } from "../../limits.ts";
+import { targetLimits } from "../../limits/targets.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { ReplyFields, RequestFields, RequestKind } from "../../worker/remote/requests.ts";
 import type { ResultBatch } from "../../worker/types.ts";
@@ -48,7 +49,13 @@ const pod = Type.Optional(Type.Object({ namespace: name, name, uid: name }, clos
 const waiting = Type.String({ maxLength: limits.errorTextMaxBytes });
 const podWrite = Type.Object({ sequence: number, token: number, adoptions: number, serial: number, pod, waiting }, closed);
 
-export const serveRequest: { readonly [Kind in RequestKind]: Serve<Kind, unknown> } = {
+const target = Type.String({ maxLength: targetLimits.nameMaxChars });
+/** This report is about the worker rather than an attempt, so it goes to the worker's session. */
+export const parseTargets = parser<RequestFields<"targets">>(
+  Type.Object({ targets: Type.Array(target, { maxItems: targetLimits.targetsMax }) }),
+);
+
+export const serveRequest: { readonly [Kind in Exclude<RequestKind, "targets">]: Serve<Kind, unknown> } = {
   save: serving<"save">({ ...value, serial: Type.Optional(number) }, ({ executionId, token, serial, ...sent }, door, tokenOf) =>
     confirmed(tokenOf(executionId) === token, () => {
       const { checkpoint } = validReport({ checkpoint: jsonOrText(sent.text) });

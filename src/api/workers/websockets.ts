@@ -27,10 +27,11 @@ import { FORWARDED_FOR } from "../http/proxies.ts";
 import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
 import { parseHello, parseOffer } from "./hello.ts";
-import { serveRequest, validResults } from "./socket-requests.ts";
+import { parseTargets, serveRequest, validResults } from "./socket-requests.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
 import { supports, type Behaviour } from "../../base/state-versions.ts";
 import { jsonOrText } from "../../handler/values.ts";
+import { EVERY_TARGET } from "../../definition/targets.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
 const CONNECTIONS = 2 ** 48 - 1;
@@ -191,11 +192,14 @@ export class WorkerSockets {
         ...(conn.hasSteps && { steps: true }),
         ...(conn.supports("largeValues") && { largeValues: true }),
       };
-      return this.tell({ kind: "hello", connection, hello: { ...hello, offer, mayOverrun: conn.supports("overrunningHandlers") } });
+      this.tell({ kind: "hello", connection, hello: { ...hello, offer, mayOverrun: conn.supports("overrunningHandlers") } });
+      const ignoresWaits = offer.types.includes("http") && !conn.supports("targetWaits");
+      return ignoresWaits ? this.tell({ kind: "targets", connection, targets: [EVERY_TARGET] }) : undefined;
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
     if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: validResults(frame.batch) });
+    if (frame.kind === "targets") return this.tell({ kind: "targets", connection, targets: parseTargets(frame).targets });
     if (frame.kind === "output") return this.write(conn, frame);
     if (frame.kind === "bye") {
       this.gone(conn, true);

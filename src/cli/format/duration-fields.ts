@@ -7,6 +7,7 @@ import { durationText } from "../durations.ts";
 // oxfmt-ignore
 export const durationFields: ReadonlySet<string> = new Set([
   "after", "at_most_every", "jitter", "timeout", "heartbeat_timeout", "every", "within", "initial_delay", "max_delay", "per", "keep_output",
+  "wait_for_target",
   "completed", "failed",
 ]);
 

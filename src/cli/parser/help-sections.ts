@@ -9,7 +9,7 @@ const jobSections: Sections = {
   "When to run:": "--after --after-end --start-at --end-at --max-executions --jitter --anchor --calendar --on-holiday --dst- --paused",
   "Where to run:": "--node --every-node --at-boot",
   "Failures, overlaps and missed runs:":
-    "--retry-delay --heartbeat-timeout --give-up-on-timeout --lost-if-evicted --at-most-once --overlap --misfire",
+    "--retry-delay --heartbeat-timeout --give-up-on-timeout --wait-for-target --lost-if-evicted --at-most-once --overlap --misfire",
   "Limits and queues:": "--priority --queue --max-concurrent --concurrency-key --cpu --memory",
   "Organizing jobs:": "--description --owner --label --namespace",
 };

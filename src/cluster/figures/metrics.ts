@@ -174,7 +174,7 @@ function waits(out: Exposition, { replica: { state, leadership }, health: monito
   if (leadership === undefined) return;
   const known = leadership.waits();
   // These runs have attempts, so they stand in none of the planner's lines.
-  const stuck = { handed_back: 0, pod: 0 };
+  const stuck = { handed_back: 0, pod: 0, target: 0 };
   for (const { kind, count } of monitor.waits().stuck ?? []) if (kind !== "stalled") stuck[kind] += count;
   const reasons = Object.entries({ ...known.reasons, ...stuck });
   const waiting = names.map((name) => [name, Math.round(known.queues[name]?.count ?? 0)] as const);

@@ -170,6 +170,7 @@ export class Leadership {
       retryAt: (slot, _nowMs, waitMs) => this.retryAt(slot, waitMs),
       later: (waitMs) => givenBackUntil(clock.read().nowMs, waitMs),
       wallClock: (node, wallMs) => clock.heard(node, wallMs),
+      unreachable: (...report) => this.planner.targets.heard(...report),
     });
     const usable = (session: number): boolean => this.planning.areAllUsable || this.desk.usable(session, this.planning.atMs);
     this.housekeeping = new Housekeeping(io.housekeeping, { ...io, propose: (command) => this.desk.add(command) }, nowMs);
@@ -210,6 +211,8 @@ export class Leadership {
     this.tend();
     const copies = this.copyKeeper.look(nowMs);
     if (copies) this.desk.add(copies);
+    const released = this.planner.targets.release(nowMs, (session) => this.desk.usable(session, nowMs));
+    if (released) this.desk.add(released);
     for (const command of this.keyUpkeep.look(nowMs, this.clock)) this.desk.add(command);
     if (this.state.calendars.refreshes.size > 0) this.refreshCalendars(nowMs);
     else if (!this.dueCheck.isDone) this.checkDueTimes(nowMs);

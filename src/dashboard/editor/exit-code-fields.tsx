@@ -18,9 +18,10 @@ export function Codes({ fields, change }: { readonly fields: Fields; readonly ch
   return <Text label={labels[name]} field={name} hint={example} value={textIn(fields, name)} set={set} />;
 }
 
-/** Returns a patch that removes any exit code or HTTP status rules that don't apply to this job type. */
+/** Returns a patch that removes the exit codes, HTTP statuses and wait for a target that don't apply to this job type. */
 export function clearInvalidCodes(jobType: string): Fields {
-  return Object.fromEntries(codeFields.filter(({ jobTypes }) => !jobTypes.includes(jobType)).map(({ name }) => [name, undefined]));
+  const codes = codeFields.filter(({ jobTypes }) => !jobTypes.includes(jobType)).map(({ name }) => name);
+  return Object.fromEntries([...codes, ...(jobType === "http" ? [] : ["wait_for_target"])].map((name) => [name, undefined]));
 }
 
 export function outcomeRows(job: Job): readonly FactRow[] {
@@ -31,6 +32,7 @@ export function outcomeRows(job: Job): readonly FactRow[] {
   return [
     ...codes,
     ...(job.give_up_on_timeout ? [["After a timeout", "give up"] as const] : []),
+    ...(job.wait_for_target ? [["Waits for its target", `up to ${formatIsoDuration(job.wait_for_target)}`] as const] : []),
     ...(job.large_values ? [["Results, steps and signals", "up to 256 KiB each"] as const] : []),
     ...(job.lost_if_evicted ? [["If its pod is evicted", "the attempt is lost"] as const] : []),
     ...Object.entries(kept).flatMap(([label, iso]): FactRow[] => (iso === undefined ? [] : [[label, formatIsoDuration(iso)]])),

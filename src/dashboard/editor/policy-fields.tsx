@@ -59,6 +59,7 @@ export function RetryFields({ fields, change }: PolicyProps) {
           words={{ "": "retry", final: "give up" }}
           set={(word) => change({ give_up_on_timeout: word === "" ? undefined : true })}
         />
+        {fields["job_type"] === "http" && <DurationField label="Wait for an unreachable target" hint="no" {...bound("wait_for_target")} />}
         <Codes fields={fields} change={change} />
         <DurationField label="Keep output for" hint="as long as there is room" {...bound("keep_output")} />
       </div>

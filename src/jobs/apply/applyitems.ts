@@ -27,6 +27,7 @@ import { dropPassedOfParent } from "./copyskips.ts";
 import { coversSkip, takeSkip } from "./skipping.ts";
 import { carryFailures, countFailure } from "./failing.ts";
 import { awaitsRunRoom } from "../run-room.ts";
+import { applyParking, awaitTarget } from "./target-waits.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;
@@ -60,6 +61,7 @@ export function applyPlan(state: State, items: Uint8Array): void {
     else if (item.type === planType.paused) applyUnrun(state, item, "missed", "paused");
     else if (item.type === planType.passed) applyUnrun(state, item, "skipped", "overlap");
     else if (item.type === planType.yield) applyYield(state, item);
+    else if (item.type === planType.park || item.type === planType.release) applyParking(state, item);
     else applyUnrun(state, item, "unknown", "restore");
   }
 }
@@ -239,13 +241,15 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   }
   // A timeout is reported only after the handler's overrun, during which the run can be cancelled.
   const isLateTimeout = outcome === resultOutcome.timeout && supports(state, "overrunningHandlers");
-  if (outcome === resultOutcome.cancelled || (cancelling && (outcome === resultOutcome.notStarted || isLateTimeout))) {
+  const isUnsent = outcome === resultOutcome.unsent;
+  if (outcome === resultOutcome.cancelled || (cancelling && (outcome === resultOutcome.notStarted || isLateTimeout || isUnsent))) {
     return endExecution(state, slot, ending.cancelled, item.endAtMs || state.clockMs, "cancelled", item.startAtMs);
   }
   if (outcome === resultOutcome.notStarted) {
     state.handBacks.note(slot, state.clockMs, item.text !== "" && state.version > 1);
     return state.version === 1 ? requeueExecution(state, slot) : requeueExecution(state, slot, item.retryAtMs, item.text);
   }
+  if (isUnsent && awaitTarget(state, slot, item.text)) return;
   const error = item.text || (outcome === resultOutcome.timeout ? "timeout" : "failed");
   const givesUp = outcome === resultOutcome.timeout && state.classOfLive(slot).givesUpOnTimeout === true;
   const isRetried = !givesUp && !cancelling && item.retryAtMs > 0 && mayRetry(state, slot);

@@ -320,6 +320,7 @@ function freeSlot(state: State, slot: number, job: number): void {
   const { live, jobs } = state;
   state.timers.disarm(state.itemOfLive(slot));
   state.unlinkLive(slot);
+  state.targetWaits.drop(slot);
   live.bySequence.remove(slot);
   const version = live.version[slot] as number;
   live.setState(slot, liveState.none);

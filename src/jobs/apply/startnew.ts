@@ -69,7 +69,7 @@ export function newJobWaitsMs({ jobs, clockMs }: State): number[] {
 
 /**
  * Whether the jobs can start without the planner. They must share a queue and priority, and be on time, because only the planner chooses
- * between queues, priorities and the keys of a fair queue, or applies the misfire policy.
+ * between queues, priorities and the keys of a fair queue, applies the misfire policy, or knows which targets are unreachable.
  */
 function needsNoPlanner(state: State, due: readonly number[]): boolean {
   return due.every((job) => {
@@ -78,6 +78,7 @@ function needsNoPlanner(state: State, due: readonly number[]): boolean {
     const lateMs = state.clockMs - (state.jobs.dueAtMs[job] as number);
     const isOnTime = lateMs >= 0 && lateMs <= spec.misfire.withinMs;
     if (queue.isFair && state.keyOf(job) !== state.keyOf(due[0] as number)) return false;
+    if (spec.targetWaitMs !== undefined) return false;
     return queue === first.queue && lane === first.lane && isOnTime && spec.everyNode !== true;
   });
 }

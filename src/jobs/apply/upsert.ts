@@ -43,6 +43,7 @@ import { unblock, waiveHooks } from "../families/hooks.ts";
 import { withEarlierBody } from "../earlier-revisions.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";
+import { forgetTarget } from "./target-waits.ts";
 
 /** The existing job with the requested id. `job` is 0 if the job has finished. `ended` is set if the job has finished or was deleted. */
 export type UpsertTarget = {
@@ -284,6 +285,7 @@ function replaceWithOneOff(state: State, { job, definition, spec, lastAtMs }: Up
   const oldVersion = live.version[kept] as number;
   live.version[kept] = jobs.revision[job] as number;
   live.rows.touch(kept);
+  forgetTarget(state, kept);
   dropVersion(state, job, oldVersion);
   return lastAtMs - 1;
 }

@@ -62,7 +62,7 @@ type Example = { readonly jobId: string; readonly reason: string; readonly advic
 export type RunsWithoutNode = Stuck & { readonly need?: string; readonly isPlanned?: boolean; readonly example?: Example | undefined };
 
 /** "stalled" runs wait for a slot, although their nodes aren't full. */
-export type StuckKind = "handed_back" | "pod" | "stalled";
+export type StuckKind = "handed_back" | "pod" | "target" | "stalled";
 export type StuckRuns = Stuck & { readonly kind: StuckKind; readonly jobType: string; readonly example?: Example | undefined };
 
 /** A queue whose runs hold `held` of the `total` slots that due runs wait for, none of which has come free for a while. */

@@ -2,6 +2,7 @@
 // node's slots are such a limit. So a backlog is healthy, however long, if it moves or its nodes are full.
 
 import { healthLimits } from "../../limits/health.ts";
+import { targetLimits } from "../../limits/targets.ts";
 import { hasRoom, sharedObstacle, type RunNeeds } from "../apply/admission.ts";
 import { lastErrorOf } from "../apply/alert-messages.ts";
 import type { State } from "../state.ts";
@@ -52,7 +53,12 @@ export class StuckRunWatch {
   look(sample: WaitSample): StuckRuns[] {
     const { state } = this;
     const groups = new Map<string, Found & { count: number; readonly kind: StuckKind }>();
-    const kinds = { handed_back: this.handedBack(sample), pod: this.waitingPods(sample), stalled: this.stalled(sample) };
+    const kinds = {
+      handed_back: this.handedBack(sample),
+      pod: this.waitingPods(sample),
+      target: this.awaitingTargets(sample),
+      stalled: this.stalled(sample),
+    };
     for (const kind of Object.keys(kinds) as StuckKind[]) {
       for (const found of kinds[kind]) {
         const key = `${kind} ${state.spaceOf(found.job).name} ${state.classOf(found.job).spec.jobType}`;
@@ -99,6 +105,26 @@ export class StuckRunWatch {
       const sinceMs = before?.get(live.token[slot] as number) ?? monotonicMs - unseenMs;
       this.podWaits.set(live.token[slot] as number, sinceMs);
       if (monotonicMs - sinceMs >= healthLimits.podStuckMs) yield { job: live.job[slot] as number, count: 1, reason: () => wait.text };
+    }
+  }
+
+  /** A run that is trying its target again counts too, or the problem would seem to end whenever the only one does. */
+  private *awaitingTargets({ nowMs }: WaitSample): Generator<Found> {
+    const { state } = this;
+    const { live, jobs } = state;
+    const elapsedMs = state.elapsedMs + Math.max(0, nowMs - state.clockMs);
+    const byClass = new Map<number, Found & { count: number }>();
+    for (const [slot, { target, sinceMs, attempt }] of state.targetWaits.rows) {
+      const isTrying = state.occupies(slot);
+      if (live.attempt[slot] !== attempt + Number(isTrying) || elapsedMs - sinceMs < healthLimits.stuckMs) continue;
+      if (nowMs - ((isTrying ? live.startedAtMs : live.timerAtMs)[slot] as number) > targetLimits.trialMs) continue;
+      const job = live.job[slot] as number;
+      const known = byClass.get(jobs.class[job] as number);
+      if (known !== undefined) known.count++;
+      else byClass.set(jobs.class[job] as number, { job, count: 1, reason: () => `its target ${target} is unreachable` });
+    }
+    for (const found of byClass.values()) {
+      if (sharedObstacle(state, state.classOf(found.job), undefined, nowMs)?.endsWith("paused") !== true) yield found;
     }
   }
 

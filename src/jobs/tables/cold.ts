@@ -139,6 +139,9 @@ export const coldKeys = {
   backfill: (number: number): string => `backfill/${hex(number, 12)}`,
   /** How many executions a schedule has made that may make only so many (runcounts.ts). */
   runCount: (job: number): string => `runs/${hex(job, 8)}`,
+  /** A live execution's wait for its target (target-waits.ts). */
+  targetWaits: "target/",
+  targetWait: (slot: number): string => `target/${hex(slot, 8)}`,
   /** Failures in a row of a job whose runs were replaced (streaks.ts). */
   streaks: "streak/",
   streak: (job: number): string => `streak/${hex(job, 8)}`,

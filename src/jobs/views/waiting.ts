@@ -42,6 +42,7 @@ import { splitAbilityType } from "../../base/abilities.ts";
 import { abilityNames } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { withSpareSlots } from "../spare-slots.ts";
+import { isParked, targetOfRun } from "../target-waits.ts";
 
 const NODES_NAMED = 3;
 export const ON_HOLD: WaitingFor = { reason: "self", text: "it is on hold until the outbox has sent its remaining rows" };
@@ -76,6 +77,7 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
 export function executionWaitsFor(state: State, slot: number): WaitingFor | undefined {
   const { live, jobs } = state;
   if (state.occupies(slot)) return podWait(state, slot);
+  if (isParked(state, slot)) return targetWait(state, slot);
   if (!live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > state.clockMs) return undefined;
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
@@ -103,6 +105,15 @@ export function blockersOf(state: State, job: number): Blocker[] {
   if (pauseOf(shared) !== undefined) blockers.push(pause("queue_paused"));
   if (eligibleNodes(state, shared.spec).length === 0) blockers.push({ kind: "placement", text: explainNoNode(state, shared.spec) });
   return blockers;
+}
+
+/** The target follows. */
+export const TARGET_WAIT = "waits for its target ";
+
+/** The released types allow no new reason, so a node that can reach the target counts as placement. */
+function targetWait(state: State, slot: number): WaitingFor {
+  const until = formatInstant(state.live.timerAtMs[slot] as number);
+  return { reason: "placement", text: `${TARGET_WAIT}${targetOfRun(state, slot)}, which is unreachable, until ${until} at the latest` };
 }
 
 /** The hook's id follows. */

@@ -96,6 +96,6 @@ function originOf({ protocol, hostname, port }: buildConnector.Options): string 
   return new URL(`${protocol}//${name}${port === "" ? "" : `:${port}`}`).origin;
 }
 
-function isUnreachable(error: Error): boolean {
+export function isUnreachable(error: Error): boolean {
   return error instanceof NoAnswerError || ("code" in error && UNREACHABLE.has(String(error.code)));
 }

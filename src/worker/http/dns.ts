@@ -10,6 +10,9 @@ import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";
 import { startDnsHelper, type DnsHelper, type ResolveCallback, type Resolver } from "./namehelper.ts";
 
+/** The lookup got no answer in time, or wasn't made because so many others are waiting for one. */
+export class SlowLookupError extends Error {}
+
 export type NameResolverOptions = {
   readonly system: System;
   readonly resolve: Resolver;
@@ -58,7 +61,7 @@ export class NameResolver {
     const same = this.pending.get(hostname);
     if (same !== undefined) return void same.waiting.push(done);
     if (this.pending.size >= limits.namesMax) {
-      const full = new Error(`${hostname} was not looked up: ${limits.namesMax} other DNS lookups are in progress`);
+      const full = new SlowLookupError(`${hostname} was not looked up: ${limits.namesMax} other DNS lookups are in progress`);
       return queueMicrotask(() => done(full, []));
     }
     this.idle?.cancel();
@@ -124,7 +127,7 @@ export class NameResolver {
     const { system } = this.options;
     lookup.timer = system.after(limits.nameTimeoutMs - limits.nameSlowMs, () => {
       const { hostname, apart } = lookup;
-      this.end(lookup, new Error(`the name ${hostname} was not resolved within ${limits.nameTimeoutMs / 1_000} s`), []);
+      this.end(lookup, new SlowLookupError(`the name ${hostname} was not resolved within ${limits.nameTimeoutMs / 1_000} s`), []);
       if (apart === undefined || apart !== this.apart || ++apart.hanging < limits.namesHangingMax) return;
       this.leaveApart();
       this.startApart();

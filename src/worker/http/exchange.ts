@@ -10,6 +10,7 @@ import { keepingWarning } from "../exit-codes.ts";
 import { BodyText, BodyValue, responseOutcome, parseRetryAfter, type ResponseHeaders } from "./response.ts";
 import type { Circuits } from "./circuit-breaker.ts";
 import { failureText } from "./failures.ts";
+import { isOutage, type TargetWatch } from "./target-probes.ts";
 import { BodyReason } from "../alerts/receiver-errors.ts";
 
 export type Sending = {
@@ -19,6 +20,8 @@ export type Sending = {
   readonly context: RunContext;
   readonly circuits: Circuits;
   readonly system: System;
+  /** Set if the run may wait for its target, and this attempt has sent nothing yet (H61). */
+  readonly watch?: TargetWatch | undefined;
 };
 
 /** `isComplete` is true if the whole response was read, regardless of its status code. */
@@ -28,6 +31,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private readonly sending: Sending;
   private ended: EndCallback | undefined;
   private outcome = succeeded;
+  private isSent = false;
   private text: BodyText | undefined;
   private value: BodyValue | undefined;
   private reason: BodyReason | undefined;
@@ -48,10 +52,14 @@ export class Exchange implements Dispatcher.DispatchHandler {
 
   /** Called when the signal aborts. */
   handleEvent(): void {
-    this.end(failedWith(messageOf(this.sending.context.signal.reason)), false);
+    this.end(this.failure(messageOf(this.sending.context.signal.reason)), false);
   }
 
-  onRequestStart(): void {}
+  /** undici calls this once it has a connection, before it writes anything. */
+  onRequestStart(): void {
+    this.isSent = true;
+    this.sending.watch?.reached();
+  }
 
   onResponseStart(_controller: unknown, status: number, headers: ResponseHeaders): void {
     if (status < 200) return;
@@ -86,7 +94,15 @@ export class Exchange implements Dispatcher.DispatchHandler {
     }
     // If the job doesn't retry this HTTP status, the failure stays final even when the body is cut off.
     const hasGivenUp = !this.outcome.ok && this.outcome.isFinal === true;
-    this.end(hasGivenUp ? this.outcome : failedWith(failureText(error, request.url)), false);
+    this.end(hasGivenUp ? this.outcome : this.failure(failureText(error, request.url), error), false);
+  }
+
+  /** `cause` is undefined if the attempt was aborted. */
+  private failure(error: string, cause?: Error): RunOutcome {
+    const { watch } = this.sending;
+    if (watch === undefined || this.isSent || (cause !== undefined && !isOutage(cause))) return failedWith(error);
+    watch.missed(cause !== undefined);
+    return { ok: false, error, isUnsent: true };
   }
 
   private end(outcome: RunOutcome, isComplete: boolean): void {

@@ -48,6 +48,8 @@ export class Attachment {
   /** Each attempt's latest progress, keyed by token. Progress isn't replicated, so it is resent whenever the worker switches members. */
   private readonly newestProgress = new Map<number, RequestFrame>();
   private readonly currentSteps = new Map<number, RequestFrame>();
+  /** The targets that this worker can't reach, which each new member must hear too. */
+  private targets: RequestFrame | undefined;
   private flags: WelcomeFlags = {};
   private cluster: string | undefined;
   private turn = 0;
@@ -116,6 +118,7 @@ export class Attachment {
         this.belongsTo(frame.clusterId);
         this.flags = frame;
         for (const each of [...this.newestProgress.values(), ...this.currentSteps.values()]) this.ask(each);
+        if (this.targets !== undefined) this.ask(this.targets);
         return this.io.welcomed(frame.clusterId, frame.servers);
       case "refused":
         if (frame.refusal.code === "conflict" || frame.refusal.code === "invalid") this.letGo();
@@ -170,6 +173,7 @@ export class Attachment {
     const frame = this.withoutAbandoned(request);
     if (frame?.kind === "progress") this.newestProgress.set(frame.token, frame);
     if (frame?.kind === "currentStep") this.currentSteps.set(frame.token, frame);
+    if (frame?.kind === "targets") this.targets = frame;
     if (frame === undefined || (needs !== undefined && !(this.isWelcome && this.flags[needs]))) return false;
     this.io.send(frame);
     return true;

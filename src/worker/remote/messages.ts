@@ -27,7 +27,7 @@ export type AttachRefusal = {
 type WithConnection<T> = { readonly connection: number } & T;
 
 export type FromWorker =
-  | WithConnection<Extract<WorkerFrame, { kind: "hello" | "beat" | "results" }>>
+  | WithConnection<Extract<WorkerFrame, { kind: "hello" | "beat" | "results" | "targets" }>>
   /** `isOver` means the worker process is exiting, not just disconnecting. */
   | WithConnection<{ readonly kind: "gone"; readonly isOver: boolean }>;
 

@@ -55,6 +55,8 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number, 
 /** If the batch's attempt at index `i` needs a feature that older workers lack, returns the feature's name. */
 function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number, version: number): string | undefined {
   const type = typeNames[types[i] as number];
+  const mayIgnoreWait = type === "http" && !supports(version, "targetWaits");
+  if (mayIgnoreWait && detailsOf(details, i, sequences[i] as number, "json")?.waitsForTarget) return "wait_for_target";
   if (supports(version, "workerFields") && type !== "container") return undefined;
   const { codes, keepOutputMs, inputs, payload, news, isPod, isLostIfEvicted, takeover } =
     detailsOf(details, i, sequences[i] as number) ?? {};

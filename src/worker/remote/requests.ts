@@ -27,6 +27,7 @@ export const requests = {
   pod: { code: 11, needs: "takesPods", reply: saved, fields: {} as { write: PodWrite } },
   tokens: { code: 12, needs: "takesPods", reply: ended, fields: {} as { tokens: readonly string[] } },
   currentStep: { code: 13, needs: "takesCurrentStep", reply: undefined, fields: {} as StepReport },
+  targets: { code: 14, needs: "takesTargets", reply: undefined, fields: {} as { targets: readonly string[] } },
 } as const;
 
 export type RequestKind = keyof typeof requests;

@@ -234,6 +234,7 @@ class _NewJobOptional(TypedDict, total=False):
     burst: int
     give_up_on_timeout: bool
     large_values: bool
+    wait_for_target: str
     owner: str
     output_encoding: str
     exit_codes: str
@@ -348,6 +349,7 @@ class JobChange(TypedDict, total=False):
     burst: Optional[int]
     give_up_on_timeout: Optional[bool]
     large_values: Optional[bool]
+    wait_for_target: Optional[str]
     owner: Optional[str]
     output_encoding: Optional[str]
     exit_codes: Optional[str]
@@ -591,6 +593,7 @@ class _JobOptional(TypedDict, total=False):
     burst: int
     give_up_on_timeout: bool
     large_values: bool
+    wait_for_target: str
     owner: str
     output_encoding: str
     exit_codes: str
@@ -671,6 +674,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     burst: int
     give_up_on_timeout: bool
     large_values: bool
+    wait_for_target: str
     owner: str
     output_encoding: str
     exit_codes: str

@@ -1,0 +1,43 @@
+// The runs that wait, or have waited, for an unreachable target (H61). A run keeps its row until it ends.
+
+import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import type { ResourcesSpec } from "../../definition/spec.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
+
+export type TargetWait = {
+  readonly target: string;
+  /** When the wait began, by the state's `elapsedMs`, which no step of the clock moves. */
+  readonly sinceMs: number;
+  /** The run's attempt number when it last found the target unreachable. */
+  readonly attempt: number;
+  /** The run is parked for as long as this is its timer. */
+  readonly parkedUntilMs: number;
+  /** From the run's pinned definition, which the leader then needn't read to tell where it can run. */
+  readonly resources: ResourcesSpec | undefined;
+};
+
+export class TargetWaits {
+  /** By live row. The iteration order can differ between replicas. */
+  readonly rows = new Map<number, TargetWait>();
+  private readonly cold: ColdRows;
+
+  constructor(cold: ColdRows) {
+    this.cold = cold;
+  }
+
+  set(slot: number, { target, sinceMs, attempt, parkedUntilMs, resources }: TargetWait): void {
+    // The fields have a fixed order, so that every replica writes the same bytes.
+    const size = resources && { cpuMilli: resources.cpuMilli, memoryMib: resources.memoryMib };
+    const row = { target, sinceMs, attempt, parkedUntilMs, resources: size };
+    this.rows.set(slot, row);
+    this.cold.put(coldKeys.targetWait(slot), utf8Bytes(JSON.stringify(row)));
+  }
+
+  drop(slot: number): void {
+    if (this.rows.size > 0 && this.rows.delete(slot)) this.cold.del(coldKeys.targetWait(slot));
+  }
+
+  restore(slot: number, value: Uint8Array): void {
+    this.rows.set(slot, JSON.parse(utf8Text(value)) as TargetWait);
+  }
+}

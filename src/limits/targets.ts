@@ -1,0 +1,35 @@
+// Limits for HTTP jobs that wait for an unreachable target (H61).
+
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../base/duration.ts";
+
+export const targetLimits = {
+  waitMinMs: 1_000,
+  waitMaxMs: 365 * DAY_MS,
+
+  // Apply reads these four, so a change needs a new state version.
+  nameMaxChars: 300,
+  /** After a request that wasn't sent, a run pauses this long for each attempt that hasn't counted, up to the maximum. */
+  pauseStepMs: 1_000,
+  pauseMaxMs: MINUTE_MS,
+  /** Beyond this many uncounted attempts, the next one gets the same number again. That leaves half of `requeuesMax` for other causes. */
+  numberedMax: 5_000,
+
+  /** How many unreachable targets a node remembers. Runs for any others keep trying, with the pauses above. */
+  targetsMax: 1_000,
+  /** The pause between probes. With a lookup and a connection that both time out, they are still less than a minute apart. */
+  probeMinMs: 1_000,
+  probeMaxMs: 45_000,
+  /** A node forgets a target that no run has tried for this long. If runs still wait, the leader then sends it one. */
+  forgetMs: HOUR_MS,
+  /** How often a node repeats its report, and how long the leader believes one. */
+  reportMs: 2_000,
+  reportValidMs: 15_000,
+  /** How often the leader looks for runs to release: after a change, and otherwise. Each look takes longer with many runs. */
+  releaseMs: 1_000,
+  lookMs: 10_000,
+  /** Beyond this many waiting runs, those looks become rarer in proportion. */
+  runsPerLook: 200_000,
+  releasedMax: 16_384,
+  /** A run that was released still counts as stuck for this long, since it may only be trying the target. */
+  trialMs: 15_000,
+} as const;

@@ -1,0 +1,243 @@
+// Tests runs that wait for an unreachable target (H61), with the real planner and state.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DAY_MS, MINUTE_MS } from "../../src/base/duration.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
+import { EVERY_TARGET, targetOf } from "../../src/definition/targets.ts";
+import { BulkWriter } from "../../src/jobs/bulk.ts";
+import { StuckRunWatch } from "../../src/jobs/health/stuck-runs.ts";
+import { countedAttempts } from "../../src/jobs/steps.ts";
+import { isParked } from "../../src/jobs/target-waits.ts";
+import { limits } from "../../src/limits.ts";
+import { targetLimits } from "../../src/limits/targets.ts";
+import { overdueNotices } from "../../src/planner/overdue.ts";
+import { at, fieldsOf, HOUR, SECOND, spec } from "../jobs/machine.ts";
+import { batchOf } from "../jobs/upsertplay.ts";
+import { key, Shop } from "./shop.ts";
+
+const DOWN = "http://down.test";
+const waiting = { jobType: "http", hasPayload: true, timeoutMs: 24 * HOUR, targetWaitMs: 7 * DAY_MS } as const;
+
+/** A job's id is the host that it calls, a dot and a number. */
+class Gateway extends Shop {
+  /** What each node reports. */
+  reports: Record<string, readonly string[]> = {};
+
+  constructor(slots = 10) {
+    super({ version: 7, slots });
+  }
+
+  send(host: string, count = 1, policy: Partial<ClassSpec> = {}): void {
+    const writer = new BulkWriter();
+    const job = spec(at(this.machine.clockMs), { ...waiting, ...policy }, { payload: { url: `http://${host}.test/readings` } });
+    for (let number = 0; number < count; number++) writer.add(`${host}.${number}`, job);
+    this.change({ kind: "create_many", batch: writer.take() });
+  }
+
+  /** Lets time pass, and returns how many entries the leader then has something to write in. */
+  after(ms: number = SECOND): number {
+    const { leader, machine } = this;
+    leader.pass(ms);
+    machine.entry([], ms);
+    if (leader.planner === undefined) leader.elect();
+    const { targets } = leader.planner ?? assert.fail();
+    for (const { id, session } of machine.state.nodes.rows)
+      targets.heard(id, { session, targets: this.reports[id] ?? [] }, leader.monotonicMs);
+    const released = targets.release(leader.monotonicMs, () => true);
+    if (released !== undefined) machine.entry([released]);
+    return Number(released !== undefined) + leader.settle();
+  }
+
+  refuse(): void {
+    for (const slot of this.running()) this.machine.result(slot, "unsent", this.machine.clockMs + SECOND, "connection refused");
+  }
+
+  get parked(): number {
+    const { state } = this.machine;
+    return [...state.targetWaits.rows.keys()].filter((slot) => isParked(state, slot)).length;
+  }
+}
+
+function cutOff(count: number, policy: Partial<ClassSpec> = {}): Gateway {
+  const gateway = new Gateway();
+  gateway.reports = { n: [DOWN] };
+  gateway.send("down", count, policy);
+  gateway.after();
+  assert.deepEqual([gateway.parked, gateway.starts], [count, []]);
+  return gateway;
+}
+
+test("a target's name has its scheme, host and port, and tells apart whatever a URL parser does", () => {
+  const urls = ["https://a.test:8443/x?y", "http://a.test?x", "http://a.test\\x", "http://a.test\t.b.test/", "http:\t//a.test#x"];
+  for (const url of urls) assert.equal(new URL(targetOf({ url })).href, `${new URL(url).origin}/`);
+});
+
+test("H61a: parked runs aren't due, and nothing is written while they wait", () => {
+  const gateway = cutOff(100);
+  for (let hour = 0; hour < 24; hour++) assert.equal(gateway.after(HOUR), 0);
+  assert.equal(gateway.machine.wheel.hasDue, false);
+});
+
+test("H61b: parked runs hold no key's order and use no rate", () => {
+  const gateway = new Gateway();
+  gateway.set({ weight: 1, rate: { count: 1, perMs: HOUR, burst: 0 } });
+  gateway.reports = { n: [DOWN] };
+  gateway.send("down", 50, key("a", { rate: "1/1h" }));
+  gateway.after(1);
+  gateway.send("up", 1, key("a", { rate: "1/1h" }));
+  gateway.after(1);
+  assert.deepEqual([gateway.parked, gateway.starts], [50, ["up"]]);
+});
+
+test("H61b: a new job doesn't start in its own entry, which knows nothing of targets", () => {
+  for (const [targetWaitMs, started] of [[HOUR, 0] as const, [undefined, 1] as const]) {
+    const { machine, starts } = new Gateway();
+    const job = spec(at(machine.clockMs), { ...waiting, targetWaitMs }, { payload: { url: DOWN } });
+    machine.entry([
+      { kind: "create", key: undefined, jobId: "down.0", nextDueMs: machine.clockMs, ...fieldsOf(job) },
+      { kind: "startNew", most: 10, sessions: [1], light: new Map() },
+    ]);
+    assert.equal(starts.length, started);
+  }
+});
+
+test("H61c: once the target is back, its runs start in their key's order, and leave no rows", () => {
+  const gateway = cutOff(20, key("a"));
+  const order: number[] = [];
+  gateway.onStart = (slot) => order.push(gateway.machine.state.live.job[slot] as number);
+  gateway.reports = {};
+  for (let second = 0; second < 5; second++) gateway.after();
+  gateway.run(20);
+  assert.deepEqual([order.length, order], [20, order.toSorted((a, b) => a - b)]);
+  assert.equal(gateway.machine.state.targetWaits.rows.size, 0);
+  gateway.restart();
+  assert.equal(gateway.machine.state.targetWaits.rows.size, 0);
+});
+
+test("H61c: after a restart, one run finds out for all, and they go on once the target is back", () => {
+  const gateway = cutOff(30);
+  gateway.restart();
+  gateway.reports = {};
+  gateway.after(0);
+  gateway.after();
+  assert.deepEqual([gateway.parked, gateway.starts.length], [29, 1]);
+  gateway.reports = { n: [DOWN] };
+  gateway.refuse();
+  gateway.after();
+  assert.deepEqual([gateway.parked, gateway.after(HOUR)], [30, 0]);
+  gateway.reports = {};
+  for (let second = 0; second < 5; second++) gateway.after();
+  assert.equal(gateway.parked, 0);
+});
+
+test("H61c: a run goes to the node that reaches its target, and holds up nobody while that one is full", () => {
+  const gateway = new Gateway();
+  const other = gateway.machine.up("other", { slots: 1 });
+  gateway.reports = { n: [DOWN] };
+  gateway.send("down", 3);
+  gateway.after(1);
+  gateway.send("up", 1);
+  gateway.after(1);
+  assert.deepEqual([gateway.parked, gateway.starts], [0, ["down", "up"]]);
+  assert.equal(gateway.machine.state.live.session[gateway.machine.only("down.0")], other);
+  assert.equal(gateway.leader.planner?.waits(gateway.machine.clockMs).reasons.slot, 2);
+  assert.equal(gateway.run(3, limits.rereadMs), "down down");
+});
+
+test("H61c: a node that joins gets the parked runs, and no node can report for another", () => {
+  const gateway = cutOff(1);
+  const session = gateway.machine.up("other");
+  const { targets } = gateway.leader.planner ?? assert.fail();
+  const nowMs = gateway.leader.monotonicMs + targetLimits.lookMs;
+  targets.heard("n", { session, targets: [DOWN] }, nowMs);
+  assert.notEqual(targets.release(nowMs, Boolean), undefined);
+});
+
+test("H61c: a set that gives a parked run another target lets it start", () => {
+  const gateway = cutOff(1);
+  const { machine } = gateway;
+  const job = spec(at(machine.clockMs), waiting, { payload: { url: "http://up.test" } });
+  gateway.change(batchOf({ ifExists: "replace" }, ["down.0", job]));
+  gateway.after(1);
+  assert.equal(gateway.starts.length, 1);
+});
+
+test("H61d: a request that wasn't sent uses no attempt, however often, even of a job that runs at most once", () => {
+  const gateway = new Gateway();
+  gateway.send("down", 1, { delivery: "at_most_once" });
+  gateway.after();
+  const { machine } = gateway;
+  const slot = machine.only("down.0");
+  for (let round = 0; round <= limits.requeuesMax; round++) {
+    machine.result(slot, "unsent", 0, "connection refused");
+    machine.start(slot, 1);
+  }
+  assert.deepEqual([machine.stateOf(slot), countedAttempts(machine.state, slot)], ["running", 1]);
+});
+
+test("H61d: a step of the clock doesn't end the wait", () => {
+  const gateway = cutOff(3);
+  gateway.machine.clockMs += 30 * DAY_MS;
+  gateway.after();
+  assert.deepEqual([gateway.parked, gateway.starts], [3, []]);
+});
+
+test("H61e: once the wait has run out, also across a restart, attempts count and the run fails", () => {
+  const gateway = cutOff(1);
+  gateway.after(4 * DAY_MS);
+  gateway.restart();
+  gateway.after(3 * DAY_MS - 1);
+  assert.equal(gateway.parked, 1);
+  for (let attempt = 0; attempt < 3; attempt++) {
+    gateway.after();
+    gateway.refuse();
+  }
+  assert.deepEqual(
+    gateway.machine.history.map(({ how, attempts, note }) => [how, attempts, note]),
+    [["failed", 3, "connection refused"]],
+  );
+});
+
+test("H61e: a job without the field can't wait, and a cancellation is final", () => {
+  const gateway = new Gateway();
+  gateway.reports = { n: [DOWN] };
+  gateway.send("down", 1, { targetWaitMs: undefined });
+  gateway.send("up");
+  gateway.after();
+  gateway.change({ kind: "cancel", jobId: "up.0", running: "cancel" });
+  gateway.refuse();
+  assert.equal(countedAttempts(gateway.machine.state, gateway.machine.only("down.0")), 1);
+  assert.equal(gateway.machine.history[0]?.note, "cancelled");
+});
+
+test("H61f: parked runs count as stuck after a minute, also during a trial, and as overdue", () => {
+  const gateway = cutOff(2);
+  const { machine } = gateway;
+  const watch = new StuckRunWatch(machine.state);
+  const stuck = (laterMs = 0): string => {
+    const found = watch.look({ nowMs: machine.clockMs + laterMs, monotonicMs: 0, slotWaits: [], silent: [] });
+    return found.map(({ count, example }) => `${count} ${example?.reason}`).join();
+  };
+  const expected = `2 its target ${DOWN} is unreachable`;
+  assert.deepEqual([stuck(MINUTE_MS - 1), stuck(MINUTE_MS)], ["", expected]);
+  machine.create("page", spec({ kind: "alert", on: ["overdue"], overdueMs: HOUR, match: {}, everyMs: SECOND }), 0);
+  gateway.after(2 * HOUR);
+  assert.match(JSON.stringify([...overdueNotices(machine.state, machine.clockMs)]), /waits for its target http:..down.test/);
+  gateway.reports = {};
+  gateway.after();
+  assert.deepEqual([gateway.starts.length, stuck()], [1, expected]);
+  machine.result(gateway.running()[0] as number, "failed", machine.clockMs + HOUR, "HTTP 500");
+  assert.match(stuck(), /^1 /);
+});
+
+test("H61g: an older worker neither gets the run nor keeps it from being parked", () => {
+  const gateway = new Gateway();
+  gateway.machine.up("older");
+  gateway.reports = { n: [DOWN], older: [EVERY_TARGET] };
+  gateway.send("down");
+  gateway.send("up", 4);
+  gateway.after();
+  const sessions = gateway.running().map((slot) => gateway.machine.state.live.session[slot]);
+  assert.deepEqual([gateway.parked, sessions], [1, [1, 1, 1, 1]]);
+});
