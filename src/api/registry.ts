@@ -8,6 +8,7 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Static, TObject, TSchema } from "typebox";
+import { CALL_HEADER, parseCallHeader } from "../base/call-copies.ts";
 import { PawlError } from "../base/errors.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -302,6 +303,7 @@ export type Asked = Pick<FastifyRequest, "params" | "headers" | "body" | "query"
 export function callOf(row: Route, request: Asked, caller: Requester, from: string): Call<unknown, unknown> {
   const params = request.params as Readonly<Record<string, string>>;
   const key = row.change ? idempotencyKey(request.headers["idempotency-key"]) : undefined;
+  const call = row.change ? parseCallHeader(request.headers[CALL_HEADER]) : undefined;
   const asked = withoutHold(request.query);
   const sent = request.body === NO_BODY ? null : request.body;
   return {
@@ -317,6 +319,7 @@ export function callOf(row: Route, request: Asked, caller: Requester, from: stri
       from,
       route: routeName(row),
       ...(key === undefined ? {} : { key }),
+      ...(call === undefined ? {} : { call }),
       // Of a list each chunk has its own.
       ...(key === undefined || row.isList ? {} : { bodyHash: canonicalHash(params, asked, bodyWithoutTrace(sent) ?? null) }),
     },

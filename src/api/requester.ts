@@ -5,8 +5,13 @@ import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import type { Actor, KeyUse } from "../jobs/command.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 
-export function actorOf({ number = 0, principal, via, from }: ChangeOrigin, node: string): Actor {
-  return { number, principal, via, from, node };
+const CALL_ID_CHARS = 32;
+
+export function actorOf({ number = 0, principal, via, from, call }: ChangeOrigin, node: string): Actor {
+  if (call === undefined) return { number, principal, via, from, node };
+  // The name is part of the hash, so that nobody can stop another's call. The length differs from that of a key's scope.
+  const id = hash("sha256", `${principal} ${call.id}`).slice(0, CALL_ID_CHARS);
+  return { number, principal, via, from, node, call: { id, copy: call.copy } };
 }
 
 /** Scopes an idempotency key to its principal and route (H11), and hashes it to a fixed length for storage. */

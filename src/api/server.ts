@@ -18,6 +18,7 @@ import type { System } from "../system.ts";
 import { accessTo, discreet } from "./access/access.ts";
 import type { Access } from "./access/access.ts";
 import { recorded } from "./access/audited-actions.ts";
+import { superseding } from "./access/later-copies.ts";
 import { checkListening, checkToken } from "./auth.ts";
 import type { Backend } from "./backend.ts";
 import { starting } from "./http/startup-server.ts";
@@ -151,7 +152,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...taking.routes,
     ...clusterRoutes(backend, system, connections, removals, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
   ];
-  const routes = rows.map((row) => shared.of(recorded(discreet(row), backend, system, warn)));
+  const routes = rows.map((row) => shared.of(superseding(recorded(discreet(row), backend, system, warn), backend)));
   guard(app, access, backend);
   answerFailures(app, routes, system);
   closeWith(app, [streams, looking, followed, access, workers, taking, results, removals]);

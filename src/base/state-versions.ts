@@ -154,6 +154,8 @@ export const introducedIn = {
   spareAlertSlots: 7,
   /** `wait_for_target`: the outcome `unsent`, parked runs, and the nodes' reports of unreachable targets. */
   targetWaits: 7,
+  /** A later copy of a call stops the earlier ones. */
+  callCopies: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

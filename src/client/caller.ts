@@ -1,14 +1,19 @@
 // Owns: how a call is tried: over which servers, how often, and what is said when no try succeeded.
 // (C2) A change is sent more than once only under the same Idempotency-Key, so that it is done at most once, or if it is `repeatable`.
 // (C3) Once a try may have happened, the outcome of the call is unknown until a try succeeds: a later refusal says nothing of it.
+// (C4) The requests of one change carry one id. Each that follows one that may have happened has a higher number, and stops it (H56).
 
+import { CALL_HEADER, callHeader } from "../base/call-copies.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import type { ErrorCode } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
 import { limits } from "../limits.ts";
+import { silenceLimits } from "../limits/silence.ts";
 import type { System } from "../system.ts";
 import { failureOf } from "./failure.ts";
+import { HedgedTry, hedgingOf, type Hedging } from "./hedging.ts";
 import { RetryAfter } from "./retry-after.ts";
+import { watchOf } from "./silence.ts";
 import { staleAnswerOf, stalePathOf } from "./stale-reads.ts";
 import type { StaleReads } from "./stale-reads.ts";
 import { TransportError, isUnreachable } from "./transport.ts";
@@ -49,6 +54,22 @@ export type CallerOptions = {
 /** Returns a PawlError for a refusal that is said within an answer: it counts like one that is said by its status. */
 type Read<T> = (response: TransportResponse, maybeDoneBefore?: boolean) => Promise<T | PawlError>;
 
+/** What the requests of one call share. */
+type Sending<T> = {
+  readonly read: Read<T>;
+  readonly hedging?: Hedging | undefined;
+  readonly key?: string | undefined;
+  readonly id?: string | undefined;
+  readonly retryAfter?: RetryAfter | undefined;
+  copy: number;
+  maybeDone: boolean;
+  /** The answer to an earlier copy of a change, which came while a later one could still take effect. */
+  earlier?: { readonly value: T };
+};
+
+/** The reason with which to abort a call that has waited too long. The next one then uses a new connection. */
+export const NO_RESPONSE = new Error("no response in time");
+
 /** What another server, or the same one a little later, may answer differently. */
 export const worthRetrying: ReadonlySet<ErrorCode> = new Set([
   "history_incomplete", "no_quorum", "not_leader", "unavailable", "timeout", "overloaded",
@@ -62,16 +83,20 @@ const PATIENT_ROUND_MAX = 2;
 export class Caller {
   private readonly options: CallerOptions;
   private turn = 0;
+  private hasFailed = false;
 
   constructor(options: CallerOptions) {
     this.options = options;
   }
 
-  /** What `read` makes of the first successful answer. Throws a PawlError, whose outcome says whether a change may have happened. */
-  async run<T>(call: ClientCall, read: Read<T>): Promise<T> {
+  /**
+   * What `read` makes of the first successful answer. Throws a PawlError, whose outcome says whether a change may have happened. A call
+   * with `lines` is copied only if it has `isAllDone`, which tells whether an answer refuses none of them.
+   */
+  async run<T>(call: ClientCall, read: Read<T>, isAllDone?: (answer: T) => boolean): Promise<T> {
     const { stale } = this.options;
     const path = stale === undefined || call.method !== "GET" ? undefined : stalePathOf(call.path);
-    if (stale === undefined || path === undefined) return this.tryAll(call, read);
+    if (stale === undefined || path === undefined) return this.tryAll(call, read, isAllDone);
     try {
       if (!stale.isWanted()) return await this.tryAll(call, read);
     } catch (error) {
@@ -86,27 +111,33 @@ export class Caller {
 
   /** One try, for a loop that builds each request anew. Returns a failure instead of throwing it, and then moves to the next server. */
   async once<T>(call: ClientCall, read: Read<T>): Promise<T | PawlError> {
+    if (!this.hasFailed) this.avoidSilent();
     const { turn } = this;
-    const result = await this.tryOnce(call, undefined, read);
+    const result = await this.tryOnce(call, { read, hedging: "switch", copy: 0, maybeDone: false });
+    this.hasFailed = result instanceof PawlError;
     if (result instanceof PawlError && this.turn === turn) this.turn++;
     return result;
   }
 
   /** Tries every server at least once. Throws the failure that says most, and starts the next call at the server that it came from. */
-  private async tryAll<T>(call: ClientCall, read: Read<T>): Promise<T> {
+  private async tryAll<T>(call: ClientCall, read: Read<T>, isAllDone?: (answer: T) => boolean): Promise<T> {
     const triesMax = Math.max(limits.clientTriesMax, this.options.servers.length);
     const key = call.change === true && call.repeatable !== true ? (call.idempotencyKey ?? this.newKey()) : undefined;
     const { system, patienceMs } = this.options;
     const untilMs = patienceMs === undefined ? undefined : system.monotonicMs() + patienceMs;
     const retryAfter = new RetryAfter(this.options.servers, system);
     let waitedMs = 0;
-    let maybeDone = false;
+    const id = call.change === true && this.options.transport.renewal !== undefined ? this.newKey() : undefined;
+    const isImport = call.lines !== undefined && isAllDone === undefined;
+    const hedging = isImport ? undefined : hedgingOf(call.method, call.path, call.change === true);
+    const sending: Sending<T> = { read, hedging, key, id, retryAfter, copy: 0, maybeDone: false };
+    this.avoidSilent();
     let best: { readonly failure: PawlError; readonly turn: number } | undefined;
     for (let tried = 1; ; tried++) {
       const { turn } = this;
-      const result: T | PawlError = await this.tryOnce(call, key, (response) => read(response, maybeDone), retryAfter);
-      if (!(result instanceof PawlError)) return result;
-      maybeDone ||= call.change === true && result.outcome === "unknown";
+      const result: T | PawlError = await this.tryOnce(call, sending);
+      if (!(result instanceof PawlError)) return truest(sending, result, isAllDone);
+      sending.maybeDone ||= call.change === true && result.outcome === "unknown";
       const isFinal = !worthRetrying.has(result.code) || call.signal?.aborted === true;
       if (best === undefined || isFinal || weightOf(result) >= weightOf(best.failure)) best = { failure: result, turn };
       const next = retryAfter.next(turn);
@@ -119,7 +150,8 @@ export class Caller {
         : patienceLeftMs <= 0 && (tried >= triesMax || next.waitMs > 0);
       if (isFinal || isSpent) {
         this.turn = best.turn;
-        throw maybeDone ? asUnknown(best.failure) : best.failure;
+        if (sending.earlier !== undefined) return sending.earlier.value;
+        throw sending.maybeDone ? asUnknown(best.failure) : best.failure;
       }
       // Calls that fail together must move on by one server, not by one each.
       this.turn = next.turn;
@@ -130,27 +162,56 @@ export class Caller {
     }
   }
 
-  private async tryOnce<T>(call: ClientCall, key: string | undefined, read: Read<T>, retryAfter?: RetryAfter): Promise<T | PawlError> {
-    const { servers, token, transport } = this.options;
-    const { method, path, signal, lines, waitMs } = call;
+  private avoidSilent(): void {
+    this.turn = watchOf(this.options)?.firstHeard(this.turn) ?? this.turn;
+  }
+
+  private tryOnce<T>(call: ClientCall, sending: Sending<T>): Promise<T | PawlError> {
+    const { servers } = this.options;
+    const server = servers[this.turn % servers.length] as string;
+    const [watch, { hedging }] = [watchOf(this.options), sending];
+    if (watch === undefined || hedging === undefined) return this.send(call, sending, server, call.signal);
+    return HedgedTry.run(watch, {
+      hedging, servers, server, waitMs: call.waitMs ?? 0, signal: call.signal, isFinal: isFinalFailure,
+      send: (to, signal, isCopy) => {
+        sending.maybeDone ||= isCopy && hedging === "change";
+        return this.send(call, sending, to, signal);
+      },
+      moveTo: (next) => {
+        // A whole round for the same address, so that `once` sees that the turn has moved.
+        if (servers[this.turn % servers.length] !== server) return;
+        this.turn += (servers.indexOf(next) - servers.indexOf(server) + servers.length) % servers.length || servers.length;
+      },
+      succeeded: (value) => void (sending.earlier ??= { value }),
+    });
+  }
+
+  private async send<T>(call: ClientCall, sending: Sending<T>, server: string, signal: AbortSignal | undefined): Promise<T | PawlError> {
+    const { token, transport, system } = this.options;
+    const { method, path, lines, waitMs } = call;
+    const { key, id, read, retryAfter, maybeDone } = sending;
     const body = lines ?? withinLimit(call.json ?? JSON.stringify(call.body));
     const headers: Record<string, string> = { authorization: `Bearer ${token}` };
     if (body !== undefined) headers["content-type"] = lines === undefined ? "application/json" : "application/x-ndjson";
     if (key !== undefined) headers["idempotency-key"] = key;
+    if (maybeDone) sending.copy = Math.min(sending.copy + 1, silenceLimits.copyNumberMax);
+    if (id !== undefined) headers[CALL_HEADER] = callHeader({ id, copy: sending.copy });
     if (call.headers !== undefined) Object.assign(headers, call.headers);
-    const server = servers[this.turn % servers.length] as string;
     if (call.probe !== undefined) {
-      const probed = await this.tryOnce({ method: "GET", path: call.probe, signal }, undefined, textOf, retryAfter);
+      const probed = await this.send({ method: "GET", path: call.probe }, { read: textOf, retryAfter, copy: 0, maybeDone }, server, signal);
       if (probed instanceof PawlError && worthRetrying.has(probed.code)) return probed;
     }
+    const [watch, sentAtMs] = [watchOf(this.options), system.monotonicMs()];
     try {
       const response = await transport.send({ server, method, path, headers, body, signal, ...(waitMs && { waitMs }) });
-      if (response.status < 300) return await read(response);
+      watch?.heard(server, response);
+      if (response.status < 300) return await read(response, maybeDone);
       const failure = failureOf(response.status, await textOf(response), call.change === true);
       retryAfter?.note(server, response, failure);
       return failure;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
+      if (signal?.aborted !== true || signal.reason === NO_RESPONSE) watch?.failed(server, sentAtMs, waitMs ?? 0, error.maybeSent);
       const outcome = call.change === true && error.maybeSent ? "unknown" : "rejected";
       return new PawlError("unavailable", error.message, { outcome, cause: error });
     }
@@ -168,6 +229,15 @@ export class Caller {
     const part = (): string => Math.floor(this.options.system.random() * 2 ** 32).toString(16).padStart(8, "0");
     return part() + part() + part() + part();
   }
+}
+
+function isFinalFailure({ code }: PawlError): boolean {
+  return !worthRetrying.has(code);
+}
+
+/** With a key, a later copy repeats the first answer. Without one, it finds the work done, so only the earlier answer says who did it. */
+function truest<T>({ earlier, key }: Sending<T>, newest: T, isAllDone?: (answer: T) => boolean): T {
+  return earlier !== undefined && key === undefined && isAllDone?.(earlier.value) !== false ? earlier.value : newest;
 }
 
 /** Larger bodies are refused here: servers break off while they come, and nobody could tell why. */

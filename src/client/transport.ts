@@ -1,10 +1,11 @@
 // Owns: how one request reaches one server: over the network by undici, or however an embedding program hands it in.
 // (C1) A transport that fails says whether the request may have been sent; only if it surely was not has nothing happened.
 
-import type { Dispatcher } from "undici";
+import type { Dispatcher, buildConnector } from "undici";
 import { messageOf } from "../base/errors.ts";
 import { USER_AGENT } from "../base/user-agent.ts";
 import { limits } from "../limits.ts";
+import { renewable, type Renewal } from "./renewable.ts";
 
 export type TransportRequest = {
   /** Like "https://10.0.0.1:7500". */
@@ -17,6 +18,8 @@ export type TransportRequest = {
   readonly signal?: AbortSignal | undefined;
   /** How long the server may hold the request on purpose. The timeout is that much longer. */
   readonly waitMs?: number | undefined;
+  /** True if it only asks whether the member is there. */
+  readonly isCheck?: boolean | undefined;
 };
 
 export type TransportResponse = {
@@ -32,6 +35,8 @@ export type Transport = {
   /** Rejects with a TransportError. */
   send(request: TransportRequest): Promise<TransportResponse>;
   close(): Promise<void>;
+  /** With this, callers check a member whose response is overdue, and leave it if it is silent. */
+  readonly renewal?: Renewal | undefined;
 };
 
 export class TransportError extends Error {
@@ -60,10 +65,16 @@ const NOT_SENT: ReadonlySet<string> = new Set([
   "CERT_HAS_EXPIRED", "ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_INVALID_ARG",
 ]);
 
-type Network = { readonly agent: Dispatcher; readonly request: typeof import("undici").request };
+/** `dialing` has the signal of the request that is being handed to undici, which begins a new connection in that same call. */
+type Dialing = { signal?: AbortSignal | undefined };
+type Network = { readonly agent: Dispatcher; readonly request: typeof import("undici").request; readonly dialing: Dialing };
 
 /** HTTP/1.1 over kept connections. `ca` is the PEM text of the certificate authority to trust instead of the system's. */
 export function networkTransport(ca: string | undefined): Transport {
+  return renewable(() => pooledTransport(ca));
+}
+
+function pooledTransport(ca: string | undefined): Transport {
   let opened: Promise<Network> | undefined;
   let retired: Promise<unknown> | undefined;
   let isClosed = false;
@@ -88,24 +99,42 @@ export function networkTransport(ca: string | undefined): Transport {
 
 /** Loaded with the first request: it takes longer than all else that most commands load. */
 async function openNetwork(ca: string | undefined): Promise<Network> {
-  const { Agent, request } = await import("undici");
+  const { Agent, request, buildConnector } = await import("undici");
+  const dialing: Dialing = {};
+  const connector = buildConnector({ allowH2: false, timeout: limits.clientConnectMs, ...(ca === undefined ? {} : { ca }) });
   const agent = new Agent({
     allowH2: false,
     pipelining: 1,
-    connect: { timeout: limits.clientConnectMs, ...(ca === undefined ? {} : { ca }) },
+    connect: abortable(connector, dialing),
     // Streams of events are silent for one heartbeat at most.
     bodyTimeout: 3 * limits.streamHeartbeatMs,
   });
-  return { agent, request };
+  return { agent, request, dialing };
 }
 
-async function sendBy({ agent, request: send }: Network, request: TransportRequest): Promise<TransportResponse> {
+/** undici goes on connecting for an aborted request, which would keep the process alive for as long as a member is silent. */
+function abortable(connector: buildConnector.connector, dialing: Dialing): buildConnector.connector {
+  return (options, done) => {
+    const { signal } = dialing;
+    const abort = (): void => socket?.destroy(Object.assign(new Error("the request was aborted"), { code: "UND_ERR_ABORTED" }));
+    signal?.addEventListener("abort", abort);
+    const socket = connector(options, (...result) => {
+      signal?.removeEventListener("abort", abort);
+      done(...result);
+    }) as unknown as { destroy(error: Error): void } | undefined;
+  };
+}
+
+async function sendBy({ agent, request: send, dialing }: Network, request: TransportRequest): Promise<TransportResponse> {
   const { server, path, method, body, signal, waitMs = 0 } = request;
   const headers = { "user-agent": USER_AGENT, ...request.headers };
   try {
     const headersTimeout = limits.clientTimeoutMs + waitMs;
     const options = { dispatcher: agent, method, headers, headersTimeout, body: body ?? null, signal: signal ?? null };
-    const response: Dispatcher.ResponseData = await send(server + path, options);
+    dialing.signal = signal;
+    const responding = send(server + path, options);
+    dialing.signal = undefined;
+    const response: Dispatcher.ResponseData = await responding;
     return { status: response.statusCode, header: (name) => [response.headers[name]].flat()[0], body: response.body };
   } catch (error) {
     throw new TransportError(`${server}: ${messageOf(error) || codeOf(error)}`, !NOT_SENT.has(codeOf(error)), error);

@@ -44,6 +44,7 @@ export const commandKind = {
   as: 41,
   principal: 42,
   record: 43,
+  supersede: 47,
   secret: 44,
   calendar: 50,
   refresh: 51,
@@ -159,6 +160,7 @@ function encodeBody(out: ByteWriter, command: Command): void {
     case "secret":
     case "principal":
     case "record":
+    case "supersede":
       return encodeAccess(out, command);
     case "signal":
     case "tend":
@@ -240,7 +242,11 @@ function encodeOperation(out: ByteWriter, command: Long): void {
   out.string(command.reason);
 }
 
-function encodeAccess(out: ByteWriter, command: Extract<Command, { kind: "as" | "principal" | "record" | "secret" }>): void {
+function encodeAccess(out: ByteWriter, command: Extract<Command, { kind: "as" | "principal" | "record" | "secret" | "supersede" }>): void {
+  if (command.kind === "supersede") {
+    out.string(command.id);
+    return out.u32(command.copy);
+  }
   if (command.kind === "as") {
     out.string(JSON.stringify(command.actor));
     out.string(JSON.stringify(command.event));

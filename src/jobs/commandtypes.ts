@@ -7,6 +7,7 @@ import type { AuditEvent, Book } from "./auditrecord.ts";
 import type { StepFields } from "./operationitems.ts";
 import type { ErasureCommand } from "./erasure-commands.ts";
 import type { BodyCommand } from "./body-commands.ts";
+import type { CallCopy } from "../base/call-copies.ts";
 
 /** Hashes of an Idempotency-Key and its body. `nameScope` scopes the key to the caller's name, `sharedScope` to nobody: see keyForLog(). */
 export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string; readonly sharedScope?: string };
@@ -21,6 +22,8 @@ export type Actor = {
   /** The caller's address, and the node that received the request. */
   readonly from?: string | undefined;
   readonly node?: string | undefined;
+  /** Which copy of which call asks, with the id hashed (H56). */
+  readonly call?: CallCopy | undefined;
 };
 
 export type AuditTold = Omit<AuditEvent, "atMs" | "principal" | "via" | "from" | "node"> & { readonly book: Book };
@@ -209,6 +212,7 @@ export type Command =
   | { readonly kind: "grow"; readonly key: KeyUse | undefined; readonly jobs: number }
   /** Changes no state. Used to write an audit record before an action is taken. */
   | { readonly kind: "record"; readonly key: KeyUse | undefined }
+  | ({ readonly kind: "supersede" } & CallCopy)
   /** Delivers the next batch of pending upstream outcomes to dependent jobs. */
   | { readonly kind: "tell" }
   /** Writes the cold rows of up to `most` finished jobs. */

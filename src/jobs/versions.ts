@@ -43,6 +43,7 @@ export const ownVersions: Versions = {
   max: NEWEST_STATE_VERSION,
   commands: new Map(since(commandKind, Object.values(commandKind).filter((kind) => kind > LAST_OF_FIRST)))
     .set(commandKind.copies, 3)
+    .set(commandKind.supersede, introducedIn.callCopies)
     .set(commandKind.grow, introducedIn.growth)
     .set(commandKind.manageBegin, 3).set(commandKind.manageStep, 3)
     .set(commandKind.triggerWith, 3)
@@ -262,6 +263,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   }
   if (change.kind === "backfill") needs.push({ version: 2, field: "backfill" });
   if (change.kind === "calendar") needs.push({ version: 2, field: "calendar", value: change.name });
+  if (change.kind === "supersede") return { version: introducedIn.callCopies, field: "copies of a call" };
   if (change.kind === "record") needs.push({ version: 2, field: "audit" });
   if (change.kind === "create_many") {
     const bulk = new Bulk(change.batch);

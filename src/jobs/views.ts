@@ -48,7 +48,7 @@ export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureV
 export type { AttemptView, ExecutionFilter, ExecutionViewStatus, JobFilter, JobViewStatus, Usage };
 
 /** Who asks, and with which Idempotency-Key (scope: principal, route, key) and body. */
-export type ChangeOrigin = {
+export type ChangeOrigin = Pick<Actor, "call"> & {
   readonly principal: string;
   /** 0 for the admin's token. */
   readonly number?: number | undefined;
@@ -111,7 +111,7 @@ type Asked =
   | { readonly kind: "calendar"; readonly name: string; readonly value: CalendarFields | undefined }
   /** What is no change of the state is written down before it is done. */
   | { readonly kind: "record"; readonly action: string; readonly target?: string | undefined; readonly permission: Permission }
-  | ManyJobsChange
+  | ManyJobsChange | { readonly kind: "supersede" }
   /** Raises the limit of jobs. */
   | { readonly kind: "grow"; readonly jobs: number }
   | { readonly kind: "free_space"; readonly freeing: EarlyRemoval }

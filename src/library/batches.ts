@@ -116,6 +116,7 @@ export class JobBatches {
     return this.link.caller.run(
       { method: "POST", path: `${API}/jobs/batch${query}`, change: true, repeatable, lines },
       (response, maybeDone) => readReplies(response, entries.length, maybeDone),
+      (replies) => !replies.some((reply) => reply instanceof PawlError),
     );
   }
 }

@@ -44,7 +44,13 @@ export function linkOptions(options: ConnectOptions, system: System, find: () =>
     get token() {
       return cluster().token;
     },
-    transport: { send: (request) => cluster().transport.send(request), close: async () => found?.transport.close() },
+    transport: {
+      send: (request) => cluster().transport.send(request),
+      close: async () => found?.transport.close(),
+      get renewal() {
+        return cluster().transport.renewal;
+      },
+    },
   };
 }
 

@@ -12,6 +12,7 @@ import { untimedIn, parseClass } from "../definition/stored.ts";
 import { decodeDefinition, settingsOf, specOf } from "../jobs/definition.ts";
 import { ownerOf } from "../definition/queues.ts";
 import { DEFAULT_QUEUE, type ClassSpec, type JobPatch, type JobSpec, type WhenSpec } from "../definition/spec.ts";
+import { isSuperseded, SUPERSEDED } from "../jobs/tables/call-copies.ts";
 import { OWN } from "../jobs/tables/groups.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { findEnded } from "../jobs/tables/endedrows.ts";
@@ -44,6 +45,9 @@ const UNJUDGED = -1;
 export function judge(state: State, change: Plannable, isKnown: () => boolean): AuthorizedChange | undefined {
   const { by } = change;
   if (by === undefined || change.kind === "store_steps" || change.kind === "pod") return undefined;
+  if (change.kind === "supersede") return undefined;
+  // Apply checks this again. Refusing it here keeps a pause that won't happen from making its job miss a run.
+  if (isSuperseded(state, by.call)) throw new PawlError("unavailable", SUPERSEDED);
   const { number, principal } = by;
   // A retried request normally skips the permission check. That is safe, because we mark its actor as UNJUDGED so that it can't be applied
   // again. A checkpoint's log entry has no actor to mark, so its permissions are always checked.
@@ -114,7 +118,7 @@ class Authorizer {
     this.needOn(id, "executions:report");
   }
 
-  of(change: Exclude<Plannable, { kind: "save" | "store_steps" | "pod" }>): AuditTold {
+  of(change: Exclude<Plannable, { kind: "save" | "store_steps" | "pod" | "supersede" }>): AuditTold {
     switch (change.kind) {
       case "create":
         this.mayMake(change.spec.namespace, change.spec.class, change.spec.schedule);

@@ -85,6 +85,7 @@ export function planChange(
   if (change.kind === "give_up_bodies") return { settle: undefined, command: givingUp(change, key) };
   if (change.kind === "grow" || change.kind === "free_space") return { settle: undefined, command: roomCommand(change, key) };
   if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };
+  if (change.kind === "supersede") return { settle: undefined, command: { kind: "supersede", id: "", copy: 0, ...change.by?.call } };
   if (change.kind === "principal") {
     const { number, from, value, by } = change;
     const text = value === undefined ? "" : JSON.stringify(value);
@@ -134,7 +135,7 @@ function jobOf(state: State, change: JobChange): number {
 }
 
 type OtherKinds =
-  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod" | "signal" | "free_space"
+  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod" | "signal" | "free_space" | "supersede"
   | "create" | "create_many" | "cancel_execution" | "confirm_clock" | "set" | "redrive" | "put_aside" | "principal" | "record"
   | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation" | "grow" | "give_up_bodies" | "erase";
 type JobChange = Exclude<Plannable, { kind: OtherKinds }>;

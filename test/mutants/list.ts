@@ -4,6 +4,7 @@ import { access } from "./access.ts";
 import { adoption } from "./adoption.ts";
 import { company } from "./company.ts";
 import { bulk } from "./bulk.ts";
+import { callCopies } from "./call-copies.ts";
 import { calendars } from "./calendars.ts";
 import { chains } from "./chains.ts";
 import { claims } from "./claims.ts";
@@ -116,4 +117,5 @@ export const mutants: readonly Mutant[] = [
   ...actions,
   ...keptCounts,
   ...space,
+  ...callCopies,
 ];

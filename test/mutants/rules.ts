@@ -65,6 +65,7 @@ export const timelines: readonly string[] = [
   ...lettered("H53", "f"),
   ...lettered("H60", "b"),
   ...lettered("H61", "h"),
+  ...lettered("H56", "e"),
 ];
 
 /** Why there is nothing to put back. */

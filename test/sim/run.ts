@@ -33,6 +33,7 @@ import { StepPrograms } from "./steps.ts";
 import { Workflows } from "./workflows.ts";
 import { World } from "./world.ts";
 import { EveryNode } from "./everynode.ts";
+import { CallCopies } from "./call-copies.ts";
 import { Conversions } from "./conversions.ts";
 import { Hooks } from "./hooks.ts";
 import { Upserts } from "./upserts.ts";
@@ -77,6 +78,8 @@ export type RunOptions = {
   readonly conversions?: boolean;
   /** Jobs that are set with `if_exists` (upserts.ts). */
   readonly upserts?: boolean;
+  /** Calls that are sent more than once (call-copies.ts). */
+  readonly callCopies?: boolean;
   /** Jobs whose attached workers declare different hooks (hooks.ts). */
   readonly hooks?: boolean;
   /** Groups that are woken, cancelled and summarized again (actions.ts). */
@@ -178,6 +181,7 @@ export class Simulation implements Field {
     if (options.steps) this.judge.steps = new StepPrograms(this.judge.reference);
     if (options.families) this.judge.families = new Families(this.judge.reference.state);
     if (options.workflows) this.judge.workflows = new Workflows(this.judge.reference);
+    if (options.callCopies) this.judge.callCopies = new CallCopies(this.judge.reference.state);
     if (options.conversions) this.judge.conversions = new Conversions(this.judge.reference.state);
     this.callers.acknowledged = (jobId, node) => {
       this.readers.acknowledged(jobId);
@@ -412,6 +416,7 @@ export class Simulation implements Field {
     this.judge.actions?.begin(world, this.nodes, () => !this.storming);
     const { everyNode, conversions, upserts, steps, pods, backups } = this.judge;
     for (const each of [everyNode, conversions, upserts, steps, pods, backups]) each?.begin(world, this.nodes, () => !this.storming);
+    this.judge.callCopies?.begin(world, this.nodes, () => !this.storming);
     this.judge.families?.begin(world, this.nodes, () => !this.storming);
     this.judge.workflows?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();

@@ -44,7 +44,8 @@ class Dialer {
       const response = Object.assign(new EventEmitter(), { statusCode });
       this.socket.emit("unexpected-response", {}, response);
       response.emit("end");
-      this.system.advance(2 * limits.workerReconnectMaxMs);
+      const { length } = this.dialed;
+      for (let ms = 0; ms < 2 * limits.workerReconnectMaxMs && this.dialed.length === length; ms++) this.system.advance(1);
     }
   }
 }

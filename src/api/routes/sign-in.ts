@@ -1,6 +1,8 @@
 // Routes to log in, log out and identify the caller, for browsers and the CLI.
 
+import { COPIES_HEADER } from "../../base/call-copies.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
+import { supports } from "../../base/state-versions.ts";
 import { formatInstant } from "../../base/time.ts";
 import { permissions } from "../../jobs/access.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -32,7 +34,7 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
       ...reads("GET", `${PREFIX}/auth/me`, "signed-in", "any"),
       summary: "Returns the caller, their permissions, and the cluster they are calling",
       answers: { 200: answers.me },
-      handle: async ({ caller }) => ({ body: { ...describeCaller(caller, parts), ...(await describeNode(backend)) } }),
+      handle: ({ caller }) => withNode(backend, describeCaller(caller, parts)),
     }),
     route({
       method: "POST",
@@ -169,8 +171,10 @@ function describeCaller({ name, number, rights, via, expiresAtMs }: Requester, {
   };
 }
 
-async function describeNode(backend: Backend): Promise<object> {
+/** Clients check a member with this route, and learn from its header whether they may copy a change (H56). */
+async function withNode(backend: Backend, caller: object): Promise<Result> {
   const { selfId, version } = backend.memberApi();
   const { cluster } = (await read(backend, "itself", { kind: "cluster" }, "stale")).answer;
-  return { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };
+  const node = { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };
+  return { body: { ...caller, ...node }, headers: supports(cluster.stateVersion ?? 0, "callCopies") ? { [COPIES_HEADER]: "1" } : {} };
 }

@@ -46,5 +46,6 @@ export function clearTextToo(transport: Transport, guessed: readonly string[], w
       }
     },
     close: () => transport.close(),
+    renewal: transport.renewal,
   };
 }

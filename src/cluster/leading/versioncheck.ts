@@ -35,7 +35,8 @@ export class VersionCheck {
     const change =
       asked.kind === "create" && !supports(this.state, "payloadTexts") ? withParsedPayload(asked) : this.withoutLargeChildren(asked);
     const isOld = !supports(this.state, "namespaces") && this.state.clusterId !== "";
-    return isOld ? withoutAuthor(withoutQueues(change)) : change;
+    if (isOld) return withoutAuthor(withoutQueues(change));
+    return supports(this.state, "callCopies") ? change : withoutCall(change);
   }
 
   /** Such a call fails only its own run. Refusing the change would hold up the steps of other runs. */
@@ -55,6 +56,12 @@ export class VersionCheck {
     const { clusterId, version } = this.state;
     return upgradePending(clusterId === "" ? (this.capabilitiesOf(leader)?.stateVersion ?? 1) : version, change);
   }
+}
+
+function withoutCall(change: Change | Order): Change | Order {
+  if (!("by" in change) || change.by?.call === undefined || change.kind === "supersede") return change;
+  const { call: _, ...by } = change.by;
+  return { ...change, by };
 }
 
 /** Removes the change's author, which state version 1 doesn't record. */

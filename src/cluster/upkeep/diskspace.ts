@@ -17,6 +17,7 @@ import { DiskGrowth } from "./disk-growth.ts";
 const grows: Readonly<Record<Change["kind"], boolean>> = {
   manage_begin: false, manage_step: false, replace: true,
   create: true, create_many: true, update: true, trigger: true, redrive: true, put_aside: false, mute: false, skip: false, save: false,
+  supersede: false,
   principal: false, record: false, secret: false, calendar: false, operate: false, end_operation: false, backfill: true, grow: false,
   store_steps: false, wake: false, pod: false, release: false, wake_job: false, summarize: true, give_up_bodies: false, signal: true,
   erase: false, free_space: false,

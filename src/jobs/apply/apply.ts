@@ -34,6 +34,7 @@ import { applyCarryBody, applyDropBodies, applyFreeSpace, applyGiveUpBodies, app
 import { archiveFinished } from "../tables/endedrows.ts";
 import { storeGoneWorker } from "../tables/gone-workers.ts";
 import { keysAreFull, rememberKey, seenKey, turnKeys } from "../tables/keys.ts";
+import { applySupersede } from "../tables/call-copies.ts";
 import { roomOf, SHARED_ROOM } from "../tables/setting-room.ts";
 import { settingNames } from "../tables/settings.ts";
 import { refused } from "../reply.ts";
@@ -144,6 +145,7 @@ function applyCommand(state: State, index: number, kind: number, body: ByteReade
   if (kind === commandKind.as) return withManager(state, applyAs(state, index, body, (...inner) => applyCommand(state, index, ...inner)));
   const handler = keyed.get(kind);
   if (handler) return applyKeyed(state, index, handler, body);
+  if (kind === commandKind.supersede) return applySupersede(state, body, index);
   if (kind === commandKind.startNew) return void applyStartNew(state, body);
   if (kind === commandKind.step) return void applyStep(state, body, index);
   if (kind === commandKind.nodeUp) return void applyNodeUp(state, body);

@@ -11,6 +11,7 @@ import { groupGrantsIn } from "../companygroups.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { StoredSecret } from "../run-secrets.ts";
 import type { State } from "../state.ts";
+import { isSuperseded, SUPERSEDED } from "../tables/call-copies.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { seenKey } from "../tables/keys.ts";
 import { settingNames } from "../tables/settings.ts";
@@ -26,6 +27,7 @@ export function applyAs(
   const { actor, event } = takeActor(body);
   const kind = body.u8();
   const inner = body.raw(body.u32());
+  if (isSuperseded(state, actor.call)) return refused("unavailable", SUPERSEDED);
   const isCurrent = actor.number === 0 || state.principals.indexOf(actor.number) === actor.index;
   if (!isCurrent && !isRepeated(state, inner)) return stale;
   state.changedBy = actor.principal;

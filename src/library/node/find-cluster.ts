@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { textOf, type CallerOptions } from "../../client/caller.ts";
+import { renewable } from "../../client/renewable.ts";
 import { TransportError, type Transport } from "../../client/transport.ts";
 import { readDevNotes, type Env } from "../../config/notes.ts";
 import { pathFrom } from "../../config/paths.ts";
@@ -20,7 +21,8 @@ export function findCluster(options: ConnectOptions, env: Env): Pick<CallerOptio
     return { servers: ["http://embedded"], token: "", transport: withOwnErrors(options.node.transport as Transport) };
   }
   const servers = serverUrls(options.servers ?? (env["PAWL_SERVER"] || readDevNotes(env)[0]?.servers));
-  const transport = httpTransport(options.ca ?? (env["PAWL_CA_FILE"] ? readText(env["PAWL_CA_FILE"]) : undefined));
+  const ca = options.ca ?? (env["PAWL_CA_FILE"] ? readText(env["PAWL_CA_FILE"]) : undefined);
+  const transport = renewable(() => httpTransport(ca));
   const given = options.token ?? (options.tokenFile === undefined ? env["PAWL_TOKEN"] || undefined : undefined);
   const file = given === undefined ? (options.tokenFile ?? (env["PAWL_TOKEN_FILE"] || devTokenFile(servers, env))) : undefined;
   if (file === undefined) return { servers, token: checkedToken(given), transport };

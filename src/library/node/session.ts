@@ -8,7 +8,7 @@
 
 import { hookNames, splitAbilityType } from "../../base/abilities.ts";
 import { PawlError } from "../../base/errors.ts";
-import { Caller, worthRetrying } from "../../client/caller.ts";
+import { Caller, NO_RESPONSE, worthRetrying } from "../../client/caller.ts";
 import type { TakeAnswer } from "../../client/take.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
@@ -107,8 +107,8 @@ export class TakeSession {
   }
 
   /**
-   * Both the length of a long poll and the extra time allowed for its response. A member that hangs therefore delays the worker by twice
-   * this value, which leaves at least a third of `lostAfter` to reach another member.
+   * Both the length of a long poll and the extra time allowed for its response. A member that hangs therefore delays the worker by at
+   * most twice this value, which leaves at least a third of `lostAfter` to reach another member. The caller leaves a silent one sooner.
    */
   private get marginMs(): number {
     return Math.floor(Math.min(libraryLimits.workerWaitMaxMs, this.settings.lostAfterMs / 3));
@@ -230,7 +230,7 @@ export class TakeSession {
   }
 
   private post(fields: object, waitMs: number, stop: AbortController): Promise<TakeAnswer | PawlError> {
-    const timer = this.system.after(2 * this.marginMs, () => stop.abort());
+    const timer = this.system.after(2 * this.marginMs, () => stop.abort(NO_RESPONSE));
     const path = `${API}/workers/${this.settings.name}/take`;
     const features = `"features":["steps"${this.offersLargeValues ? ',"large_values"' : ""}${this.mayMove ? ',"move"' : ""}],`;
     const newer = (this.offersSteps ? features : "") + (this.mayOverrun ? this.overrunField : "");

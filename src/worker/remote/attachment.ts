@@ -13,6 +13,7 @@ import { unowned } from "../../definition/steps.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import type { HeldAttempt } from "../../jobs/attach.ts";
 import { limits } from "../../limits.ts";
+import { silenceLimits } from "../../limits/silence.ts";
 import type { System } from "../../system.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { AttachRefusal, MemberFrame, WorkerFrame, WorkerHello } from "./messages.ts";
@@ -27,6 +28,8 @@ export type AttachmentIo = {
   refused(refusal: AttachRefusal): void;
   /** The member has gone silent, so the worker should try another (T4). */
   silent(): void;
+  /** Asks the member, over the same connection, whether it is there. Its answer goes to `checked`. */
+  check?(): void;
 };
 
 type PendingResult = {
@@ -59,6 +62,8 @@ export class Attachment {
   private isWelcome = false;
   private heardAtMs = 0;
   private leaving = false;
+  private isChecking = false;
+  private leftEarlyAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(about: Omit<WorkerHello, "turn" | "newest" | "held">, system: Pick<System, "monotonicMs" | "wallMs">, io: AttachmentIo) {
     this.about = about;
@@ -102,6 +107,28 @@ export class Attachment {
     const nowMs = this.system.monotonicMs();
     if (nowMs - this.heardAtMs > (this.isWelcome ? limits.workerMemberSilenceMs : limits.workerWelcomeMs)) return this.io.silent();
     this.io.send({ kind: "beat", atMs: nowMs, wallMs: this.system.wallMs(), leaving: this.leaving, newest: this.newest });
+  }
+
+  /**
+   * Called every limits.workerBeatMs. Checks a member whose lease renewal is overdue, and leaves it if the next call finds no answer. A
+   * member that answers may only be waiting for a new leader, and has the usual time.
+   */
+  watch(): void {
+    const nowMs = this.system.monotonicMs();
+    const isOverdue = this.isWelcome && nowMs - this.heardAtMs > limits.workerBeatMs + silenceLimits.overdueMs / 2;
+    const isUnanswered = this.isChecking;
+    this.isChecking = false;
+    if (!isOverdue || this.io.check === undefined || nowMs - this.leftEarlyAtMs < silenceLimits.earlySwitchEveryMs) return;
+    if (isUnanswered) {
+      this.leftEarlyAtMs = nowMs;
+      return this.io.silent();
+    }
+    this.isChecking = true;
+    this.io.check();
+  }
+
+  checked(): void {
+    this.isChecking = false;
   }
 
   /** Tells the cluster to send no more work. */

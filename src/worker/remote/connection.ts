@@ -3,6 +3,7 @@
 // (L2) After a temporary rejection (name taken, cluster full), the worker retries more slowly and warns once.
 // (L3) Members remembered from before a restart may belong to another cluster by now. They are tried only after every configured server,
 //      and their rejection is never permanent.
+// (L4) While a member is slow to accept a connection, the worker dials the next one too, and keeps the first that opens.
 
 import type { Readable } from "node:stream";
 import { WebSocket, type ClientOptions } from "ws";
@@ -13,6 +14,7 @@ import { PODS_PENDING } from "../../jobs/pods.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { USER_AGENT } from "../../base/user-agent.ts";
 import { limits } from "../../limits.ts";
+import { silenceLimits } from "../../limits/silence.ts";
 import type { System, Timer } from "../../system.ts";
 import { UPGRADE_DROPPED, type AttachRefusal, type WorkerFrame } from "./messages.ts";
 import { OFFER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
@@ -43,14 +45,15 @@ type UpgradeResponse = Readable & { readonly statusCode?: number | undefined };
 
 export interface Socket {
   readonly readyState: number;
-  on(event: "open" | "close" | "pong", listener: () => void): unknown;
+  on(event: "open" | "close", listener: () => void): unknown;
+  on(event: "pong", listener: (data?: Buffer) => void): unknown;
   on(event: "message", listener: (data: Buffer) => void): unknown;
   on(event: "upgrade", listener: (response: { readonly headers: object }) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "unexpected-response", listener: (request: unknown, response: UpgradeResponse) => void): unknown;
   once(event: "close", listener: () => void): unknown;
   send(data: Uint8Array): void;
-  ping(): void;
+  ping(data?: string): void;
   close(): void;
   terminate(): void;
 }
@@ -61,12 +64,15 @@ export interface MemberConnectionListener {
   received(data: Uint8Array): void;
   /** The member has processed everything sent before the last ping. */
   answered?(): void;
+  checked?(): void;
   learned?(urls: readonly string[]): void;
   failed(error: PawlError): void;
   warn(text: string): void;
 }
 
 const WARNINGS_MAX = 16;
+/** A pong repeats the data of its ping. */
+const CHECK = "check";
 const PATH = "/api/v1/workers/connect";
 
 export class MemberConnection {
@@ -78,6 +84,8 @@ export class MemberConnection {
   private isTryingRemembered = false;
   private dials = 0;
   private socket: Socket | undefined;
+  /** Earlier connections that haven't opened yet (L4). */
+  private readonly slow = new Set<Socket>();
   private next = 0;
   private retries = 0;
   private timer: Timer | undefined;
@@ -133,13 +141,24 @@ export class MemberConnection {
     this.socket = socket;
     let readsOffer = false;
     socket.on("upgrade", ({ headers }) => (readsOffer = OFFER_HEADER in headers));
-    socket.on("open", () => this.socket === socket && this.opened(server, readsOffer));
+    const { isTryingRemembered } = this;
+    this.timer = this.options.system.after(silenceLimits.nextDialMs, () => this.dialNext(socket));
+    socket.on("open", () => {
+      if (this.socket !== socket && !this.slow.has(socket)) return;
+      this.keepOnly(socket);
+      this.isTryingRemembered = isTryingRemembered;
+      this.opened(server, readsOffer);
+    });
     socket.on("message", (data: Buffer) => this.socket === socket && this.user.received(data));
-    socket.on("pong", () => this.socket === socket && this.user.answered?.());
+    socket.on("pong", (data) => this.socket === socket && (String(data) === CHECK ? this.user.checked?.() : this.user.answered?.()));
     socket.on("unexpected-response", (_, response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
       response.on("end", () => {
+        if (this.slow.has(socket)) {
+          this.keepOnly(socket);
+          this.isTryingRemembered = isTryingRemembered;
+        }
         if (this.socket === socket) this.answered(server, response.statusCode ?? 0, Buffer.concat(chunks).toString());
         // A proxy may keep the connection open.
         socket.terminate();
@@ -148,6 +167,20 @@ export class MemberConnection {
     });
     socket.on("error", (error) => this.lost(socket, server, error.message));
     socket.on("close", () => this.lost(socket, server, ""));
+  }
+
+  private dialNext(socket: Socket): void {
+    if (this.socket !== socket || this.slow.size + 1 >= silenceLimits.dialsMax) return;
+    this.slow.add(socket);
+    this.connect();
+  }
+
+  private keepOnly(kept: Socket | undefined): void {
+    const others = [...this.slow, this.socket].filter((socket) => socket !== kept);
+    this.timer?.cancel();
+    this.slow.clear();
+    this.socket = kept;
+    for (const socket of others) socket?.terminate();
   }
 
   /**
@@ -169,18 +202,23 @@ export class MemberConnection {
   }
 
   private lost(socket: Socket, server: string, why: string): void {
+    if (this.slow.delete(socket)) this.warnOnce(server, why);
     if (this.socket !== socket) return;
     this.socket = undefined;
     this.user.disconnected();
     this.later(server, why);
   }
 
+  private warnOnce(server: string, why: string): void {
+    if (why === "" || this.warned.has(why) || this.warned.size >= WARNINGS_MAX) return;
+    this.user.warn(`${server}: ${why}; retrying`);
+    this.warned.add(why);
+  }
+
   private later(server: string, why: string): void {
     this.socket = undefined;
     if (this.isClosed) return;
-    const isNew = why !== "" && !this.warned.has(why) && this.warned.size < WARNINGS_MAX;
-    if (isNew) this.user.warn(`${server}: ${why}; retrying`);
-    if (isNew) this.warned.add(why);
+    this.warnOnce(server, why);
     this.timer?.cancel();
     const delayMs = backoffMs(this.retries++, limits.workerReconnectMinMs, limits.workerReconnectMaxMs, this.options.system.random());
     this.timer = this.options.system.after(delayMs, () => this.connect());
@@ -221,11 +259,15 @@ export class MemberConnection {
     if (this.isOpen) this.socket?.ping();
   }
 
+  check(): void {
+    if (this.isOpen) this.socket?.ping(CHECK);
+  }
+
   /** Resolves once pending frames have been sent and the socket has closed. */
   close(): Promise<void> {
     this.isClosed = true;
-    this.timer?.cancel();
     const { socket } = this;
+    this.keepOnly(socket);
     this.socket = undefined;
     if (socket === undefined || socket.readyState === WebSocket.CLOSED) return Promise.resolve();
     return new Promise((resolve) => {

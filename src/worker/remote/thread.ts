@@ -40,6 +40,7 @@ const connection = new MemberConnection(
     },
     learned: (urls) => post({ kind: "members", urls }),
     answered: () => outputs.answered(),
+    checked: () => attachment.checked(),
     failed: ({ code, message }) => post({ kind: "failed", code, message }),
     warn: (text) => post({ kind: "warn", text }),
   },
@@ -58,6 +59,7 @@ const attachment = new Attachment({ ...about, birth: 1 + Math.floor(realSystem.r
   },
   refused: (refusal) => connection.refused(refusal),
   silent: () => connection.leaveMember(),
+  check: () => connection.check(),
 });
 
 /** Decodes a frame. On failure, switches to another member rather than crashing the program that embeds this worker. */
@@ -80,6 +82,7 @@ const outputs = new UnackedOutputs({
 
 function beat(): void {
   realSystem.after(limits.workerBeatMs, beat);
+  attachment.watch();
   attachment.beat();
 }
 

@@ -1,0 +1,58 @@
+// A transport whose connections can be replaced. Behind a load balancer, every kept connection may lead to the same silent member, and only
+// a new one reaches another. Checks have connections of their own, so that they never wait behind calls.
+
+import type { Transport } from "./transport.ts";
+
+export type Renewal = {
+  /** Sends no more calls over the present connections. With `keepsChecked`, those that have just answered a check take their place. */
+  renew(keepsChecked: boolean): void;
+  /** When each address was last found silent, by the wall clock. All clients of a process share this. */
+  readonly silences: Map<string, number>;
+};
+
+type Pool = { readonly transport: Transport; pending: number; isRetired: boolean; closing?: Promise<void> };
+
+const processSilences = new Map<string, number>();
+
+export function renewable(open: () => Transport, silences = processSilences): Transport {
+  const pools = new Set<Pool>();
+  const newPool = (): Pool => {
+    const pool = { transport: open(), pending: 0, isRetired: false };
+    pools.add(pool);
+    return pool;
+  };
+  let [calls, checks] = [newPool(), newPool()];
+  let isClosed = false;
+  const closeIfUnused = (pool: Pool): void => {
+    if (!pool.isRetired || pool.pending > 0 || isClosed) return;
+    const forget = (): void => void pools.delete(pool);
+    pool.closing ??= pool.transport.close().then(forget, forget);
+  };
+  const retire = (pool: Pool): void => {
+    pool.isRetired = true;
+    closeIfUnused(pool);
+  };
+  const renew = (keepsChecked: boolean): void => {
+    if (isClosed) return;
+    retire(calls);
+    if (!keepsChecked) retire(checks);
+    [calls, checks] = [keepsChecked ? checks : newPool(), newPool()];
+  };
+  return {
+    renewal: { renew, silences },
+    async send(request) {
+      const pool = request.isCheck === true ? checks : calls;
+      pool.pending++;
+      try {
+        return await pool.transport.send(request);
+      } finally {
+        pool.pending--;
+        closeIfUnused(pool);
+      }
+    },
+    async close() {
+      isClosed = true;
+      await Promise.all([...pools].map((pool) => pool.closing ?? pool.transport.close()));
+    },
+  };
+}
