@@ -7,6 +7,8 @@ const options = needsPython();
 
 await test("the Python client retries, resumes and reports outcomes", options, () => runUnittest("test_client.py"));
 
+await test("the Python client leaves a silent member", options, () => runUnittest("test_silence.py"));
+
 await test("the Python job library reads values back, derives ids and falls back", options, () => runUnittest("test_library.py"));
 
 await test("a Python test moves the clock of the real scheduler", options, () => runUnittest("test_clock.py"));

@@ -2,6 +2,7 @@
 
 Every attempt of a change has the same Idempotency-Key, so the change happens at most once.
 Once an attempt may have happened, the outcome stays unknown until one succeeds: a later refusal says nothing about it.
+The requests of one change carry one id. Each that follows one that may have happened has a higher number, and stops it.
 """
 
 from __future__ import annotations
@@ -9,32 +10,37 @@ from __future__ import annotations
 import copy
 import itertools
 import json
+import os
 import random
+import socket
 import ssl
 import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
-from typing import Any, TypeVar
+from functools import partial
+from typing import Any, TypeVar, cast
 from urllib.parse import parse_qs, quote, urlencode, urlsplit
 
-from ._connections import NETWORK_ERRORS, Connections, Response
+from ._connections import NETWORK_ERRORS, TICK_SECONDS, Connections, Response, Tick
 from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
+from ._hedging import TRANSIENT as TRANSIENT
+from ._hedging import HedgedAttempt, Success, hedging_of
 from ._job import duration, instant
 from ._settings import FilePath, Tls, Token, find_servers
+from ._silence import Stopwatch, Watch, look
 from ._values import simplify
 from ._version import __version__
 
 T = TypeVar("T")
 
-# Another server, or the same one a little later, may respond differently to these.
-TRANSIENT = frozenset({"history_incomplete", "no_quorum", "not_leader", "unavailable", "timeout", "overloaded"})
 BODY_MAX_BYTES = 1024 * 1024
 RETRY_MIN_SECONDS = 0.1
 RETRY_MAX_SECONDS = 2.0
 # How long a call without `retry_for` waits because of Retry-After.
 RETRY_AFTER_MAX_SECONDS = 15.0
+COPY_NUMBER_MAX = 9999
 
 # The default of an argument for which None means "remove the setting".
 UNSET: Any = object()
@@ -49,6 +55,25 @@ class Call:
     body: bytes | None = None
     key: str | None = None
     timeout: float | None = None
+    #: How long the server may hold the request on purpose.
+    wait: float = 0
+    #: False for streams and imports, which never go to two members at once.
+    may_copy: bool = True
+
+
+class _Copies:
+    """What the requests of one call share."""
+
+    def __init__(self, call: Call) -> None:
+        self._id = None if call.method == "GET" else os.urandom(16).hex()
+        self._number = 0
+        self.maybe_done = False
+        #: The answer to an earlier copy of a change, which came while a later one could still take effect.
+        self.earlier: Success | None = None
+
+    def next_header(self) -> str | None:
+        self._number = min(self._number + self.maybe_done, COPY_NUMBER_MAX)
+        return self._id and f"{self._id}.{self._number}"
 
 
 class Caller:
@@ -62,6 +87,8 @@ class Caller:
         self.attempts = max(attempts, len(found))
         self._token = Token(token, token_file)
         self._timeout = timeout
+        secret = self._token
+        self._watch = Watch(self.servers, lambda: _headers_of(Call("GET", ""), secret.value))
         self.turn = 0
         #: For this many seconds, a call keeps trying even after it has used up its attempts.
         self.retry_for: float | None = None
@@ -86,13 +113,14 @@ class Caller:
         """Returns what `read` makes of the first successful response."""
         failures: list[PawlError] = []
         # Other threads move `turn` too, and this call must still reach every server.
-        turn, count = self.turn, len(self.servers)
+        turn, count = self.avoid_silent(), len(self.servers)
+        copies, attempts, is_owed_retry = _Copies(call), self.attempts, bool(self.retry_for)
         started = time.monotonic()
         retry_until = started + (self.retry_for or 0)
         not_before = [0.0] * count
         for attempt in itertools.count():
             now = time.monotonic()
-            if attempt >= self.attempts and now >= retry_until:
+            if attempt >= attempts and now >= retry_until:
                 break
             turn = min(((turn + step) % count for step in range(count)), key=lambda each: max(now, not_before[each]))
             if not_before[turn] > now:
@@ -104,43 +132,91 @@ class Caller:
             if attempt >= count:
                 time.sleep(backoff(attempt - count))
             try:
-                return self.attempt(turn, call, read)
+                answer = self._hedged(turn, call, read, copies)
+                # With a key, a later copy repeats the first answer. Without one, it finds the work done.
+                return answer if copies.earlier is None or call.key is not None else copies.earlier.value
             except PawlError as failure:
                 failures.append(failure)
+                copies.maybe_done |= isinstance(failure, OutcomeUnknown)
                 if failure.code not in TRANSIENT:
                     break
+                # One silent member can use up all of `retry_for`.
+                if is_owed_retry and isinstance(failure.__cause__, socket.timeout):
+                    attempts, is_owed_retry = max(attempts, attempt + 2), False
                 not_before[turn] = failure._not_before
                 turn = self.turn = (turn + 1) % count
-        raise _verdict(failures, call.key)
+        if copies.earlier is not None:
+            return cast(T, copies.earlier.value)
+        raise _verdict(failures, call.key, copies.maybe_done)
 
-    def attempt(self, turn: int, call: Call, read: Callable[[Response], T]) -> T:
-        """Calls one server."""
+    def avoid_silent(self) -> int:
+        """Moves on from a server that a call of this process has found silent, and returns the turn."""
+        turn = self.turn = self._watch.first_heard(self.turn)
+        return turn
+
+    def once(self, turn: int, call: Call, read: Callable[[Response], T]) -> T:
+        """One attempt, for a loop that builds each request anew. It fails early if the member is silent."""
+        home, clock = self.servers[turn], Stopwatch()
+
+        def tick() -> float:
+            if look(self._watch, turn, home, clock, call.wait) is not None:
+                raise Rejected("unavailable", f"{home.server.url} doesn't respond")
+            return TICK_SECONDS
+
+        return self.attempt(turn, call, read, tick)
+
+    def _hedged(self, turn: int, call: Call, read: Callable[[Response], T], copies: _Copies) -> T:
+        hedging = hedging_of(call.method, call.path) if call.may_copy and (self.attempts > 1 or self.retry_for) else None
+        if hedging is None:
+            return self.attempt(turn, call, read, None, copies.next_header())
+
+        def prepare(to: int, is_copy: bool) -> Callable[[Tick], T]:
+            copies.maybe_done |= is_copy and hedging == "change"
+            return partial(self.attempt, to, call, read, header=copies.next_header())
+
+        attempt = HedgedAttempt(self._watch, self.servers, hedging, call.wait, prepare)
+        outcome = attempt.run(turn)
+        if attempt.alternative is not None:
+            self.turn = attempt.alternative.turn
+            earlier = (each for each in attempt.outcomes if isinstance(each, Success) and each is not outcome and hedging == "change")
+            copies.earlier = copies.earlier or next(earlier, None)
+        if isinstance(outcome, Exception):
+            raise outcome
+        return cast(T, cast(Success, outcome).value)
+
+    def attempt(self, turn: int, call: Call, read: Callable[[Response], T], tick: Tick | None = None, header: str | None = None) -> T:
+        """Calls one server. `header` names this copy of a change."""
         token = self._token.value
         try:
-            return self._send(self.servers[turn], call, token, read)
+            return self._send(self.servers[turn], call, token, read, tick, header)
         except Rejected as failure:
             if failure.code != "unauthorized":
                 raise
             self._token.reload()
             if self._token.value == token:
                 raise
-        return self._send(self.servers[turn], call, self._token.value, read)
+        return self._send(self.servers[turn], call, self._token.value, read, tick, header)
 
-    def _send(self, home: Connections, call: Call, token: str, read: Callable[[Response], T]) -> T:
+    def _send(self, home: Connections, call: Call, token: str, read: Callable[[Response], T], tick: Tick | None, header: str | None) -> T:
         is_change = call.method != "GET"
         target, headers = home.server.prefix + _target_of(call), _headers_of(call, token)
+        if header is not None:
+            headers.setdefault("pawl-call", header)
         try:
-            connection = home.take(call.timeout or self._timeout)
+            connection = home.take(call.timeout or self._timeout, tick)
         except NETWORK_ERRORS as error:
+            self._watch.failed(home, isinstance(error, socket.timeout))
             is_untrusted = isinstance(error, ssl.SSLCertVerificationError)
             advice = "; check the address, and ca_file or PAWL_CA_FILE" if is_untrusted else ""
             raise Rejected("unavailable", f"can't connect to {home.server.url}: {error}{advice}") from error
         try:
-            response = home.send(connection, call.method, target, call.body, headers)
+            response = home.send(connection, call.method, target, call.body, headers, tick)
+            self._watch.heard(home, response.headers.get("Pawl-Node"))
             if response.status < 300:
                 return read(response)
             body = response.read()
         except NETWORK_ERRORS as error:
+            self._watch.failed(home, isinstance(error, socket.timeout))
             kind = OutcomeUnknown if is_change else Rejected
             raise kind("unavailable", f"no complete response from {home.server.url}: {error}") from error
         if response.status == 503:
@@ -150,7 +226,7 @@ class Caller:
 
     def with_own_connections(self) -> Caller:
         twin = copy.copy(self)
-        twin.servers = [Connections(each.server, each.tls) for each in self.servers]
+        twin.servers = [Connections(each.server, each.tls, each.address) for each in self.servers]
         return twin
 
     def hang_up(self) -> None:
@@ -163,10 +239,10 @@ class Caller:
             server.close()
 
 
-def _verdict(failures: list[PawlError], key: str | None) -> PawlError:
+def _verdict(failures: list[PawlError], key: str | None, maybe_done: bool) -> PawlError:
     """A final refusal says most, then a node's own reason, then a broken connection."""
     best = max(reversed(failures), key=lambda each: (each.code not in TRANSIENT, each.code != "unavailable", each.status is not None))
-    if not any(isinstance(failure, OutcomeUnknown) for failure in failures):
+    if not maybe_done:
         return best
     unknown = OutcomeUnknown(best.code, best.message, best.status, best.field)._because(best.reason)
     unknown.idempotency_key = key

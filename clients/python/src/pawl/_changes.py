@@ -75,7 +75,7 @@ class Changes:
     def _keep_batch(self, jobs: Sequence[Mapping[str, Any]], declare_type: bool) -> list[Any]:
         def current() -> list[Any]:
             query = {"if_exists": "keep", "declare_type": declare_type, "hold": self._hold}
-            lines = _streams.batch(self._caller, Call("POST", f"{JOBS}/batch", query), jobs)
+            lines = _streams.batch(self._caller, Call("POST", f"{JOBS}/batch", query), jobs, is_import=False)
             errors = [line["error"] for line in lines if "error" in line]
             if any(error.get("code") == "upgrade_pending" and error.get("field") not in _NEW_SETTINGS for error in errors):
                 raise OutcomeUnknown("upgrade_pending", "some of the jobs need every member to be upgraded")

@@ -67,7 +67,7 @@ def read_outcome(get: Callable[[Call], Any], job_id: str, receipt: str | None, w
     path = f"{JOBS}/{segment(job_id)}"
     query = {"wait": f"{round(wait * 1000)}ms", "receipt": receipt, "seen": seen}
     try:
-        return get(Call("GET", f"{path}/result", query, timeout=wait + MARGIN_SECONDS))
+        return get(Call("GET", f"{path}/result", query, timeout=wait + MARGIN_SECONDS, wait=wait))
     except Rejected as error:
         is_of_outbox = receipt is not None and receipt.startswith("outbox-")
         # Older members refuse the receipt of an outbox row. They can only report the job's current run.
@@ -92,12 +92,12 @@ def wait_for_outcome(caller: Caller, job_id: str, receipt: str | None, timeout: 
     seconds = float("inf") if timeout is None else to_timedelta(timeout, "timeout").total_seconds()
     deadline = time.monotonic() + seconds
     seen = None if on_progress is None else "0"
-    turn, failures = caller.turn, 0
+    turn, failures = caller.avoid_silent(), 0
     while True:
         asked_at, failure, pause = time.monotonic(), None, POLL_SECONDS
         try:
             wait = max(0.001, min(WAIT_MAX_SECONDS, deadline - asked_at))
-            outcome = read_outcome(lambda call: caller.attempt(turn, call, read_json), job_id, receipt, wait, seen)
+            outcome = read_outcome(lambda call: caller.once(turn, call, read_json), job_id, receipt, wait, seen)
         except PawlError as error:
             if error.code not in TRANSIENT:
                 raise

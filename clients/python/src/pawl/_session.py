@@ -34,7 +34,7 @@ class Session:
         self._poller = caller.with_own_connections()
         self._path = path
         self._description = description
-        # A member that hangs costs one wait and one margin. That leaves a third of lost_after to reach another.
+        # A member that hangs costs at most one wait and one margin. That leaves a third of lost_after to reach another.
         self._wait = self._margin = min(WAIT_MAX_SECONDS, lost_after / 3)
         self._ledger = ledger
         self._mailbox = mailbox
@@ -170,8 +170,10 @@ class Session:
         failures = 0
         while not self._over.is_set():
             hang_ups = self._hang_ups
+            turn = caller.turn if failures else caller.avoid_silent()
+            wait = self._wait if caller is self._poller and self._is_reachable else 0
             try:
-                answer = caller.attempt(caller.turn, Call("POST", self._path, body=request(), timeout=timeout), read_json)
+                answer = caller.once(turn, Call("POST", self._path, body=request(), timeout=timeout, wait=wait), read_json)
             except PawlError as error:
                 if error.code not in TRANSIENT and (error.status or 0) < 500 and error.status not in (408, 429):
                     raise

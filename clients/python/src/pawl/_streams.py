@@ -16,6 +16,7 @@ from ._errors import OutcomeUnknown, Rejected
 SILENCE_SECONDS = 60.0
 EVENT_MAX_BYTES = 1024 * 1024
 BATCH_LINES_MAX = 4096
+COPIED_MAX_BYTES = 256 * 1024
 
 
 class _Sent(NamedTuple):
@@ -25,7 +26,7 @@ class _Sent(NamedTuple):
 
 
 def _open(caller: Caller, call: Call) -> Iterator[bytes]:
-    return caller.run(replace(call, timeout=SILENCE_SECONDS), Response.pieces)
+    return caller.run(replace(call, timeout=SILENCE_SECONDS, may_copy=False), Response.pieces)
 
 
 def _server_sent(pieces: Iterator[bytes]) -> Iterator[_Sent]:
@@ -93,12 +94,13 @@ def download(caller: Caller, call: Call) -> Iterator[bytes]:
         raise Rejected("unavailable", f"the download was cut off: {error}") from error
 
 
-def batch(caller: Caller, call: Call, jobs: Iterable[object]) -> list[Any]:
+def batch(caller: Caller, call: Call, jobs: Iterable[object], is_import: bool = True) -> list[Any]:
     """Sends the jobs in several requests. Where it cuts depends on the list alone, so the same key and list submit nothing twice."""
     key = key_or_new(call.key)
     results: list[Any] = []
     for number, (before, body) in enumerate(_cut(jobs)):
         part = replace(call, headers={"content-type": "application/x-ndjson"}, body=body, key=f"{key}-{number}")
+        part = replace(part, may_copy=not is_import and len(body) <= COPIED_MAX_BYTES)
         try:
             results += ({**line, "line": before + line["line"]} for line in caller.run(part, _read_batch))
         except (Rejected, OutcomeUnknown) as failure:

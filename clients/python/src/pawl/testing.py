@@ -202,7 +202,7 @@ class _PipedCaller(Caller):
         super().__init__("http://simulation", "unused", None, None, 0, 1)
         self._ask = ask
 
-    def attempt(self, turn: int, call: Call, read: Callable[[Response], T]) -> T:
+    def attempt(self, turn: int, call: Call, read: Callable[[Response], T], tick: object = None, header: object = None) -> T:
         request = {"method": call.method, "path": _target_of(call), "headers": _headers_of(call, "")}
         reply = self._ask({"request": request if call.body is None else {**request, "body": call.body.decode()}})
         body = reply["body"].encode()
