@@ -84,6 +84,8 @@ export class Caller {
   private readonly options: CallerOptions;
   private turn = 0;
   private hasFailed = false;
+  private idStart: string | undefined;
+  private ids = 0;
 
   constructor(options: CallerOptions) {
     this.options = options;
@@ -127,7 +129,7 @@ export class Caller {
     const untilMs = patienceMs === undefined ? undefined : system.monotonicMs() + patienceMs;
     const retryAfter = new RetryAfter(this.options.servers, system);
     let waitedMs = 0;
-    const id = call.change === true && this.options.transport.renewal !== undefined ? this.newKey() : undefined;
+    const id = call.change === true && this.options.transport.renewal !== undefined ? this.newId() : undefined;
     const isImport = call.lines !== undefined && isAllDone === undefined;
     const hedging = isImport ? undefined : hedgingOf(call.method, call.path, call.change === true);
     const sending: Sending<T> = { read, hedging, key, id, retryAfter, copy: 0, maybeDone: false };
@@ -222,6 +224,11 @@ export class Caller {
     const { system } = this.options;
     const delayMs = Math.min(limits.clientRetryMaxMs, limits.clientRetryMinMs * 2 ** round) * (0.5 + system.random() / 2);
     await new Promise<void>((resolve) => void system.after(delayMs, resolve));
+  }
+
+  /** Cheaper than a key. The random end tells apart processes that were restored from one snapshot. */
+  private newId(): string {
+    return `${(this.idStart ??= this.newKey())}-${++this.ids}-${Math.floor(this.options.system.random() * 2 ** 30)}`;
   }
 
   /** Unique, not secret: a key only counts together with a principal. */

@@ -76,9 +76,11 @@ export class SilenceWatch {
   remove(request: Watched): void {
     this.watched.delete(request);
     if (this.watched.size > 0) return;
+    if (this.checks.size > 0) for (const check of this.checks.values()) this.end(check);
+    // A timer for each call would be costly. One that doesn't keep the process alive can stay for the next call.
+    if (this.timer?.unref !== undefined) return;
     this.timer?.cancel();
     this.timer = undefined;
-    for (const check of this.checks.values()) this.end(check);
   }
 
   heard(server: string, response: TransportResponse): void {
@@ -142,6 +144,7 @@ export class SilenceWatch {
       this.tick(Math.min(Math.max(system.monotonicMs() - sinceMs, tickMs), 2 * tickMs));
       this.schedule();
     });
+    this.timer.unref?.();
   }
 
   private tick(passedMs: number): void {

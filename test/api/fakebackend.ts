@@ -141,7 +141,7 @@ export class FakeBackend implements Backend {
     if (change.kind === "secret") this.keepSecret(change);
     if (change.kind === "calendar") return this.keepCalendar(change, index);
     if (change.kind === "principal") return this.applyPrincipal(change, index);
-    if (change.kind === "record" || change.kind === "secret") return { status: "changed", index };
+    if (change.kind === "record" || change.kind === "secret" || change.kind === "supersede") return { status: "changed", index };
     if (change.kind === "operate" || change.kind === "backfill" || change.kind === "end_operation") return this.operate(change, index);
     const { jobId } = change;
     const job = this.jobs.get(jobId);

@@ -8,12 +8,16 @@ import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
 import { keysAreFull } from "./keys.ts";
+import { settingNames } from "./settings.ts";
 
 export const SUPERSEDED = "a later copy of this call has replaced it";
 
 type NewestCopy = { readonly generation: number; readonly copy: number };
 
 function newestCopy(state: State, id: string): NewestCopy | undefined {
+  // Most clusters have had no copy for a day, and their changes need no lookup.
+  const last = state.settings.get(settingNames.copiedCalls);
+  if (last === "" || Number(last) + limits.keyGenerations <= state.keyGeneration) return undefined;
   const stored = state.cold.get(coldKeys.idempotency(id));
   if (!stored) return undefined;
   const input = new ByteReader(stored);
@@ -38,6 +42,7 @@ export function applySupersede(state: State, body: ByteReader, index: number): R
   if (newest === undefined) {
     state.cold.add(coldKeys.generation(state.keyGeneration, id), new Uint8Array(0));
     state.keysInGeneration++;
+    state.settings.put(settingNames.copiedCalls, String(state.keyGeneration));
   }
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }

@@ -46,6 +46,8 @@ export const settingNames = {
   activeBranch: "active-branch",
   /** When an upgrade from state version 4 began to store the keys of outbox rows for all callers (outbox-rows.ts). */
   sharedKeysSince: "shared-keys-since",
+  /** The newest generation of keys that records a copy of a call (call-copies.ts). */
+  copiedCalls: "copied-calls",
   /** The finished jobs that an upgrade has yet to give traces (applyleftovers.ts). */
   untraced: "untraced",
   /** The day of that upgrade, if `keep` may have removed labels before it. */

@@ -40,7 +40,7 @@ class Exchange {
     this.bytes = encodeRequest(pool, request);
     this.resolve = resolve;
     this.reject = reject;
-    signal?.addEventListener("abort", this.abort);
+    if (signal !== undefined) exchangesOf(signal).add(this);
   }
 
   readonly abort = (): void => {
@@ -51,10 +51,22 @@ class Exchange {
 
   settle(error?: NodeJS.ErrnoException): void {
     const { server, signal } = this.request;
-    signal?.removeEventListener("abort", this.abort);
+    if (signal !== undefined) exchangesOf(signal).delete(this);
     if (error === undefined) this.resolve(this.response);
     else this.reject(new TransportError(`${server}: ${error.message || error.code}`, this.connection?.isConnected === true, error));
   }
+}
+
+const bySignal = new WeakMap<AbortSignal, Set<Exchange>>();
+
+/** Callers reuse their signals, and one listener for each costs much less than one for each request. */
+function exchangesOf(signal: AbortSignal): Set<Exchange> {
+  const known = bySignal.get(signal);
+  if (known !== undefined) return known;
+  const exchanges = new Set<Exchange>();
+  bySignal.set(signal, exchanges);
+  signal.addEventListener("abort", () => exchanges.forEach((exchange) => exchange.abort()));
+  return exchanges;
 }
 
 function encodeRequest({ host, basePath }: Pool, { method, path, headers, body = "" }: TransportRequest): string | Buffer {
