@@ -25,6 +25,8 @@ export class Progress {
   heardAtMs: number;
   /** The newest heartbeat round that it answered. */
   answeredRound = 0;
+  /** Its last durable index, according to that answer. */
+  private answeredIndex = 0;
   stuck = false;
   /** Last indexes of the appends on the way, oldest first. */
   private inFlight: number[] = [];
@@ -139,6 +141,7 @@ export class Progress {
       this.floorSet = false;
       if (lastIndex < this.floorMatch && !this.beginsAnew(lastIndex)) return false;
     }
+    if (round >= this.answeredRound) this.answeredIndex = lastIndex;
     this.answeredRound = Math.max(this.answeredRound, round);
     return true;
   }
@@ -153,8 +156,9 @@ export class Progress {
 
   /** `sinceMs` tells from when on it must have been heard to count as active. */
   status(sinceMs: number): PeerStatus {
-    const { id, match, next, state, learner } = this;
+    const { id, match, next, state, learner, answeredIndex } = this;
     const hasAnswered = this.answeredRound > this.sinceRound;
-    return { id, match, next, state, inFlight: this.inFlight.length, recentActive: this.heardAtMs > sinceMs, hasAnswered, learner };
+    const recentActive = this.heardAtMs > sinceMs;
+    return { id, match, next, state, inFlight: this.inFlight.length, recentActive, hasAnswered, answeredIndex, learner };
   }
 }

@@ -159,6 +159,8 @@ export type PeerStatus = {
   readonly recentActive: boolean;
   /** A heartbeat that was sent since it is what it is, a voter or a learner: what is heard of it is not of an earlier life alone. */
   readonly hasAnswered: boolean;
+  /** The last durable index in its reply to the newest heartbeat that it answered. */
+  readonly answeredIndex: number;
   readonly learner: boolean;
 };
 

@@ -249,6 +249,11 @@ export const leading: readonly Mutant[] = [
     find: "learner, this.nowMs, this.round);",
     put: "learner, this.nowMs, 0);",
   }),
+  mutant("H8d", "an empty learner is promoted on its old process's acknowledgement", "test/cluster/promotion.test.ts", {
+    file: "src/cluster/leading/steward.ts",
+    find: "peer.learner && peer.answeredIndex === 0",
+    put: "false",
+  }),
   mutant("H6f", "duplicates of a pending result are accepted", "test/dispatch/desk.test.ts", {
     file: "src/dispatch/desk.ts",
     find: "      if (runs && this.taken[slot] === item.token) continue;\n",

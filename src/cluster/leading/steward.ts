@@ -75,6 +75,8 @@ export class Steward implements Vitals {
     if (peer === undefined || peer.state !== "replicate" || !this.isHealthy(id)) return false;
     // A late acknowledgement of what it held before it was demoted, or lost its data, says nothing of what it holds now.
     if (!peer.hasAnswered) return false;
+    // The acknowledgement and the reply can come from different processes, so the reply itself must show a log.
+    if (peer.learner && peer.answeredIndex === 0) return false;
     if (!hasRoom(this.parts, id)) return false;
     // An empty log refuses its vote, so that two such voters could elect nobody.
     return peer.match > 0 && peer.match + limits.caughtUpEntries >= this.raft.status().commit;
