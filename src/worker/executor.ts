@@ -101,6 +101,9 @@ export interface Executor {
   close?(): void;
 }
 
+/** Why an attempt is aborted when its node stops. */
+export const NODE_IS_LEAVING = "stopped: its node is leaving";
+
 export const succeeded: RunOutcome = { ok: true };
 
 export function failedWith(error: string, waitMs = 0): RunOutcome {

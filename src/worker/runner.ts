@@ -34,7 +34,7 @@ import type { HeldAttempt } from "../jobs/attach.ts";
 import { resultOutcome } from "../jobs/items.ts";
 import { warnedText } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
-import { failedWith } from "./executor.ts";
+import { failedWith, NODE_IS_LEAVING } from "./executor.ts";
 import { ResultColumns, snoozeText } from "./results.ts";
 import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 import type { LiveReport } from "../jobs/results.ts";
@@ -222,7 +222,7 @@ export class Runner {
   /** Ends what still runs, and gives it back (R7). */
   async giveBack(): Promise<void> {
     this.refusing = true;
-    for (const attempt of this.attempts.values()) this.abort(attempt, "given_back", "stopped: its node is leaving");
+    for (const attempt of this.attempts.values()) this.abort(attempt, "given_back", NODE_IS_LEAVING);
     if (this.running > 0) await this.untilNothingRuns(limits.killGraceMs);
     this.waitedMs = limits.killGraceMs;
     for (const attempt of this.attempts.values()) if (isOverrunning(attempt)) this.finish(attempt, failedWith("timed out"));

@@ -18,8 +18,9 @@ import { pullReasonOf, reasonOf } from "../../src/worker/container/failures.ts";
 import { processIdentity, ownerIn } from "../../src/worker/container/owner.ts";
 import { splitImage } from "../../src/worker/container/pull.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
+import { until } from "../support/processes.ts";
 import { FakeEngine, type FakeContainer } from "./engine.ts";
-import { ProcessSystem, contextOf, settled, silent } from "./fixtures.ts";
+import { ProcessSystem, contextOf, runnerWith, settled, silent, startBatch } from "./fixtures.ts";
 
 const cleanups: (() => void)[] = [];
 after(() => cleanups.forEach((close) => close()));
@@ -116,6 +117,22 @@ test("at the timeout or a cancellation it gets a TERM, and five seconds later a 
     assert.equal(await answer, "timed out after 60000 ms");
     assert.deepEqual([container.signals, engine.containers.size], [signals, 0]);
   }
+});
+
+test("a container that exits with 0 after its stopping node's signal completes with a warning", async () => {
+  const { engine, executor } = await setUp();
+  const { runner, rows } = runnerWith([executor]);
+  const begun = new Promise<FakeContainer>((resolve) => (engine.begun = resolve));
+  runner.start(startBatch([{ sequence: 1, token: 1, type: "container", details: { payload: { image: "tool:1", command: ["stay"] } } }]));
+  const container = await begun;
+  const leaving = runner.giveBack();
+  await until("the container gets its signal", 10_000, () => container.signals.length > 0);
+  container.end(0);
+  await leaving;
+  assert.deepEqual(
+    rows().map(({ outcome }) => outcome),
+    ["warned"],
+  );
 });
 
 test("a container's result file is kept, like a command's", async () => {

@@ -10,8 +10,9 @@ import { notStartedError } from "../../src/base/notstarted.ts";
 import { limits } from "../../src/limits.ts";
 import { Journal } from "../../src/worker/journal.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
+import { until } from "../support/processes.ts";
 import { linux, requires } from "../support/requires.ts";
-import { ProcessSystem, isAlive, silent } from "./fixtures.ts";
+import { ProcessSystem, isAlive, runnerWith, silent, startBatch, stopBatch } from "./fixtures.ts";
 import { commandContext, ownId, shellIn } from "./shellparts.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-shell-"));
@@ -206,4 +207,22 @@ test("a command that finds the disk full is handed back, but not forever", async
   const later = await shell.run({ ...commandContext({ argv: ["touch", marker] }).context, attempt: limits.fullDiskGivenBackMax + 1 });
   assert.ok(!later.ok && later.isGivenBack === undefined && later.error.includes("ENOSPC"));
   assert.equal(fs.existsSync(marker), false);
+});
+
+test("a command that exits with 0 after its stopping node's signal completes with a warning, and keeps its result", async () => {
+  const { runner, rows } = runnerWith([{ type: "shell", validate() {}, run: (context) => shell.run({ ...context, keepsResult: true }) }]);
+  const trapping = (code: number, sequence: number) => {
+    const ready = path.join(folder, `trapping-${sequence}`);
+    const command = `trap 'echo 7 > "$PAWL_RESULT"; exit ${code}' TERM; touch ${ready}; while :; do sleep 0.05; done`;
+    const details = { payload: { command }, executionId: `${ownId}${sequence}` };
+    return { ready, sequence, token: sequence, type: "shell", details };
+  };
+  const starts = [trapping(0, 1), trapping(143, 2), trapping(0, 3)];
+  runner.start(startBatch(starts));
+  await until("the traps are set", 10_000, () => starts.every(({ ready }) => fs.existsSync(ready)));
+  runner.stop(stopBatch(3, 3));
+  await runner.giveBack();
+  const ended = rows().toSorted((one, other) => one.sequence - other.sequence);
+  assert.deepEqual(ended.map(({ outcome }) => outcome), ["warned", "not_started", "completed"]);
+  assert.equal(ended[0]?.error, "exited with 0 after its node told it to stop, so its work may be incomplete\n7");
 });
