@@ -11,6 +11,7 @@ import { rewindState, currentState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
 import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
+import { withFastSchedule } from "./fast-schedule.ts";
 import type { Moment } from "./moment.ts";
 import { nearlyDue } from "./nearly-due.ts";
 import { explainRun, explainWait } from "./run-outcome.ts";
@@ -32,7 +33,9 @@ export function searchRange(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment
 
 export function causeAt(facts: Facts, moment: Moment): Cause {
   const found = causeIn(facts, moment);
-  const cause = withBlockers(facts.job, found, found.code === "waiting" || found.code === "will_run");
+  const isUpcoming = found.code === "waiting" || found.code === "will_run";
+  const blocked = withBlockers(facts.job, found, isUpcoming);
+  const cause = isUpcoming ? withFastSchedule(blocked, facts.job) : blocked;
   if (moment.skipped === undefined) return cause;
   const then = cause.code === "clock_change" ? "The job skips times that don't exist." : cause.text;
   const text = `${moment.skipped} didn't exist that day: DST moved the clocks forward to ${facts.clock.at(moment.fromMs)}. ${then}`;
@@ -189,7 +192,7 @@ function explainNotDue(facts: Facts, { schedule: spec, isKnown }: PastState, sch
 
 export function causeNow(facts: Facts): Cause {
   const cause = withStreak(ownCauseNow(facts), facts.job);
-  return withBlockers(facts.job, cause, cause.code !== "running");
+  return withFastSchedule(withBlockers(facts.job, cause, cause.code !== "running"), facts.job);
 }
 
 function withStreak(cause: Cause, { streak, jobId }: JobView): Cause {

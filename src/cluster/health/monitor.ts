@@ -12,6 +12,7 @@ import { StuckRunWatch, type SlotWait } from "../../jobs/health/stuck-runs.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
+import { fastSchedules } from "../../planner/fast-schedules.ts";
 import type { System } from "../../system.ts";
 import { memberViews, type ViewParts } from "../members/clusterview.ts";
 import type { Replica } from "../replica.ts";
@@ -83,6 +84,7 @@ export class HealthMonitor {
       unreadableSecrets: this.secrets.unreadable,
       erasure: replica.bodies.erasing.oldest(replica.leads),
       overdueDays: this.parts.lag().overdueDays,
+      fastSchedules: fastSchedules(replica.state),
       backup: backupStatus(replica.state, nowMs) ?? { state: "off" },
     });
     return { judgedBy: replica.id, members, findings };

@@ -127,6 +127,7 @@ export const conditions = {
       })),
   },
   slots_full: { class: "note", command: "pawl queue ls", find: fullSlots },
+  schedule_too_fast: { class: "note", command: "pawl job ls", find: tooFastSchedules },
   erasure_waiting: { class: "note", command: "pawl job erasures", find: (facts) => lateErasure(facts, false) },
   retention_behind: {
     class: "note",
@@ -376,6 +377,14 @@ function failingJobs({ failingJobs: failing = [] }: HealthFacts): Match[] {
     text: `${jobId} ${count === 1 ? "keeps" : `and ${counted(count - 1, "other job")} keep`} failing in ${namespace}`,
     command: `pawl job why ${shellQuote(jobId)}`,
     privacy: { namespace, permission: "jobs:read", redacted: "a job keeps failing while newer runs replace the failed ones" },
+  }));
+}
+
+function tooFastSchedules({ fastSchedules = [] }: HealthFacts): Match[] {
+  return fastSchedules.map(({ namespace, jobId, rate }) => ({
+    text: `the schedule of ${jobId} in ${namespace} is faster than its rate of ${rate}, so its runs can't all start on time`,
+    command: `pawl job why ${shellQuote(jobId)}`,
+    privacy: { namespace, permission: "jobs:read", redacted: "a job's schedule is faster than its rate" },
   }));
 }
 

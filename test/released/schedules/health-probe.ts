@@ -11,6 +11,7 @@ import type * as FullSlots from "../../../src/jobs/health/full-slots.ts";
 import type * as Facts from "../../../src/jobs/health/state-facts.ts";
 import type * as Stuck from "../../../src/jobs/health/stuck-runs.ts";
 import type { State } from "../../../src/jobs/state.ts";
+import type * as Fast from "../../../src/planner/fast-schedules.ts";
 import type { SimulatedClock } from "../../../src/testing/clock.ts";
 import { START_MS } from "./program.ts";
 import { HEALTH_SAMPLE_MS, type HealthSample } from "./record.ts";
@@ -21,12 +22,12 @@ export type HealthProbe = () => readonly HealthSample[];
 type Cluster = { readonly state: State; readonly leadership?: Leadership; readonly options: { readonly clock: SimulatedClock } };
 type Internals = typeof Conditions &
   typeof Facts &
-  Partial<typeof FullSlots> &
+  Partial<typeof FullSlots & typeof Fast> &
   typeof Stuck & { readonly SimulatedCluster: { readonly prototype: { open(this: Cluster): Promise<void> } } };
 
 const MODULES = ["testing/cluster", "jobs/health/conditions", "jobs/health/state-facts", "jobs/health/stuck-runs"];
 /** The last release lacks these. */
-const NEW_MODULES = ["jobs/health/full-slots"];
+const NEW_MODULES = ["jobs/health/full-slots", "planner/fast-schedules"];
 
 export async function healthProbe(checkout: string): Promise<HealthProbe> {
   const fileOf = (name: string): string => join(checkout, "dist", `${name}.js`);
@@ -47,7 +48,7 @@ export async function healthProbe(checkout: string): Promise<HealthProbe> {
 }
 
 function watch(internals: Internals, cluster: Cluster, samples: HealthSample[]): void {
-  const { judgeHealth, stateFacts, waitFacts, StuckRunWatch, FullSlotWatch } = internals;
+  const { judgeHealth, stateFacts, waitFacts, StuckRunWatch, FullSlotWatch, fastSchedules } = internals;
   const { state } = cluster;
   const { clock } = cluster.options;
   const stuckRuns = new StuckRunWatch(state);
@@ -58,7 +59,7 @@ function watch(internals: Internals, cluster: Cluster, samples: HealthSample[]):
     const waits = waitFacts(state, (onNoNode) => leadership.waits(onNoNode, (wait) => slotWaits.push(wait)));
     const { unfit } = leadership.waits();
     const seen = { nowMs, monotonicMs: nowMs, slotWaits, silent: leadership.desk.silent, unfit };
-    const watched = { stuck: stuckRuns.look(seen), slotHolders: fullSlots?.look(seen) ?? [] };
+    const watched = { stuck: stuckRuns.look(seen), slotHolders: fullSlots?.look(seen) ?? [], fastSchedules: fastSchedules?.(state) ?? [] };
     const findings = judgeHealth({ ...stateFacts(state), ...waits, ...watched, unfit, nowMs, members: [], hasMajority: true });
     const worst = findings.find((each) => each.class !== "note")?.class;
     return [...new Set([...(worst === undefined ? [] : [worst]), ...findings.map((each) => `${each.class} ${each.code}`)])];

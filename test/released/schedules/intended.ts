@@ -13,7 +13,7 @@ export type Intended = {
 
 export const intended: readonly Intended[] = [
   {
-    whyNoProgramSuffers: "The note slots_full is new advice. A note changes neither the cluster's health nor any alert.",
-    covers: ({ kind, subject }) => kind === "health" && subject === "note slots_full",
+    whyNoProgramSuffers: "These notes are new advice. A note changes neither the cluster's health nor any alert.",
+    covers: ({ kind, subject }) => kind === "health" && /^note (?:slots_full|schedule_too_fast|node_failing)$/.test(subject),
   },
 ];
