@@ -15,6 +15,7 @@ import { placed, scoped } from "./access/new-jobs.ts";
 import type { Backend } from "./backend.ts";
 import { calendared } from "./job-input/calendar-days.ts";
 import { changed, changedJob, notThere } from "./responses/change-result.ts";
+import { withOverlapWarning } from "./responses/trigger-warning.ts";
 import { changeIn, submissionOf } from "./job-input/round-trip.ts";
 import { derivedId, timeOrderedId } from "./jobid.ts";
 import { presentGraph, presentJob, presentListedJob } from "./present.ts";
@@ -132,11 +133,13 @@ function aroundRoutes(backend: Backend): readonly Route[] {
       method: "POST", path: `${one}/trigger`, permission: "jobs:trigger", reach: "job", change: true, audit: "command",
       summary: "Runs a job now, in addition to its schedule. The optional body sets inputs for this run",
       body: triggering, revised: (body) => body ?? NO_BODY, query: noQuery, answers: { 200: answers.triggered },
-      handle: ({ param, body, origin }) => {
+      handle: async ({ param, body, origin }) => {
         const inputs = givenInputs(body.inputs);
         if (inputs && body.restart) throw new PawlError("unprocessable", "restart: can't be combined with inputs", { field: "restart" });
         const own = { ...(inputs && { inputs }), ...restartOf(body.restart, body.keep_signals) };
-        return changedJob(backend, { kind: "trigger", jobId: param("job_id"), ...own }, origin);
+        const jobId = param("job_id");
+        const triggered = await changedJob(backend, { kind: "trigger", jobId, ...own }, origin);
+        return body.restart ? triggered : withOverlapWarning(backend, jobId, origin, triggered);
       },
     }),
   ];

@@ -1,6 +1,7 @@
 // The sentences in which a dialog says what its action will do. They are pure functions of the API's responses, so the life-cycle tests can
 // hold them against what then happens.
 
+import { triggersOverlap } from "../../definition/overlap.ts";
 import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/actions.ts";
 import { STEP_TOO_LARGE } from "../../definition/large-values.ts";
 import type { DeadLetter, ListedJob } from "../app/types.ts";
@@ -116,4 +117,11 @@ export function resumingAncestor({ ancestors = [] }: Pick<ListedJob, "ancestors"
 
 export function signalText(topic: string, awaited: readonly string[]): string {
   return topic === "" || awaited.includes(topic) ? "" : `Nothing waits for ${topic}, so the run keeps waiting for ${awaited.join(" or ")}.`;
+}
+
+/** What to ask before a trigger, if its run would overlap another. */
+export function overlapText(job: Pick<ListedJob, "running" | "overlap" | "max_concurrent" | "concurrency_key">): string | undefined {
+  const { running, overlap, max_concurrent: maxConcurrent, concurrency_key: concurrencyKey } = job;
+  if (running === 0 || !triggersOverlap({ overlap, maxConcurrent, concurrencyKey })) return undefined;
+  return "Another run hasn't finished, and the new one can run beside it. To make it wait, first set the job's concurrency limit to 1.";
 }

@@ -1,9 +1,10 @@
 // Turns the actions that the API offers for a job into buttons. The first one moves the run that the job has, if there is such an action.
-// Whatever would repeat finished work asks first.
+// Whatever would repeat finished work, or overlap a run, asks first.
 
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
+import { overlapText } from "./consequences.ts";
 import { deadLetterActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 
@@ -32,9 +33,10 @@ export function waitOf(job: OfferingJob): WaitKind | undefined {
 export function triggerAction(job: OfferingJob, earlier?: ListedJob["inputs"]): Action {
   const repeats = job.trigger_repeats;
   const withInputs = earlier && runWith(job, earlier);
-  if (repeats === undefined) return withInputs ?? jobActions.trigger;
+  const about = [repeats && REPEATS[repeats], overlapText(job)].filter(Boolean).join(" ");
+  if (about === "") return withInputs ?? jobActions.trigger;
   const label = isOneOff(job) ? "Add a run" : jobActions.trigger.label;
-  return { ...(withInputs ?? { ...jobActions.trigger, label, title: "Add a run of", asks: [] }), about: REPEATS[repeats] };
+  return { ...(withInputs ?? { ...jobActions.trigger, label, title: "Add a run of", asks: [] }), about };
 }
 
 /** These name the failed run, so the server refuses them if the job has run since. A run can't resume once its payload has changed. */
