@@ -96,14 +96,16 @@ export type ComparisonRecord = Omit<BenchRecord, "figures"> & {
 
 export type Run = Pick<BenchRecord, "bench" | "scale" | "options" | "loadBefore" | "stolen" | "seconds" | "figures">;
 
-function fileOf(bench: string): string {
+export function fileOf(bench: string): string {
   return join(root, "docs", "benchmarks", `${bench}.json`);
 }
 
 export type ComparisonRun = Omit<Run, "figures"> & Pick<ComparisonRecord, "own" | "sides" | "figures">;
 
+type RunWithOwnFigures = Omit<Run, "figures"> & { readonly figures: readonly object[] };
+
 /** One figure a line, so that what a later run changes can be seen. The record of another `build` has its commit in its name. */
-export function writeRecord(run: Run | ComparisonRun, build?: string): string {
+export function writeRecord(run: Run | ComparisonRun | RunWithOwnFigures, build?: string): string {
   const { figures, ...about } = build === undefined ? run : { ...run, bench: `${run.bench}-${commit(build)}` };
   const date = `${new Date().toISOString().slice(0, 16)}Z`;
   const head = { ...about, loadAfter: loadNow(), date, commit: commit(build), machine: thisMachine() };

@@ -1,4 +1,4 @@
-// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|release|check|lint|format|sim|mutants|compat|finished-jobs|chaos|docs|pictures|bench|bench:docs|bench:peers|bench:builds [arguments]`.
+// Runs one of the project's own tasks under the pinned Node: `node bin/run.mjs test|test:all|build:binary|release|check|lint|format|sim|mutants|compat|finished-jobs|chaos|on-time|docs|pictures|bench|bench:docs|bench:peers|bench:builds [arguments]`.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, dirname } from "node:path";
@@ -26,6 +26,7 @@ const tasks = {
   compat: () => [node, [join(root, "test", "released", "compat", "main.ts"), ...rest]],
   "finished-jobs": () => [node, [join(root, "test", "released", "finished.ts"), ...rest]],
   chaos: () => [node, [join(root, "test", "chaos", "main.ts"), ...rest]],
+  "on-time": () => [node, [join(root, "test", "chaos", "on-time", "main.ts"), ...rest]],
   monitoring: () => [node, [join(root, "test", "monitoring", "trial.ts")]],
   docs: () => [node, [join(root, "test", "docs", "main.ts"), ...rest]],
   pictures: () => [node, [join(root, "test", "dashboard", "pictures.ts")]],

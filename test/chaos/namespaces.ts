@@ -55,6 +55,8 @@ export class NamespaceNetwork implements Network {
   private readonly ids: readonly string[];
   private cuts: readonly (readonly [string, string])[] = [];
   private lossPercent = 0;
+  private readonly blockedPorts = new Set<string>();
+  private readonly unplugged = new Set<string>();
 
   constructor(ids: readonly string[]) {
     this.ids = ids;
@@ -87,6 +89,16 @@ export class NamespaceNetwork implements Network {
     this.filter();
   }
 
+  async blockPeerPort(id: string): Promise<void> {
+    this.blockedPorts.add(id);
+    this.filter();
+  }
+
+  async unplug(id: string): Promise<void> {
+    this.unplugged.add(id);
+    run("ip", "link", "set", `to-${id}`, "nomaster");
+  }
+
   async lose(percent: number): Promise<void> {
     this.lossPercent = percent;
     this.filter();
@@ -99,11 +111,17 @@ export class NamespaceNetwork implements Network {
   async heal(): Promise<void> {
     this.cuts = [];
     this.lossPercent = 0;
+    this.blockedPorts.clear();
+    for (const id of this.unplugged) run("ip", "link", "set", `to-${id}`, "master", "pawl");
+    this.unplugged.clear();
     this.filter();
     for (const id of this.ids) spawnSync("ip", ["netns", "exec", id, "tc", "qdisc", "del", "dev", "eth0", "root"]);
   }
 
   async close(): Promise<void> {
+    // The kernel removes a namespace's devices later, and the next network needs their names at once.
+    for (const id of this.ids) run("ip", "link", "del", `to-${id}`);
+    run("ip", "link", "del", "pawl");
     for (const id of this.ids) run("ip", "netns", "del", id);
   }
 
@@ -113,7 +131,8 @@ export class NamespaceNetwork implements Network {
       const cut = this.cuts.filter(([, hearer]) => hearer === to).map(([from]) => `ip saddr ${this.addressOf(from)} drop`);
       const peers = this.ids.filter((id) => id !== to).map((id) => this.addressOf(id)).join(", ");
       const loss = this.lossPercent === 0 ? [] : [`ip saddr { ${peers} } numgen random mod 100 < ${this.lossPercent} drop`];
-      const rules = [...cut, ...loss].map((rule) => `add rule inet chaos in ${rule}\n`).join("");
+      const blocked = this.blockedPorts.has(to) ? ["tcp dport 7600 drop"] : [];
+      const rules = [...cut, ...loss, ...blocked].map((rule) => `add rule inet chaos in ${rule}\n`).join("");
       const table = "add table inet chaos\nflush table inet chaos\nadd chain inet chaos in { type filter hook input priority 0; }\n";
       const done = spawnSync("ip", ["netns", "exec", to, "nft", "-f", "-"], { input: table + rules, encoding: "utf8" });
       if (done.status !== 0) throw new Error(`nft: ${done.stderr}`);

@@ -24,6 +24,10 @@ export interface Network {
   peerOf(from: string, to: string): string;
   /** What `from` sends does not reach `to`, for each pair of these. Adds to what is cut. */
   cut(from: readonly string[], to: readonly string[]): Promise<void>;
+  /** Drops every packet for this node's peer port. Connections that the node opens still work. */
+  blockPeerPort(id: string): Promise<void>;
+  /** Drops every packet to and from this node, also those of clients. Relays can't do that. */
+  unplug?(id: string): Promise<void>;
   /** Each link loses so many percent of its packets. */
   lose(percent: number): Promise<void>;
   /** Each link becomes slow. */

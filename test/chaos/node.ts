@@ -111,11 +111,15 @@ export class ChaosNode {
     return text === undefined ? undefined : (JSON.parse(text) as Cluster);
   }
 
-  private async get(path: string): Promise<string | undefined> {
+  async isReady(withinMs: number): Promise<boolean> {
+    return (await this.get("/readyz", withinMs)) !== undefined;
+  }
+
+  private async get(path: string, withinMs = underLoad(LOOK_MS)): Promise<string | undefined> {
     const { transport, url, token } = this.options;
     const headers = { authorization: `Bearer ${token}` };
     try {
-      const signal = AbortSignal.timeout(underLoad(LOOK_MS));
+      const signal = AbortSignal.timeout(withinMs);
       const response = await transport.send({ server: url, method: "GET", path, headers, signal });
       const text = await textOf(response);
       return response.status < 300 ? text : undefined;

@@ -17,6 +17,7 @@ const CHUNKS_WAITING_MAX = 64;
 /** What all links suffer at the moment. */
 class Weather {
   readonly cuts = new Set<string>();
+  readonly blockedPorts = new Set<string>();
   readonly random: Random;
   lossPercent = 0;
   delayMs = 0;
@@ -121,7 +122,7 @@ export class RelayNetwork implements Network {
     const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host: "127.0.0.1", port, noDelay: true });
       const ways = [
-        new Pipe(near, far, this.weather, () => this.weather.isCut(from, to)),
+        new Pipe(near, far, this.weather, () => this.weather.isCut(from, to) || this.weather.blockedPorts.has(to)),
         new Pipe(far, near, this.weather, () => this.weather.isCut(to, from)),
       ];
       for (const way of ways) this.pipes.add(way);
@@ -151,6 +152,10 @@ export class RelayNetwork implements Network {
     for (const a of from) for (const b of to) this.weather.cuts.add(`${a}>${b}`);
   }
 
+  async blockPeerPort(id: string): Promise<void> {
+    this.weather.blockedPorts.add(id);
+  }
+
   async lose(percent: number): Promise<void> {
     this.weather.lossPercent = percent;
   }
@@ -161,6 +166,7 @@ export class RelayNetwork implements Network {
 
   async heal(): Promise<void> {
     this.weather.cuts.clear();
+    this.weather.blockedPorts.clear();
     this.weather.lossPercent = 0;
     this.weather.delayMs = 0;
     for (const pipe of this.pipes) pipe.pump();

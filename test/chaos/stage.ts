@@ -43,6 +43,7 @@ export class Stage {
   readonly ledger: Ledger;
   readonly caFile: string | undefined;
   private readonly transport: Transport;
+  private readonly otherClients: Client[] = [];
 
   private constructor(options: StageOptions, folder: string, network: Network, ledger: Ledger) {
     this.options = options;
@@ -89,10 +90,18 @@ export class Stage {
     return Promise.all(this.nodes.map((node) => node.look()));
   }
 
+  /** A client that calls only the other nodes. It is closed with the stage. */
+  clientWithout(left: ChaosNode): Client {
+    const servers = this.nodes.filter((node) => node !== left).map((node) => node.options.url);
+    const client = createClient({ servers, token: TOKEN, ca: this.caFile === undefined ? undefined : readFileSync(this.caFile, "utf8") });
+    this.otherClients.push(client);
+    return client;
+  }
+
   async close(keepFolder: boolean): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     this.ledger.close();
-    await Promise.all([this.client.close(), this.transport.close()]);
+    await Promise.all([this.client.close(), this.transport.close(), ...this.otherClients.map((client) => client.close())]);
     await this.network.close();
     if (keepFolder) return;
     if (this.options.withSmallDisk) spawnSync("umount", [join(this.folder, `data-${this.ids.at(-1)}`)]);

@@ -14,6 +14,7 @@ import { showValue } from "../../src/definition/convert.ts";
 import { allFields, leavesOf, shownFields } from "../../src/definition/table.ts";
 import type { Field } from "../../src/definition/table.ts";
 import { limits } from "../../src/limits.ts";
+import { recordedTable } from "../chaos/on-time/record.ts";
 import { mutants } from "../mutants/list.ts";
 import { timelines } from "../mutants/rules.ts";
 import { families } from "../support/exposition.ts";
@@ -93,6 +94,10 @@ const tables: Readonly<Record<string, () => string>> = {
   capacity: () => {
     const { head, rows } = exampleTable();
     return table(head, rows);
+  },
+  outages: () => {
+    const { head, rows, caption } = recordedTable();
+    return `${table(head, rows)}\n\n${caption}`;
   },
   places: () => {
     const rows = dataPlaces.map(({ name, holds, keep, expiry, erasure }) => [name, holds, fates[keep], fates[expiry], fates[erasure]]);
