@@ -121,3 +121,8 @@ function firstDueTimes(book: ScheduleBook, job: number, dueMs: number, count: nu
   for (let i = 1; i < count; i++) lastMs = book.next(job, lastMs);
   return { count, lastMs };
 }
+
+/** Whether it matters to a job that another one of its executions runs. */
+export function isBounded({ spec: { overlap }, isStrict }: ShardClass): boolean {
+  return overlap !== "allow" || isStrict;
+}

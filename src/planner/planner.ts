@@ -35,7 +35,7 @@ import type { DueLists } from "./intake.ts";
 import { KeyOrder } from "./key-order.ts";
 import { Lines } from "./lines.ts";
 import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
-import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
+import { isBounded, isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
@@ -546,9 +546,4 @@ export class Planner {
     if (this.inFlight[item] !== 0) this.inFlight[item] = 2;
     return this.inFlight[item] !== 0;
   }
-}
-
-/** Whether it matters to a job that another one of its executions runs. */
-function isBounded({ spec: { overlap }, isStrict }: ShardClass): boolean {
-  return overlap !== "allow" || isStrict;
 }

@@ -294,7 +294,20 @@ export class Pools {
       const { sessions = [], leaving = [], sick = [] } = Object.groupBy(all, tierOf);
       // Vary the starting point, or the first session would get extra work every time sessions come and go.
       const turn = this.plan % Math.max(1, sessions.length);
-      fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, sick, sickPlan: 0, shunned, bySize: new Map() };
+      fitting = {
+        sessions,
+        open: [],
+        next: 0,
+        turn,
+        plan: 0,
+        leaving,
+        last: [],
+        lastPlan: 0,
+        sick,
+        sickPlan: 0,
+        shunned,
+        bySize: new Map(),
+      };
       this.byPools.set(name, fitting);
     }
     this.byNeeds.set(needs, fitting);

@@ -68,7 +68,10 @@ test("an open call keeps the worker alive, and one that was hung up doesn't", ()
 test("a member that is behind asks only a willing worker to move, and not again at once", () => {
   const cluster = attached();
   cluster.behindMs = 1_000;
-  assert.deepEqual([{}, { mayMove: true }, { mayMove: true }].map((fields) => cluster.call(fields).kind), ["taken", "refused", "taken"]);
+  assert.deepEqual(
+    [{}, { mayMove: true }, { mayMove: true }].map((fields) => cluster.call(fields).kind),
+    ["taken", "refused", "taken"],
+  );
 });
 
 test("a hang-up reaches the leader only from state version 7, which older members can't read", () => {
@@ -77,7 +80,10 @@ test("a hang-up reaches the leader only from state version 7, which older member
     cluster.call();
     cluster.open({ waitMs: 60_000 });
     cluster.hangUp();
-    assert.equal(cluster.sent.some(({ kind }) => kind === "symptom"), version === 7);
+    assert.equal(
+      cluster.sent.some(({ kind }) => kind === "symptom"),
+      version === 7,
+    );
   }
 });
 

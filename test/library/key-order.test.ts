@@ -79,6 +79,9 @@ test("a job's details name the earlier job that it waits for", async () => {
   await pawl.enqueue(slow, undefined, { key: "first", concurrencyKey: "ann" });
   const { id } = await pawl.enqueue(mail, undefined, { concurrencyKey: "ann" });
   await pawl.advance("2s");
-  assert.match(String((await pawl.status(id, { details: true })).details?.waitingFor), /the earlier job \S*first with its concurrency key ann/);
+  assert.match(
+    String((await pawl.status(id, { details: true })).details?.waitingFor),
+    /the earlier job \S*first with its concurrency key ann/,
+  );
   await pawl.advance("1m");
 });

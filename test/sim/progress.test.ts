@@ -49,7 +49,10 @@ test("H58: if every member is slow, they still share the work", async () => {
   await simulation.until(simulation.world.nowMs + 3_000);
   await cluster.play(300, 100, () => cluster.submit({ pool: "members" }));
   const members = simulation.judge.reference.state.nodes.rows.filter(({ worker }) => worker === undefined);
-  assert.deepEqual(members.map(({ running }) => running), [1, 1, 1]);
+  assert.deepEqual(
+    members.map(({ running }) => running),
+    [1, 1, 1],
+  );
 });
 
 async function backlogWith(seed: number, takesMs: number, broken: number, order: Partial<Order> = {}): Promise<SickCluster> {
