@@ -1,5 +1,5 @@
-// The leader's evidence that a node fails runs that other nodes complete, by namespace and job type. A type is tracked only from its first
-// failure, so a cluster without failures pays nothing.
+// The leader's evidence that a node fails runs that other nodes complete, by namespace, job type and placement. A type is tracked
+// only from its first failure, so a cluster without failures pays nothing.
 // - Bad payloads and pinned jobs never complete elsewhere, so they confirm nothing.
 // - When a target is down, or a type often fails, every node has failures. None is then a witness against another.
 
@@ -8,8 +8,9 @@ import { fitnessLimits } from "../limits/fitness.ts";
 
 /** One session's results with one job type. */
 export class ResultTally {
-  /** Failures since its last success, and how many of those runs a witness has completed since. */
+  /** Failures since its last success, how many different runs they were, and how many of those a witness has completed since. */
   streak = 0;
+  runs = 0;
   confirmed = 0;
   streakSinceMs = 0;
   failedAtMs = Number.NEGATIVE_INFINITY;
@@ -23,7 +24,7 @@ export class ResultTally {
     this.recent++;
     this.recentFailures += Number(isFailure);
     if (!isFailure) {
-      [this.streak, this.confirmed, this.completedAtMs] = [0, 0, nowMs];
+      [this.streak, this.runs, this.confirmed, this.completedAtMs] = [0, 0, 0, nowMs];
       return;
     }
     if (this.streak++ === 0) this.streakSinceMs = nowMs;
@@ -40,7 +41,7 @@ export class ResultTally {
 
   /** Whether last attempts should avoid it, as long as there is a witness. */
   get isDoubted(): boolean {
-    return this.isSuspect || this.streak >= fitnessLimits.doubtFailures;
+    return this.isSuspect || this.runs >= fitnessLimits.doubtRuns;
   }
 
   hasExpired(nowMs: number): boolean {
@@ -56,7 +57,8 @@ const names = new WeakMap<ClassSpec, string>();
 
 export function typeName(spec: ClassSpec): string {
   let name = names.get(spec);
-  if (name === undefined) names.set(spec, (name = `${spec.namespace ?? "default"} ${spec.jobType}`));
+  // With the tags in the name, a pinned job's failures say nothing about other jobs of its type.
+  if (name === undefined) names.set(spec, (name = [spec.namespace ?? "default", spec.jobType, ...spec.placement.tags].join(" ")));
   return name;
 }
 
@@ -76,15 +78,23 @@ export class Failures {
     }
     const tally = this.count(name, session, true, nowMs);
     if (tally === undefined) return;
+    const before = this.failureInStreak(sequence);
+    if (before?.tally !== tally && ++tally.runs === fitnessLimits.doubtRuns) this.hasNews = true;
     if (2 * this.failedRuns.size >= fitnessLimits.failedRunsMax) [this.olderRuns, this.failedRuns] = [this.failedRuns, new Map()];
     this.failedRuns.set(sequence, { tally, atMs: nowMs });
   }
 
   completed(spec: ClassSpec, session: number, sequence: number, nowMs: number): void {
     const witness = this.count(typeName(spec), session, false, nowMs);
-    const failure = witness?.isWitness === true ? (this.failedRuns.get(sequence) ?? this.olderRuns.get(sequence)) : undefined;
-    if (failure === undefined || failure.tally.streak === 0 || failure.atMs < failure.tally.streakSinceMs) return;
+    const failure = witness?.isWitness === true ? this.failureInStreak(sequence) : undefined;
+    if (failure === undefined) return;
     if (++failure.tally.confirmed === fitnessLimits.suspectConfirmations) this.hasNews = true;
+  }
+
+  /** The run's latest failure, unless that node has succeeded since. */
+  private failureInStreak(sequence: number): Failure | undefined {
+    const failure = this.failedRuns.get(sequence) ?? this.olderRuns.get(sequence);
+    return failure !== undefined && failure.tally.streak > 0 && failure.atMs >= failure.tally.streakSinceMs ? failure : undefined;
   }
 
   private count(name: string, session: number, isFailure: boolean, nowMs: number): ResultTally | undefined {

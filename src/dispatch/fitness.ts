@@ -139,10 +139,11 @@ export class NodeFitness {
       const doubted = new Map([...type.tallies].filter(([, tally]) => tally.isDoubted));
       if (doubted.size === 0) continue;
       const hasSuspect = [...doubted.values()].some(({ isSuspect }) => isSuspect);
+      const isEarly = [...doubted.values()].some(({ streakSinceMs }) => nowMs - streakSinceMs < fitnessLimits.firstResultsMs);
       const speaks = (session: number): boolean => {
         const tally = type.tallies.get(session);
         // Before anything has completed, it is enough to be running the type without having failed it.
-        return tally === undefined ? hasSuspect || this.runningTypes(session)?.has(name) === true : tally.isWitness;
+        return tally === undefined ? hasSuspect || (isEarly && this.runningTypes(session)?.has(name) === true) : tally.isWitness;
       };
       const sessions = state.nodes.rows.map(({ session }) => session);
       const witnesses = new Set(sessions.filter((each) => !doubted.has(each) && this.leases.usable(each, nowMs) && speaks(each)));
@@ -191,10 +192,12 @@ export class NodeFitness {
     return this.nowMs - trialAtMs >= fitnessLimits.trialEveryMs;
   }
 
-  /** Whether a job may start there in the entry that creates it (H29). Only the planner starts trials, so none may while one is due. */
+  /** Whether a job may start there in the entry that creates it (H29). Only the planner starts trials, so none may while a suspect's is due. */
   takesNewJobs(session: number): boolean {
     if (this.lastChoices.has(session) || this.doubted.has(session)) return false;
-    for (const { doubted } of this.verdicts.values()) for (const tally of doubted.values()) if (this.isTrialDue(tally)) return false;
+    for (const { doubted } of this.verdicts.values()) {
+      for (const tally of doubted.values()) if (tally.isSuspect && this.isTrialDue(tally)) return false;
+    }
     return true;
   }
 

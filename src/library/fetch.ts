@@ -1,7 +1,6 @@
 // The job library's entry point for platforms that have `fetch` but not Node.js. Everything works there except `work`.
 
 import { PawlError } from "../base/errors.ts";
-import { renewable } from "../client/renewable.ts";
 import { portableSystem } from "../system/portable.ts";
 import { createConnection } from "./connection.ts";
 import { fetchTransport } from "./fetch-transport.ts";
@@ -18,7 +17,7 @@ export function connect(options: ConnectOptions = {}): PawlConnection {
   const settings = linkOptions(options, portableSystem, () => ({
     servers: serverUrls(options.servers ?? env["PAWL_SERVER"]),
     token: checkedToken(options.token ?? env["PAWL_TOKEN"]),
-    transport: renewable(() => fetchTransport),
+    transport: fetchTransport,
   }));
   return createConnection(new ClusterLink(settings), { work: () => Promise.reject(needsNode("work()")) });
 }

@@ -16,8 +16,10 @@ export const fitnessLimits = {
   /** A node is suspect after this many failures in a row, of which this many runs then completed elsewhere. */
   suspectFailures: 5,
   suspectConfirmations: 3,
-  /** Last attempts avoid a node after this many failures in a row. */
-  doubtFailures: 10,
+  /** Last attempts avoid a node once it has failed this many different runs in a row. */
+  doubtRuns: 10,
+  /** For this long after its first such failure, another node only has to be running the type. Later, it has to complete it. */
+  firstResultsMs: 30_000,
   /** A node's successes count as evidence only while it fails at most this share of its recent attempts. */
   witnessFailureShare: 0.25,
   recentAttempts: 32,

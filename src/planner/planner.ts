@@ -44,7 +44,7 @@ import type { ScheduleBook } from "./schedulebook.ts";
 import { earliestTurnsIn } from "./turns.ts";
 import { waitsIn, type OnNoNode, type OnSlotWait } from "./waits.ts";
 import { SkipAwareWriter } from "./skips.ts";
-import { takeSpareSlot } from "./spare-slots.ts";
+import { takeSlot } from "./spare-slots.ts";
 import { Suspects } from "./suspects.ts";
 import { Targets } from "./targets.ts";
 import { readyNodeOf, servedOnNodeSince } from "../jobs/everynode.ts";
@@ -391,8 +391,7 @@ export class Planner {
   private place(line: RunLine, isBarred = this.isClaimed, slot = 0): number {
     if (line.flow.isBehindQueueing) return 0;
     this.asking = line;
-    const attempts = slot && countedAttempts(this.state, slot);
-    const session = this.pools.take(line, isBarred, attempts) || takeSpareSlot(this.pools, this.reserved, line, isBarred);
+    const session = takeSlot(this.pools, this.reserved, line, isBarred, slot && countedAttempts(this.state, slot));
     if (session === 0) return 0;
     this.claims.started(line);
     this.lines.turns.proposed(line, this.nowMs);

@@ -247,7 +247,7 @@ export class Pools {
     return this.given(sick.at(-1) as NodeRow, line);
   }
 
-  private isSick({ session }: NodeRow): boolean {
+  isSick({ session }: NodeRow): boolean {
     return this.fitness?.isLastChoice(session) === true;
   }
 

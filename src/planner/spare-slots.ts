@@ -6,10 +6,18 @@ import type { RunLine } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
 
-/** Reserves a spare slot on the member that has the most left. Returns its session, or 0 if the line's runs can't have one. */
-export function takeSpareSlot(pools: Pools, reserved: Reserved, line: RunLine, isBarred: (node: NodeRow) => boolean): number {
+type IsBarred = (node: NodeRow) => boolean;
+
+/** Like `Pools.take`, but an alert may get a spare slot. That of a healthy member goes before any slot of a sick node. */
+export function takeSlot(pools: Pools, reserved: Reserved, line: RunLine, isBarred: IsBarred, attempts: number): number {
+  if (line.needs.mayUseSpareSlot !== true) return pools.take(line, isBarred, attempts);
+  const take = (isOut: IsBarred): number => pools.take(line, isOut, attempts) || takeSpareSlot(pools, reserved, line, isOut);
+  return take((node) => pools.isSick(node) || isBarred(node)) || take((node) => !pools.isSick(node) || isBarred(node));
+}
+
+/** Reserves a spare slot on the member that has the most left. */
+function takeSpareSlot(pools: Pools, reserved: Reserved, line: RunLine, isBarred: IsBarred): number {
   const { needs } = line;
-  if (needs.mayUseSpareSlot !== true) return 0;
   const node = pools
     .suited(needs)
     .filter((each) => spareSlots(each, needs) > 0 && reserved.shortage(each, needs) === 0)

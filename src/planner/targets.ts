@@ -9,6 +9,7 @@ import { needsOf } from "../jobs/apply/admission.ts";
 import type { Command } from "../jobs/command.ts";
 import { PlanWriter } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
+import { pauseOf } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { isParked, targetOfJob, targetOfRun, waitLeftMs } from "../jobs/target-waits.ts";
 import { eligibleNodes } from "../jobs/views/waiting.ts";
@@ -59,7 +60,8 @@ export class Targets {
     if (this.reports.size === 0) return false;
     const slot = state.liveOfItem(item);
     const needs = slot === 0 ? line.needs : needsOf(state, slot);
-    if (needs.targetWaitMs === undefined) return false;
+    // A pause must not use up the wait.
+    if (needs.targetWaitMs === undefined || state.settings.halt !== undefined || pauseOf(line.shared) !== undefined) return false;
     const { able, reaching } = this.reach(needs, slot === 0 ? targetOfJob(state, item) : targetOfRun(state, slot), this.usable);
     // If only older workers are left, one of them gets the run, and its member hands it back with the reason.
     if (able.length === 0) return false;

@@ -110,7 +110,7 @@ test("the text can be read, and says what the core is", async () => {
   assert.equal(valueOf(alone, "pawl_applied_index"), state.appliedIndex);
   assert.equal(valueOf(alone, "pawl_entries_applied_total"), state.appliedIndex);
   assert.equal(valueOf(alone, "pawl_log_write_seconds_count"), alone.core.replica.writer.stats.writes);
-  assert.ok(coreMetrics(alone.core).split("\n").length < 1_200, "a scrape has so many lines");
+  assert.ok(coreMetrics(alone.core).split("\n").length < 1_250, "a scrape has so many lines");
 });
 
 test("the leader tells how workers are, whoever has them", async () => {

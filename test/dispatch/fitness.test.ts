@@ -14,7 +14,7 @@ import { at as once, Machine, plainClass, spec } from "../jobs/machine.ts";
 class Leader {
   readonly machine = new Machine();
   readonly gates = new Map<number, string>();
-  readonly sessions = ["a", "b", "c", "d"].map((id) => this.machine.up(id)) as [number, number, number, number];
+  readonly sessions = ["a", "b", "c", "d"].map((id) => this.machine.up(id, { tags: [id] })) as [number, number, number, number];
   readonly fitness = new NodeFitness(this.machine.state, {
     usable: (session) => session !== 0,
     gateOf: (session) => this.gates.get(session),
@@ -24,10 +24,10 @@ class Leader {
   private jobs = 0;
 
   /** Plays one run, whose attempts fail on the sessions in `failsOn`, and then complete on `completesOn`. */
-  run(failsOn: readonly number[], completesOn?: number): void {
+  run(failsOn: readonly number[], completesOn?: number, tags: readonly string[] = []): void {
     const { machine, fitness } = this;
     const jobId = `job-${++this.jobs}`;
-    machine.create(jobId, spec(once(machine.clockMs)), machine.clockMs);
+    machine.create(jobId, spec(once(machine.clockMs), { placement: { tags, mode: "any" } }), machine.clockMs);
     machine.fire(jobId, 0, this.sessions[0]);
     const slot = machine.only(jobId);
     for (const [at, session] of [...failsOn, completesOn ?? []].flat().entries()) {
@@ -92,7 +92,11 @@ test("at most half of the eligible nodes are shunned, the worst first", () => {
 test("bad payloads, an outage and runs that always fail at first make no node suspect", () => {
   const plays: Readonly<Record<string, (leader: Leader) => void>> = {
     "bad payloads": (leader) => times(40, (at) => leader.run([leader.sessions[at % 4] as number])),
-    "a pinned job": (leader) => times(9, () => [leader.run([leader.sessions[0]]), leader.run([], leader.sessions[1])]),
+    "a pinned job": (leader) => times(20, () => [leader.run([leader.sessions[0]], undefined, ["a"]), leader.run([], leader.sessions[1])]),
+    "a few bad payloads on one node": (leader) => {
+      const [a, b] = leader.sessions;
+      times(9, () => [leader.run([a, a, a]), leader.run([], b)]);
+    },
     "an outage": (leader) => {
       times(40, (at) => leader.run([leader.sessions[at % 4] as number]));
       times(8, () => leader.run([leader.sessions[0]], leader.sessions[1]));

@@ -74,3 +74,17 @@ test("H60b: apply refuses a spare slot to an ordinary job, a third alert, and an
     assert.equal(shop.running().length, running);
   }
 });
+
+test("H60a: a healthy member's spare slot goes before a sick member's free one", () => {
+  const shop = fullShop();
+  const sick = shop.machine.up("sick", { tags: ["alerts"] });
+  Object.assign(shop.machine.state.nodes.find("n") ?? {}, { tags: ["alerts"] });
+  Object.assign(shop.machine.state.nodes.find("sick") ?? {}, { slots: 100 });
+  const { pools } = shop.leader.planner ?? assert.fail();
+  const [isGone, admits, takesNewJobs] = [() => false, () => false, () => true];
+  pools.fitness = { version: 1, isLastChoice: (session) => session === sick, shunned: () => [], isGone, admits, takesNewJobs };
+  alert(shop, 3, { placement: { tags: ["alerts"], mode: "any" } });
+  const { machine } = shop;
+  const onSick = [0, 1, 2].filter((number) => machine.state.live.session[machine.only(`alert.${number}`)] === sick);
+  assert.equal(onSick.length, 1);
+});

@@ -6,7 +6,8 @@ import type { Backend } from "../backend.ts";
 import type { Route } from "../registry.ts";
 
 export function superseding(row: Route, backend: Backend): Route {
-  if (!row.change || row.permission === "public") return row;
+  // The leader takes no other change while it distrusts its clock.
+  if (!row.change || row.permission === "public" || row.path.includes("/cluster/clock/")) return row;
   const handleCopy: Route["handle"] = async (call) => {
     await backend.change({ kind: "supersede" }, { ...call.origin, key: undefined }).catch(ignoreUnrecorded);
     return row.handle(call);

@@ -97,8 +97,8 @@ export class Proposals {
   }
 
   submit(change: Change | Order, key: KeyUse | undefined, bytes: number, nowMs: number, answer: Answering): void {
-    // An operator must be able to pause whoever fills the queue.
-    const room = change.kind === "set" && isOperatorsHalt(change.name) ? 2 : 1;
+    // An operator must be able to pause whoever fills the queue, also with a later copy of that call.
+    const room = change.kind === "supersede" || (change.kind === "set" && isOperatorsHalt(change.name)) ? 2 : 1;
     const full = this.queue.length >= room * limits.proposalsWaitingMax || this.queueBytes + bytes > room * limits.proposalsWaitingMaxBytes;
     if (full) return answer(new PawlError("overloaded", "too many changes are waiting; retry shortly"));
     const refusal = this.space.refusal(change) ?? this.gate.refusal(change);
