@@ -22,3 +22,18 @@ export function withSpareSlots(state: State, job: number, spec: ClassSpec): Spar
 export function spareSlots({ worker, slots }: NodeRow, needs: SpareSlotNeeds): number {
   return needs.mayUseSpareSlot === true && worker === undefined && slots > 0 ? limits.spareAlertSlots : 0;
 }
+
+/** By session, how many attempts don't count against its slots, because they are alerts in its spare ones. */
+export function spareSlotsInUse(state: State): Map<number, number> {
+  const { alerts, jobs, live, nodes } = state;
+  const used = new Map<number, number>();
+  for (const job of alerts.rows.keys()) {
+    for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {
+      const node = state.occupies(slot) ? nodes.withSession(live.session[slot] as number) : undefined;
+      if (node === undefined) continue;
+      const count = used.get(node.session) ?? 0;
+      if (count < spareSlots(node, withSpareSlots(state, job, state.classOfLive(slot)))) used.set(node.session, count + 1);
+    }
+  }
+  return used;
+}

@@ -23,6 +23,7 @@ import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { lane } from "../jobs/state.ts";
 import type { State } from "../jobs/state.ts";
 import { countedAttempts } from "../jobs/steps.ts";
+import { spareSlotsInUse } from "../jobs/spare-slots.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
@@ -134,6 +135,7 @@ export class Planner {
    */
   plan(nowMs: number, monotonicMs: number, budget: number, results?: Uint8Array): Planned | undefined {
     const { rows } = this.state.nodes;
+    this.reserved.spareInUse = spareSlotsInUse(this.state);
     this.pools.begin(rows.filter(({ session, halt }) => session !== 0 && halt === undefined && this.usable(session)));
     if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results);
     if (monotonicMs - this.lookedAgainAtMs >= limits.rereadMs) this.writer.skipWaiting(nowMs);
@@ -201,6 +203,8 @@ export class Planner {
       const slot = live.find(item.sequence);
       if (slot === 0 || live.token[slot] !== item.token || !this.state.occupies(slot)) continue;
       const session = live.session[slot] as number;
+      // An alert in a spare slot frees none for other runs (H60).
+      if (this.reserved.spareInUse.has(session) && this.state.alerts.rows.has(live.job[slot] as number)) continue;
       this.reserved.slot(session, -1);
       this.freed.push(session);
       if (this.lines.hasParked) this.ended.push(live.job[slot] as number);
@@ -323,7 +327,7 @@ export class Planner {
     if (this.isBarred(line, from, nowMs)) return 0;
     const isOrdered = line.key !== undefined && lines.keepsOrder(item) && !this.waitsForOwn(line);
     if (isOrdered && this.pools.hasRoomFor(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
-    const taken = this.taken.length;
+    const [taken, { free }] = [this.taken.length, this.pools];
     const slot = this.state.liveOfItem(item);
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
@@ -332,7 +336,8 @@ export class Planner {
       // What no node can run is queued to be seen, which must not cost the others of its queue their turns.
       const isQueued = this.taken.length === taken && this.isToQueue(line, limits.queueAfterMs);
       const isHopeless = isQueued && this.pools.suited(line.needs).length === 0;
-      if (!isHopeless) lines.shares.started(from, this.sinceMs);
+      const tookSpareSlot = this.taken.length > taken && this.pools.free === free;
+      if (!isHopeless && !tookSpareSlot) lines.shares.started(from, this.sinceMs);
     } else if (lines.head(line) === item) {
       lines.shares.closeFlow(from);
       if (from.share.isFair) from.share.limitedAtMs = nowMs;

@@ -12,6 +12,8 @@ import { spareSlots } from "../jobs/spare-slots.ts";
 const amounts = ["cpuMilli", "memoryMib"] as const;
 
 export class Reserved {
+  /** By session, the running alerts that take none of its slots (H60). It is set for each plan. */
+  spareInUse: ReadonlyMap<number, number> = new Map();
   /** The net change in each session's usage once the log entries in flight have been applied. */
   private readonly slots = new Map<number, number>();
   private readonly cpuMilli = new Map<number, number>();
@@ -20,7 +22,13 @@ export class Reserved {
   private readonly rates = new Map<string, number>();
 
   freeOf(node: NodeRow): number {
-    return node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));
+    const free = node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));
+    return this.spareInUse.size === 0 ? free : free + (this.spareInUse.get(node.session) ?? 0);
+  }
+
+  private spareLeft(node: NodeRow, needs: ClassSpec): number {
+    const spare = spareSlots(node, needs);
+    return spare === 0 ? 0 : spare - (this.spareInUse.get(node.session) ?? 0);
   }
 
   spares({ session, offer, cpuMilli, memoryMib }: NodeRow, needs: ClassSpec): boolean {
@@ -35,7 +43,7 @@ export class Reserved {
    */
   shortage(node: NodeRow, needs: ClassSpec, before?: ClassSpec): number {
     const { resources } = needs;
-    let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node) - spareSlots(node, needs)) / Math.max(1, node.slots);
+    let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node) - this.spareLeft(node, needs)) / Math.max(1, node.slots);
     for (const name of amounts) {
       const [needed = 0, offered = 0] = [resources?.[name], node.offer?.[name]];
       const taken = node[name] + (this[name].get(node.session) ?? 0) + (before?.resources?.[name] ?? 0);

@@ -29,6 +29,7 @@ export type RunnerAttempt = {
   readonly mayOverrun: boolean;
   /** A workflow waits for its aborted steps itself. */
   readonly isWorkflow: boolean;
+  readonly isAlert: boolean;
   reported: boolean;
   isHung?: boolean;
 };

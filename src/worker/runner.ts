@@ -318,7 +318,7 @@ export class Runner {
     const attempt: Attempt = {
       sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, pod, deliverOnce: details.deliverOnce,
       timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
-      isWorkflow: details.steps?.workflow !== undefined,
+      isWorkflow: details.steps?.workflow !== undefined, isAlert: details.news !== undefined,
       mayOverrun: batch.mayOverrun === true && executor.isHandler === true,
     };
     this.attempts.set(sequence, attempt);
@@ -336,7 +336,8 @@ export class Runner {
     const mostRunning = 2 * this.options.slots;
     if (this.running < mostRunning) return false;
     // With one slot, the spare ones for alerts are more than that (H60).
-    if (this.running < this.options.slots + limits.spareAlertSlots && detailsOf(details, i, 0)?.news !== undefined) return false;
+    const hasAlert = (): boolean => detailsOf(details, i, 0)?.news !== undefined || [...this.attempts.values()].some((one) => one.isAlert);
+    if (this.running < this.options.slots + limits.spareAlertSlots && hasAlert()) return false;
     const ownHung = this.hungByJob.get(runIdsOf(details, i, sequences[i] as number).jobId ?? "") ?? 0;
     return this.running - this.hung + ownHung >= mostRunning || this.hung >= limits.hungHandlersMax;
   }

@@ -91,8 +91,8 @@ export const jobs: readonly Mutant[] = [
     put: "return placeable(",
   }, {
     file: "src/planner/reserved.ts",
-    find: "return node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));",
-    put: "return node.slots - node.running;",
+    find: "const free = node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));",
+    put: "const free = node.slots - node.running;",
   }),
   mutant("H1f", "a change drops the scheduled time that has passed", SEEDS, {
     file: "src/jobs/apply/applychanges.ts",

@@ -63,7 +63,7 @@ export const timelines: readonly string[] = [
   ...lettered("H55", "b"),
   ...lettered("H58", "e"),
   ...lettered("H53", "f"),
-  ...lettered("H60", "b"),
+  ...lettered("H60", "c"),
   ...lettered("H61", "h"),
   ...lettered("H56", "e"),
 ];

@@ -17,6 +17,12 @@ export const targets: readonly Mutant[] = [
   mutant("H60a", "a claim keeps an alert from a spare slot", spareTests, {
     file: "src/planner/claims.ts", find: "spareSlots(node, line.needs) > 0 &&", put: "false &&",
   }),
+  mutant("H60c", "an alert takes the next slot that comes free", spareTests, {
+    file: "src/planner/planner.ts", find: "this.reserved.spareInUse = spareSlotsInUse(this.state);", put: "",
+  }),
+  mutant("H60c", "an alert in a spare slot takes its queue's turn", spareTests, {
+    file: "src/planner/planner.ts", find: " && !tookSpareSlot", put: "",
+  }),
   mutant("H60b", "any HTTP job gets a spare slot", "test/sim/health.test.ts", {
     file: spare, find: " && state.alerts.rows.has(job)", put: "",
   }),

@@ -88,3 +88,27 @@ test("H60a: a healthy member's spare slot goes before a sick member's free one",
   const onSick = [0, 1, 2].filter((number) => machine.state.live.session[machine.only(`alert.${number}`)] === sick);
   assert.equal(onSick.length, 1);
 });
+
+test("H60c: a slot that comes free goes to the next job, although alerts are still running", () => {
+  const shop = fullShop();
+  alert(shop, 2);
+  for (const [jobId, waitMs] of [["hung.1", 0] as const, ["hung.2", limits.queueAfterMs] as const]) {
+    wait(shop, waitMs);
+    shop.machine.result(shop.machine.only(jobId), "completed");
+    wait(shop);
+  }
+  assert.equal(shop.starts.join(" "), "hung hung alert alert hung hung");
+});
+
+test("H60c: an alert in a spare slot doesn't cost its queue a turn", () => {
+  for (const turnsBefore of [0, 1, 2, 3, 4]) {
+    const [usual, withAlerts] = [0, 2].map((alerts) => {
+      const shop = fullShop({ slots: 1 });
+      shop.add("other", 8, { queue: "other" });
+      shop.run(turnsBefore);
+      alert(shop, alerts);
+      return shop.run(3);
+    });
+    assert.equal(withAlerts, usual);
+  }
+});

@@ -411,7 +411,7 @@ export class Judge {
       }
       demand(row.session === 0 || row.running === count, "I3", `${where}: ${row.id} counts ${row.running} running, rows say ${count}`);
       const mayAdopt = row.worker?.offer.pool !== undefined;
-      // Whatever starts beyond the slots is an alert (I110).
+      // Whatever runs beyond the slots is an alert (I110).
       const spare = row.worker === undefined && supports(state, "spareAlertSlots") ? 2 : 0;
       demand(count <= SLOTS + spare || row.session === 0 || mayAdopt, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
     }

@@ -1,6 +1,6 @@
 // Checks that limits are respected, by recounting the state's rows (I10, I12):
 // - No run starts if that would exceed a rate limit, or the concurrency limit of a job, key or queue.
-// - Only an HTTP or email alert starts beyond a node's slots, and only on a member (I110).
+// - Only HTTP and email alerts run beyond a node's slots, and only on a member (I110).
 // - Nothing starts during a pause or on a drained node.
 // - After every log entry, the state's counters match its rows.
 
@@ -59,8 +59,10 @@ export class Places {
     demand(jobs.pool.has(job) && groups.queues.get(queue.name) === queue, "I12", `${of} is in a queue that nobody knows`);
     const node = nodes.withSession(live.session[slot] as number);
     const here = slots.filter((other) => live.session[other] === live.session[slot]);
-    const isMessage = state.alerts.rows.has(job) && ["http", "email"].includes(state.classOfLive(slot).jobType);
-    const spare = isMessage && state.version >= 7 && node?.worker === undefined ? 2 : 0;
+    const isMessage = (run: number): boolean =>
+      state.alerts.rows.has(live.job[run] as number) && ["http", "email"].includes(state.classOfLive(run).jobType);
+    const messages = isMessage(slot) ? 2 : Math.min(2, here.filter(isMessage).length);
+    const spare = state.version >= 7 && node?.worker === undefined ? messages : 0;
     demand(here.length <= (node?.slots ?? 0) + spare, "I110", `${of} is run ${here.length} on ${node?.id}, which has ${node?.slots} slots`);
     const cpuMilli = here.reduce((sum, other) => sum + (state.classOfLive(other).resources?.cpuMilli ?? 0), 0);
     demand(cpuMilli <= (node?.offer?.cpuMilli ?? 0), "I12", `${node?.id} runs what needs ${cpuMilli} thousandths of a processor`);

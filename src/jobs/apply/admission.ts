@@ -16,7 +16,7 @@ import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { BINDING_BITS, hasAbilities } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { spareSlots, withSpareSlots, type SpareSlotNeeds } from "../spare-slots.ts";
+import { mayUseSpareSlot, spareSlots, spareSlotsInUse, withSpareSlots, type SpareSlotNeeds } from "../spare-slots.ts";
 
 /** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
@@ -80,7 +80,15 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   const shared = state.classOf(job);
   if (runsMost(state, slot, shared) || sharedObstacle(state, shared, state.keys.of(job, shared), state.clockMs) !== undefined) return false;
   if (live.kindOf(slot) === runKind.waiting && stepsObstacle(state, shared.space) !== undefined) return false;
-  return hasRoom(node, withSpareSlots(state, job, needsOf(state, slot)));
+  return hasRoomForJob(state, node, job, needsOf(state, slot));
+}
+
+/** Like `hasRoom`, but alerts may use a member's spare slots, and those that do take no slot from other runs (H60). */
+export function hasRoomForJob(state: State, node: NodeRow, job: number, spec: ClassSpec): boolean {
+  if (node.running < node.slots) return hasRoom(node, spec);
+  if (mayUseSpareSlot(state, job, spec)) return hasRoom(node, withSpareSlots(state, job, spec));
+  const uncounted = spareSlotsInUse(state).get(node.session) ?? 0;
+  return uncounted > 0 && hasRoom({ ...node, running: node.running - uncounted }, spec);
 }
 
 /** The abilities that a node must have declared to continue this run (H37). */

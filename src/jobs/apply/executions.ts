@@ -14,7 +14,7 @@
 //      a number until when is a cold row otherwise. Most jobs run once: their row was a fifth of what one of them costs.
 
 import { logOf, uncountedAttempts } from "../steps.ts";
-import { hasRoom, isDeleted } from "./admission.ts";
+import { hasRoomForJob, isDeleted } from "./admission.ts";
 import { timeRun } from "../tables/classes.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -59,7 +59,6 @@ import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
 import { listLeftovers } from "./applyleftovers.ts";
-import { withSpareSlots } from "../spare-slots.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -97,8 +96,7 @@ function addExecution(state: State, job: number, scheduledAtMs: number, from: nu
   }
   event(state, eventCode["execution.queued"], slot, 0);
   // Most start in the entry that makes them: those need no place among the ready ones in the wheel.
-  const needs = withSpareSlots(state, job, state.classOf(job).spec);
-  if (node && !isSuspect(state, slot) && hasRoom(node, needs)) startExecution(state, slot, node);
+  if (node && !isSuspect(state, slot) && hasRoomForJob(state, node, job, state.classOf(job).spec)) startExecution(state, slot, node);
   else queue(state, slot, state.clockMs);
   return slot;
 }

@@ -4,7 +4,7 @@ import { formatInstant } from "../../base/time.ts";
 import {
   acceptsJob,
   awaitsReplaced,
-  hasRoom,
+  hasRoomForJob,
   hasWithdrawn,
   hookAhead,
   isFull,
@@ -41,7 +41,6 @@ import { awaitsRunRoom } from "../run-room.ts";
 import { splitAbilityType } from "../../base/abilities.ts";
 import { abilityNames } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { withSpareSlots } from "../spare-slots.ts";
 import { isParked, targetOfRun } from "../target-waits.ts";
 
 const NODES_NAMED = 3;
@@ -138,7 +137,7 @@ function sharedWait(state: State, job: number, pinned: RunNeeds): WaitingFor | u
   const obstacle = sharedObstacle(state, state.classOf(job), state.keyOf(job), state.clockMs);
   if (obstacle !== undefined) return { reason: obstacleReason[obstacle], text: obstacleText(state, job, obstacle) };
   const up = state.nodes.rows.filter(({ session }) => session !== 0);
-  if (up.some((node) => hasRoom(node, withSpareSlots(state, job, pinned)))) return undefined;
+  if (up.some((node) => hasRoomForJob(state, node, job, pinned))) return undefined;
   const eligible = eligibleNodes(state, pinned);
   if (eligible.length === 0) return { reason: "placement", text: explainNoNode(state, pinned) };
   const [running, slots] = [sumOf(eligible, ({ running: count }) => count), sumOf(eligible, (node) => node.slots)];

@@ -2,7 +2,9 @@
 // An entry must say why no correct program suffers. That the manual can be read that way isn't enough. If a correct program would wait
 // longer, be refused, lose a run or miss an alert, restore the release's behavior instead.
 
+import { isDeepStrictEqual } from "node:util";
 import type { Difference } from "./compare.ts";
+import { generate } from "./generate.ts";
 import type { Program } from "./program.ts";
 
 export type Intended = {
@@ -15,5 +17,11 @@ export const intended: readonly Intended[] = [
   {
     whyNoProgramSuffers: "These notes are new advice. A note changes neither the cluster's health nor any alert.",
     covers: ({ kind, subject }) => kind === "health" && /^note (?:slots_full|schedule_too_fast|node_failing)$/.test(subject),
+  },
+  {
+    whyNoProgramSuffers:
+      "An alert in a spare slot no longer takes a turn from its queue, so these jobs start as they do on the release without alerts. " +
+      "With them, the alert's turn happened to move the slow jobs into the time when they fail at once.",
+    covers: ({ kind }, program) => (kind === "later" || kind === "alert") && isDeepStrictEqual(program, generate(27)),
   },
 ];
