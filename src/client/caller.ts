@@ -2,6 +2,7 @@
 // (C2) A change is sent more than once only under the same Idempotency-Key, so that it is done at most once, or if it is `repeatable`.
 // (C3) Once a try may have happened, the outcome of the call is unknown until a try succeeds: a later refusal says nothing of it.
 // (C4) The requests of one change carry one id. Each that follows one that may have happened has a higher number, and stops it (H56).
+//      Where that is known to work, a refusal that has looked for the key does say that nothing happened, despite C3.
 
 import { CALL_HEADER, callHeader } from "../base/call-copies.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
@@ -11,7 +12,7 @@ import { limits } from "../limits.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System } from "../system.ts";
 import { failureOf } from "./failure.ts";
-import { HedgedTry, hedgingOf, type Hedging } from "./hedging.ts";
+import { HedgedTry, hedgingOf, provesNothingDone, type Hedging } from "./hedging.ts";
 import { RetryAfter } from "./retry-after.ts";
 import { watchOf } from "./silence.ts";
 import { staleAnswerOf, stalePathOf } from "./stale-reads.ts";
@@ -63,6 +64,8 @@ type Sending<T> = {
   readonly retryAfter?: RetryAfter | undefined;
   copy: number;
   maybeDone: boolean;
+  /** Set once the cluster is known to stop earlier copies. */
+  stopsEarlier?: boolean;
   /** The answer to an earlier copy of a change, which came while a later one could still take effect. */
   earlier?: { readonly value: T };
 };
@@ -153,7 +156,8 @@ export class Caller {
       if (isFinal || isSpent) {
         this.turn = best.turn;
         if (sending.earlier !== undefined) return sending.earlier.value;
-        throw sending.maybeDone ? asUnknown(best.failure) : best.failure;
+        const isProven = sending.stopsEarlier === true && key !== undefined && provesNothingDone(call.path, result);
+        throw sending.maybeDone && !isProven ? asUnknown(best.failure) : best.failure;
       }
       // Calls that fail together must move on by one server, not by one each.
       this.turn = next.turn;
@@ -176,7 +180,7 @@ export class Caller {
     return HedgedTry.run(watch, {
       hedging, servers, server, waitMs: call.waitMs ?? 0, signal: call.signal, isFinal: isFinalFailure,
       send: (to, signal, isCopy) => {
-        sending.maybeDone ||= isCopy && hedging === "change";
+        if (isCopy && hedging === "change") sending.maybeDone = sending.stopsEarlier = true;
         return this.send(call, sending, to, signal);
       },
       moveTo: (next) => {

@@ -34,6 +34,14 @@ export function hedgingOf(method: string, path: string, isChange: boolean): Hedg
   return (method === "GET" ? !STREAMS.test(path) : POSTED_READS.test(path)) ? "read" : undefined;
 }
 
+const KEY_FIRST = /^\/api\/v1\/(?:jobs|executions)(?:[/?]|$)/;
+const STATE_REFUSALS: ReadonlySet<string> = new Set(["not_found", "conflict", "exists", "has_dependants"]);
+
+/** Whether this refusal comes only after the key was looked up (H11). For a copy that stopped the earlier ones, none has then happened. */
+export function provesNothingDone(path: string, { code }: PawlError): boolean {
+  return KEY_FIRST.test(path) && STATE_REFUSALS.has(code);
+}
+
 /** The outcome that ends the try, given those of its copies, oldest first. */
 export function decide<T>(outcomes: readonly CopyOutcome<T>[], isChange: boolean, isFinal: HedgedCall<T>["isFinal"]): CopyOutcome<T> {
   const isAnswer = (outcome: CopyOutcome<T>): boolean => outcome !== undefined && (!(outcome instanceof PawlError) || isFinal(outcome));

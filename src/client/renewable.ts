@@ -1,7 +1,8 @@
 // A transport whose connections can be replaced. Behind a load balancer, every kept connection may lead to the same silent member, and only
 // a new one reaches another. Checks have connections of their own, so that they never wait behind calls.
 
-import type { Transport } from "./transport.ts";
+/** What this file needs of a transport. */
+type Sender<Request, Response> = { send(request: Request): Promise<Response>; close(): Promise<void> };
 
 export type Renewal = {
   /** Sends no more calls over the present connections. With `keepsChecked`, those that have just answered a check take their place. */
@@ -10,11 +11,13 @@ export type Renewal = {
   readonly silences: Map<string, number>;
 };
 
-type Pool = { readonly transport: Transport; pending: number; isRetired: boolean; closing?: Promise<void> };
-
 const processSilences = new Map<string, number>();
 
-export function renewable(open: () => Transport, silences = processSilences): Transport {
+export function renewable<Request extends { readonly isCheck?: boolean | undefined }, Response>(
+  open: () => Sender<Request, Response>,
+  silences = processSilences,
+): Sender<Request, Response> & { readonly renewal: Renewal } {
+  type Pool = { readonly transport: Sender<Request, Response>; pending: number; isRetired: boolean; closing?: Promise<void> };
   const pools = new Set<Pool>();
   const newPool = (): Pool => {
     const pool = { transport: open(), pending: 0, isRetired: false };

@@ -116,13 +116,20 @@ async function openNetwork(ca: string | undefined): Promise<Network> {
 function abortable(connector: buildConnector.connector, dialing: Dialing): buildConnector.connector {
   return (options, done) => {
     const { signal } = dialing;
-    const abort = (): void => socket?.destroy(Object.assign(new Error("the request was aborted"), { code: "UND_ERR_ABORTED" }));
+    const abort = (): void => {
+      if (isSocket(socket)) socket.destroy(Object.assign(new Error("the request was aborted"), { code: "UND_ERR_ABORTED" }));
+    };
     signal?.addEventListener("abort", abort);
-    const socket = connector(options, (...result) => {
+    const socket: unknown = connector(options, (...result) => {
       signal?.removeEventListener("abort", abort);
       done(...result);
-    }) as unknown as { destroy(error: Error): void } | undefined;
+    });
   };
+}
+
+/** undici's connector returns its socket, although its type doesn't say so. */
+function isSocket(value: unknown): value is { destroy(error: Error): void } {
+  return typeof value === "object" && value !== null && "destroy" in value;
 }
 
 async function sendBy({ agent, request: send, dialing }: Network, request: TransportRequest): Promise<TransportResponse> {

@@ -137,6 +137,7 @@ export function newContainerField(jobType = "container", payload: unknown = null
 const keepingUnfinished: Need = { version: introducedIn.uniqueWhileUnfinished, field: "if_exists", value: "keep_unfinished" };
 const scheduleSet: Need = { version: introducedIn.scheduleSets, field: "a set of schedules" };
 const outdatedCall: Need = { version: introducedIn.scheduleRollbacks, field: "an outdated set of schedules" };
+const recordNeeds = { record: { version: 2, field: "audit" }, supersede: { version: introducedIn.callCopies, field: "copies of a call" } };
 const holding: Need = { version: introducedIn.orderedChanges, field: "hold" };
 
 function workflowField(change: Parameters<typeof neededBy>[0]): string | undefined {
@@ -263,8 +264,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   }
   if (change.kind === "backfill") needs.push({ version: 2, field: "backfill" });
   if (change.kind === "calendar") needs.push({ version: 2, field: "calendar", value: change.name });
-  if (change.kind === "supersede") return { version: introducedIn.callCopies, field: "copies of a call" };
-  if (change.kind === "record") needs.push({ version: 2, field: "audit" });
+  if (change.kind === "record" || change.kind === "supersede") needs.push(recordNeeds[change.kind]);
   if (change.kind === "create_many") {
     const bulk = new Bulk(change.batch);
     if (bulk.mode?.ifExists === "keep_unfinished") return keepingUnfinished;

@@ -84,8 +84,7 @@ export function planChange(
   if (change.kind === "erase") return { settle: undefined, command: { kind: "erase", key, ...eraseFields(change) } };
   if (change.kind === "give_up_bodies") return { settle: undefined, command: givingUp(change, key) };
   if (change.kind === "grow" || change.kind === "free_space") return { settle: undefined, command: roomCommand(change, key) };
-  if (change.kind === "record") return { settle: undefined, command: { kind: "record", key } };
-  if (change.kind === "supersede") return { settle: undefined, command: { kind: "supersede", id: "", copy: 0, ...change.by?.call } };
+  if (change.kind === "record" || change.kind === "supersede") return { settle: undefined, command: recordCommand(change, key) };
   if (change.kind === "principal") {
     const { number, from, value, by } = change;
     const text = value === undefined ? "" : JSON.stringify(value);
@@ -361,6 +360,10 @@ function settleCopies(
     if (items !== undefined) out.raw(items);
   }
   return out.length === 0 ? undefined : out.take();
+}
+
+function recordCommand({ kind, by }: Extract<Plannable, { kind: "record" | "supersede" }>, key: KeyUse | undefined): Command {
+  return kind === "record" ? { kind, key } : { kind, id: "", copy: 0, ...by?.call };
 }
 
 function roomCommand(change: Extract<Plannable, { kind: "grow" | "free_space" }>, key: KeyUse | undefined): Command {

@@ -261,6 +261,23 @@ test("H56e: a change doesn't return while a later copy can take effect, and then
   assert.equal(change.value, "a");
 });
 
+test("a copy's refusal is certain only if it has looked for the key, and the cluster has stopped the first copy", async () => {
+  for (const [takesCopies, code, outcome] of [
+    [true, "not_found", "rejected"],
+    [true, "forbidden", "unknown"],
+    [false, "not_found", "unknown"],
+  ] as const) {
+    const network = Object.assign(new Network("a", "b"), { takesCopies });
+    network.frozen.add("a");
+    network.busy.add("b");
+    const cancel = network.start({ method: "DELETE", path: "/api/v1/jobs/j", change: true });
+    await network.pass(takesCopies ? 2_000 : limits.clientTimeoutMs);
+    network.calls[1]?.reply(400, code, "rejected");
+    await network.pass(0);
+    assert.equal((cancel.value as PawlError).outcome, outcome);
+  }
+});
+
 test("the first copy's refusal doesn't count once another is on its way, and an overloaded member gets no more", async () => {
   const [network, change] = await copiedChange();
   network.calls[0]?.reply(404, "not_found", "rejected");

@@ -39,10 +39,10 @@ class SilenceTest(unittest.TestCase):
         patcher.start()
         self.addCleanup(patcher.stop)
 
-    def member(self, name, holds=lambda _: False, copies=True, thaw=None):
+    def member(self, name, holds=lambda _: False, copies=True):
         def respond(request):
             if holds(request):
-                (thaw or self.thaw).wait()
+                self.thaw.wait()
             return 200, {"from": name}, {"Pawl-Node": name, **({"Pawl-Copies": "1"} if copies else {})}
 
         return scripted(self, respond)
@@ -114,6 +114,13 @@ class SilenceTest(unittest.TestCase):
         ]:
             self.assertIs(_hedging.decide(outcomes, True), decided)
         self.assertIs(_hedging.decide([first, None], False), first)
+
+    def test_a_copys_refusal_is_certain_once_it_has_looked_for_the_key(self):
+        for code, kind in [("not_found", pawl.Rejected), ("forbidden", pawl.OutcomeUnknown)]:
+            headers, problem = {"Pawl-Node": "b", "Pawl-Copies": "1"}, {"code": code, "detail": code, "outcome": "rejected"}
+            b = scripted(self, lambda request: (200, {}, headers) if is_check(request) else (400, problem))
+            with self.assertRaises(kind):
+                self.client(self.member("a", lambda _: True), b).jobs.cancel("j")
 
     def test_a_workers_call_fails_early(self):
         a, b = self.member("a", lambda _: True), self.member("b")

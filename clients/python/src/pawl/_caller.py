@@ -26,7 +26,7 @@ from urllib.parse import parse_qs, quote, urlencode, urlsplit
 from ._connections import NETWORK_ERRORS, TICK_SECONDS, Connections, Response, Tick
 from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
 from ._hedging import TRANSIENT as TRANSIENT
-from ._hedging import HedgedAttempt, Success, hedging_of
+from ._hedging import HedgedAttempt, Success, hedging_of, proves_nothing_done
 from ._job import duration, instant
 from ._settings import FilePath, Tls, Token, find_servers
 from ._silence import Stopwatch, Watch, look
@@ -68,6 +68,8 @@ class _Copies:
         self._id = None if call.method == "GET" else os.urandom(16).hex()
         self._number = 0
         self.maybe_done = False
+        #: Set once the cluster is known to stop earlier copies.
+        self.stops_earlier = False
         #: The answer to an earlier copy of a change, which came while a later one could still take effect.
         self.earlier: Success | None = None
 
@@ -147,7 +149,8 @@ class Caller:
                 turn = self.turn = (turn + 1) % count
         if copies.earlier is not None:
             return cast(T, copies.earlier.value)
-        raise _verdict(failures, call.key, copies.maybe_done)
+        is_proven = copies.stops_earlier and call.key is not None and proves_nothing_done(call.path, failures[-1])
+        raise _verdict(failures, call.key, copies.maybe_done and not is_proven)
 
     def avoid_silent(self) -> int:
         """Moves on from a server that a call of this process has found silent, and returns the turn."""
@@ -171,7 +174,8 @@ class Caller:
             return self.attempt(turn, call, read, None, copies.next_header())
 
         def prepare(to: int, is_copy: bool) -> Callable[[Tick], T]:
-            copies.maybe_done |= is_copy and hedging == "change"
+            if is_copy and hedging == "change":
+                copies.maybe_done = copies.stops_earlier = True
             return partial(self.attempt, to, call, read, header=copies.next_header())
 
         attempt = HedgedAttempt(self._watch, self.servers, hedging, call.wait, prepare)

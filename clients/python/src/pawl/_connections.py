@@ -161,7 +161,7 @@ class Connections:
             while not wait([connecting], seconds).done:
                 seconds = tick()
         except BaseException:
-            connecting.add_done_callback(lambda late: late.exception() or late.result().close())
+            connecting.add_done_callback(_close_late)
             raise
         return connecting.result()
 
@@ -178,6 +178,11 @@ class Connections:
             connection.close()
             raise
         return connection
+
+
+def _close_late(connecting: Future[http.client.HTTPConnection]) -> None:
+    if connecting.exception() is None:
+        connecting.result().close()
 
 
 class _TickingReader(io.RawIOBase):

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any, Literal, NamedTuple, Union
 
 from ._connections import TICK_SECONDS, Alternative, Connections, Tick, in_thread
-from ._errors import OutcomeUnknown, PawlError
+from ._errors import OutcomeUnknown, PawlError, Rejected
 from ._silence import OVERDUE_SECONDS, Stopwatch, Watch, look
 
 # Another server, or the same one a little later, may respond differently to these.
@@ -27,6 +27,8 @@ _STREAMS = re.compile(r"/api/v1/(?:events|live|cluster/backup)(?:\?|$)|.*[?&]fol
 _POSTED_READS = re.compile(r"/api/v1/(?:results|schedules/preview)(?:\?|$)")
 # These routes act only through the log, where an earlier copy can be stopped.
 _COPIED_CHANGES = re.compile(r"/api/v1/(?:jobs|executions/[^/]+/(?:cancel|wake)|queues|schedule-sets)(?:[/?]|$)")
+_KEY_FIRST = re.compile(r"/api/v1/(?:jobs|executions)(?:[/?]|$)")
+_STATE_REFUSALS = ("not_found", "conflict", "exists", "has_dependants")
 
 Hedging = Literal["read", "change"]
 
@@ -49,6 +51,11 @@ def hedging_of(method: str, path: str) -> Hedging | None:
     return "change" if _COPIED_CHANGES.match(path) else "read" if _POSTED_READS.match(path) else None
 
 
+def proves_nothing_done(path: str, refusal: PawlError) -> bool:
+    """Whether this refusal comes only after the key was looked up. For a copy that stopped the earlier ones, none has then happened."""
+    return isinstance(refusal, Rejected) and refusal.code in _STATE_REFUSALS and _KEY_FIRST.match(path) is not None
+
+
 def decide(outcomes: Sequence[Outcome], is_change: bool) -> Outcome:
     """The outcome that ends the attempt, given those of its copies, oldest first."""
     is_over = all(each is not None for each in outcomes)
@@ -68,7 +75,8 @@ def _is_answer(outcome: Outcome) -> bool:
 
 class HedgedAttempt:
     def __init__(
-        self, watch: Watch, servers: Sequence[Connections], hedging: Hedging, wait: float, prepare: Callable[[int, bool], Callable[[Tick], Any]]
+        self, watch: Watch, servers: Sequence[Connections], hedging: Hedging, wait: float,
+        prepare: Callable[[int, bool], Callable[[Tick], Any]],
     ) -> None:
         """`prepare` gets a turn and whether the request is a copy, and returns what sends it."""
         self.outcomes: list[Outcome] = [None]
