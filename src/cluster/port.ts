@@ -99,7 +99,7 @@ export type FaceToCore =
   | { readonly kind: "stay"; readonly id: number; readonly graceLeftMs: number }
   /** The job types that this node can't run right now. */
   | { readonly kind: "withdrawn"; readonly types: readonly string[] }
-  /** The targets that this node can't reach (H61). */
+  /** The targets that this node can't reach (H59). */
   | { readonly kind: "targets"; readonly targets: readonly string[] }
   /** Whether somebody waits for "events". */
   | { readonly kind: "want_events"; readonly wanted: boolean }

@@ -1,4 +1,4 @@
-// The `wait_for_target` field: which jobs can have it, and what their target is called (H61).
+// The `wait_for_target` field: which jobs can have it, and what their target is called (H59).
 
 import { PawlError } from "../base/errors.ts";
 import { targetLimits } from "../limits/targets.ts";

@@ -50,7 +50,7 @@ export interface DeskIo {
   readonly alarm?: ((message: string) => void) | undefined;
   /** A wall clock was reported by a node (H13). */
   wallClock(node: string, wallMs: number, nowMs: number): void;
-  /** A node reported the targets that it can't reach (H61). */
+  /** A node reported the targets that it can't reach (H59). */
   unreachable?(node: string, report: Extract<WorkerMessage, { kind: "targets" }>, nowMs: number): void;
 }
 

@@ -1,4 +1,4 @@
-// Answers "can this node take new work?" from everything that the leader knows (H58). It only steers new runs: leases, adoption and
+// Answers "can this node take new work?" from everything that the leader knows (H57). It only steers new runs: leases, adoption and
 // every-node copies go by the desk's `usable` alone.
 
 import type { ClassSpec } from "../definition/spec.ts";

@@ -84,7 +84,7 @@ export class PlanWriter {
     this.run(planType.start, slot, sequence, attempt, session);
   }
 
-  /** The execution waits for its target (H61). */
+  /** The execution waits for its target (H59). */
   park(slot: number, sequence: number, attempt: number): void {
     this.run(planType.park, slot, sequence, attempt, 0);
   }
@@ -220,7 +220,7 @@ export class PlanCursor {
  * How an attempt ended. The numbers are part of the log's format, and with NAMED have no gaps. From version 3 of the state on, `warned`
  * has completed, with the text of warnings.ts; `gaveUp` wants no retry, and a leader logs it as `failed` without a next attempt.
  * From version 4 on, `snoozed` has a Snooze as its text, and `lost` may have run but left no outcome.
- * From version 7 on, `unsent` couldn't reach its target. It is logged like `failed`, and counts as that unless the run may wait (H61).
+ * From version 7 on, `unsent` couldn't reach its target. It is logged like `failed`, and counts as that unless the run may wait (H59).
  */
 export const resultOutcome = {
   completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4, warned: 6, gaveUp: 7, snoozed: 8, lost: 9, unsent: 10,

@@ -1,4 +1,4 @@
-// A member may run a few alerts beyond its slots, so that a message doesn't wait for the jobs that it reports on (H60).
+// A member may run a few alerts beyond its slots, so that a message doesn't wait for the jobs that it reports on (H58).
 
 import { supports } from "../base/state-versions.ts";
 import type { ClassSpec } from "../definition/spec.ts";

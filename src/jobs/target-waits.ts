@@ -1,4 +1,4 @@
-// Read-only rules for runs that wait for an unreachable target (H61).
+// Read-only rules for runs that wait for an unreachable target (H59).
 
 import { targetOf } from "../definition/targets.ts";
 import { specOf } from "./definition.ts";

@@ -1,4 +1,4 @@
-// Limits for HTTP jobs that wait for an unreachable target (H61).
+// Limits for HTTP jobs that wait for an unreachable target (H59).
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../base/duration.ts";
 

@@ -94,7 +94,7 @@ export class Claims {
     return this.holdsBack(line, sinceMs, "queue", line.flow.share) ? "queue" : undefined;
   }
 
-  /** An alert that needs only a slot passes any claim on a member (H60). */
+  /** An alert that needs only a slot passes any claim on a member (H58). */
   keepsNode(node: NodeRow, line: RunLine, sinceMs: number): boolean {
     if (spareSlots(node, line.needs) > 0 && line.needs.resources === undefined) return false;
     return this.isUsed && this.holdsBack(line, sinceMs, "node", node);

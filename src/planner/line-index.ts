@@ -2,7 +2,7 @@
 // (L4) An execution needs the type, resources and template in its pinned definition (H12). If the job's needs have changed, it joins a
 //      separate line. Otherwise it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
 //      Runs with steps or required abilities have their own lines too, because only some workers take them. So do alerts,
-//      which can start while the jobs before them find no slot (H60).
+//      which can start while the jobs before them find no slot (H58).
 
 import { supports } from "../base/state-versions.ts";
 import type { ClassSpec } from "../definition/spec.ts";

@@ -203,7 +203,7 @@ export class Planner {
       const slot = live.find(item.sequence);
       if (slot === 0 || live.token[slot] !== item.token || !this.state.occupies(slot)) continue;
       const session = live.session[slot] as number;
-      // An alert in a spare slot frees none for other runs (H60).
+      // An alert in a spare slot frees none for other runs (H58).
       if (this.reserved.spareInUse.has(session) && this.state.alerts.rows.has(live.job[slot] as number)) continue;
       this.reserved.slot(session, -1);
       this.freed.push(session);

@@ -6,7 +6,7 @@
 // (O4) Workers that exit when idle get only the runs that fit nowhere else. The fullest such worker is tried first, so that the others can
 //      go idle. These workers are sorted on demand, at most once per plan.
 // (O5) A worker gets several starts of a plan in a row if it calls their type light, so that they share a response.
-// (O6) Sick nodes come after even those. A node that keeps failing a type isn't eligible for it, apart from trials (H58).
+// (O6) Sick nodes come after even those. A node that keeps failing a type isn't eligible for it, apart from trials (H57).
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";

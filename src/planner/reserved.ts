@@ -12,7 +12,7 @@ import { spareSlots } from "../jobs/spare-slots.ts";
 const amounts = ["cpuMilli", "memoryMib"] as const;
 
 export class Reserved {
-  /** By session, the running alerts that take none of its slots (H60). It is set for each plan. */
+  /** By session, the running alerts that take none of its slots (H58). It is set for each plan. */
   spareInUse: ReadonlyMap<number, number> = new Map();
   /** The net change in each session's usage once the log entries in flight have been applied. */
   private readonly slots = new Map<number, number>();

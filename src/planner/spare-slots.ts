@@ -1,4 +1,4 @@
-// Places an alert on a member whose slots are all taken (H60).
+// Places an alert on a member whose slots are all taken (H58).
 
 import { spareSlots } from "../jobs/spare-slots.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";

@@ -1,4 +1,4 @@
-// The leader's memory of which nodes can't reach which targets, and what follows for jobs with `wait_for_target` (H61).
+// The leader's memory of which nodes can't reach which targets, and what follows for jobs with `wait_for_target` (H59).
 // - A run avoids the nodes that report its target. If all of its nodes do, it is parked.
 // - Parked runs are released oldest first: one, and then twice as many at each look. A node that doesn't report a target may simply not
 //   have tried it, as after a restart, so the first runs find that out for the others.

@@ -43,7 +43,7 @@ export type { EndedTokens };
 export type ExecutorHost = {
   /** Withdraws the executor's job type, or offers it again. Running attempts go on, but pods move to a worker that offers it. */
   setOffered(isOffered: boolean): void;
-  /** Replaces the list of targets that this node can't reach (H61). */
+  /** Replaces the list of targets that this node can't reach (H59). */
   cannotReach?(targets: readonly string[]): void;
   /** Finds out, by a linearizable read, which of these fencing tokens can never run again. Undefined if the cluster doesn't answer. */
   endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined>;

@@ -335,7 +335,7 @@ export class Runner {
   private isFull({ details, sequences }: StartBatch, i: number): boolean {
     const mostRunning = 2 * this.options.slots;
     if (this.running < mostRunning) return false;
-    // With one slot, the spare ones for alerts are more than that (H60).
+    // With one slot, the spare ones for alerts are more than that (H58).
     const hasAlert = (): boolean => detailsOf(details, i, 0)?.news !== undefined || [...this.attempts.values()].some((one) => one.isAlert);
     if (this.running < this.options.slots + limits.spareAlertSlots && hasAlert()) return false;
     const ownHung = this.hungByJob.get(runIdsOf(details, i, sequences[i] as number).jobId ?? "") ?? 0;

@@ -176,7 +176,7 @@ export class WorkerSession {
     this.reportTargets(nowMs);
   }
 
-  /** Replaces the list of targets that this node can't reach (H61). */
+  /** Replaces the list of targets that this node can't reach (H59). */
   cannotReach(targets: readonly string[], nowMs: number): void {
     this.targets.set(targets);
     this.reportTargets(nowMs);

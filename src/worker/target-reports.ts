@@ -1,4 +1,4 @@
-// Tells the leader which targets a node can't reach (H61). The report is repeated, because it can be lost and leaders don't share it.
+// Tells the leader which targets a node can't reach (H59). The report is repeated, because it can be lost and leaders don't share it.
 
 import { targetLimits } from "../limits/targets.ts";
 

@@ -23,7 +23,7 @@ test("only an HTTP job can wait for its target, and it stops doing so when it ge
   assert.throws(() => jobPatchOf({ wait_for_target: "P1D" }, known, NOON, "job", other), /only for http jobs/);
 });
 
-test("H61g: the field needs state version 7", () => {
+test("H59g: the field needs state version 7", () => {
   const large = { ...spec, class: { ...spec.class, hasLargeValues: true } };
   const changes = [
     { kind: "create", jobId: "job", spec },

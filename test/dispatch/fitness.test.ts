@@ -1,4 +1,4 @@
-// Which nodes the leader steers new runs away from, and which it must not (H58). test/sim/progress.test.ts plays whole clusters.
+// Which nodes the leader steers new runs away from, and which it must not (H57). test/sim/progress.test.ts plays whole clusters.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -7,37 +7,37 @@ const unit = "test/dispatch/fitness.test.ts";
 const rates = "test/definition/rate.test.ts";
 
 export const fitness: readonly Mutant[] = [
-  mutant("H58a", "a member that has exited still gets runs", plays, {
+  mutant("H57a", "a member that has exited still gets runs", plays, {
     file: "src/cluster/replica.ts",
     find: "    this.leadership?.desk.fitness.exited(peer);\n",
     put: "",
   }),
-  mutant("H58a", "a worker's hang-up isn't passed on", plays, {
+  mutant("H57a", "a worker's hang-up isn't passed on", plays, {
     file: "src/cluster/httpworkers.ts",
     find: "return this.hangUp(message.id);",
     put: "return this.close(message.id);",
   }),
-  mutant("H58b", "a hang-up counts from any member", unit, {
+  mutant("H57b", "a hang-up counts from any member", unit, {
     file: "src/dispatch/fitness.ts",
     find: " || this.leases.gateOf(session) !== gate) return;",
     put: ") return;",
   }),
-  mutant("H58c", "a new job starts on a sick node in its own entry", plays, {
+  mutant("H57c", "a new job starts on a sick node in its own entry", plays, {
     file: "src/dispatch/fitness.ts",
     find: "if (this.lastChoices.has(session) || this.doubted.has(session)) return false;",
     put: "if (this.doubted.has(session)) return false;",
   }),
-  mutant("H58d", "a trial may be a last attempt", plays, {
+  mutant("H57d", "a trial may be a last attempt", plays, {
     file: "src/planner/pools.ts",
     find: " && attempts + 1 < retry.maxAttempts;",
     put: ";",
   }),
-  mutant("H58e", "a node that fails as often is a witness", unit, {
+  mutant("H57e", "a node that fails as often is a witness", unit, {
     file: "src/dispatch/failures.ts",
     find: "return this.recentFailures <= fitnessLimits.witnessFailureShare * this.recent;",
     put: "return true;",
   }),
-  mutant("H58e", "most nodes can be shunned", unit, {
+  mutant("H57e", "most nodes can be shunned", unit, {
     file: "src/dispatch/fitness.ts",
     find: "Math.floor(nodes.length / 2)",
     put: "nodes.length",

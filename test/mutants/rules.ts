@@ -61,11 +61,11 @@ export const timelines: readonly string[] = [
   ...lettered("H52", "d"),
   ...lettered("H54", "c"),
   ...lettered("H55", "b"),
-  ...lettered("H58", "e"),
-  ...lettered("H53", "f"),
-  ...lettered("H60", "c"),
-  ...lettered("H61", "h"),
   ...lettered("H56", "e"),
+  ...lettered("H57", "e"),
+  ...lettered("H58", "c"),
+  ...lettered("H59", "h"),
+  ...lettered("H53", "f"),
 ];
 
 /** Why there is nothing to put back. */

@@ -11,73 +11,73 @@ const apply = "src/jobs/apply/target-waits.ts";
 
 // oxfmt-ignore
 export const targets: readonly Mutant[] = [
-  mutant("H60a", "an alert waits behind the jobs that find no slot", spareTests, {
+  mutant("H58a", "an alert waits behind the jobs that find no slot", spareTests, {
     file: "src/planner/shares.ts", find: ", needs.mayUseSpareSlot]", put: "]",
   }),
-  mutant("H60a", "a claim keeps an alert from a spare slot", spareTests, {
+  mutant("H58a", "a claim keeps an alert from a spare slot", spareTests, {
     file: "src/planner/claims.ts", find: "spareSlots(node, line.needs) > 0 &&", put: "false &&",
   }),
-  mutant("H60c", "an alert takes the next slot that comes free", spareTests, {
+  mutant("H58c", "an alert takes the next slot that comes free", spareTests, {
     file: "src/planner/planner.ts", find: "this.reserved.spareInUse = spareSlotsInUse(this.state);", put: "",
   }),
-  mutant("H60c", "an alert in a spare slot takes its queue's turn", spareTests, {
+  mutant("H58c", "an alert in a spare slot takes its queue's turn", spareTests, {
     file: "src/planner/planner.ts", find: " && !tookSpareSlot", put: "",
   }),
-  mutant("H60b", "any HTTP job gets a spare slot", "test/sim/health.test.ts", {
+  mutant("H58b", "any HTTP job gets a spare slot", "test/sim/health.test.ts", {
     file: spare, find: " && state.alerts.rows.has(job)", put: "",
   }),
-  mutant("H60b", "a worker runs alerts beyond its slots", spareTests, {
+  mutant("H58b", "a worker runs alerts beyond its slots", spareTests, {
     file: spare, find: " && worker === undefined", put: "",
   }),
-  mutant("H60b", "spare slots are used before every member knows them", spareTests, {
+  mutant("H58b", "spare slots are used before every member knows them", spareTests, {
     file: spare, find: ' && supports(state, "spareAlertSlots")', put: "",
   }),
-  mutant("H61a", "a run that no node can send is started anyway", "test/sim/targets.test.ts", {
+  mutant("H59a", "a run that no node can send is started anyway", "test/sim/targets.test.ts", {
     file: planner, find: "if (this.reports.size === 0) return false;", put: "if (this.reports.size >= 0) return false;",
   }),
-  mutant("H61a", "a restart releases the whole backlog", waitTests, {
+  mutant("H59a", "a restart releases the whole backlog", waitTests, {
     file: planner, find: "Math.max(1, 2 * (before.get(target) ?? 0))", put: "sequences.length",
   }),
-  mutant("H61b", "a job that waits for its target starts in its own entry", waitTests, {
+  mutant("H59b", "a job that waits for its target starts in its own entry", waitTests, {
     file: "src/jobs/apply/startnew.ts", find: "if (spec.targetWaitMs !== undefined) return false;", put: "",
   }),
-  mutant("H61b", "a due job blocks its line until it is queued", waitTests, {
+  mutant("H59b", "a due job blocks its line until it is queued", waitTests, {
     file: "src/planner/planner.ts", find: " && !this.targets.isHeldBack;", put: ";",
   }),
-  mutant("H61c", "a restart forgets which runs are parked", waitTests, {
+  mutant("H59c", "a restart forgets which runs are parked", waitTests, {
     file: "src/jobs/state.ts", find: "this.targetWaits.restore(number(key), value)", put: "void [key, value]",
   }),
-  mutant("H61c", "a run stays parked after a set changed its target", waitTests, {
+  mutant("H59c", "a run stays parked after a set changed its target", waitTests, {
     file: "src/jobs/apply/upsert.ts", find: "forgetTarget(state, kept);", put: "",
   }),
-  mutant("H61c", "one node's report parks a run that another could send", waitTests, {
+  mutant("H59c", "one node's report parks a run that another could send", waitTests, {
     file: planner, find: "this.isHeldBack = reaching.length === 0", put: "this.isHeldBack = reaching.length < able.length",
   }),
-  mutant("H61d", "a request that was never sent uses an attempt", "test/sim/targets.test.ts", {
+  mutant("H59d", "a request that was never sent uses an attempt", "test/sim/targets.test.ts", {
     file: "src/jobs/apply/applyitems.ts", find: "isUnsent && awaitTarget(", put: "false && awaitTarget(",
   }),
-  mutant("H61d", "the wait ends through the limit of hand-backs", waitTests, {
+  mutant("H59d", "the wait ends through the limit of hand-backs", waitTests, {
     file: apply, find: "losses >= targetLimits.numberedMax", put: "false",
   }),
-  mutant("H61e", "a run whose wait has run out is still handed back", waitTests, {
+  mutant("H59e", "a run whose wait has run out is still handed back", waitTests, {
     file: apply, find: "if (waitLeftMs(state, slot) <= 0) return false;", put: "",
   }),
-  mutant("H61f", "health overlooks parked runs", waitTests, {
+  mutant("H59f", "health overlooks parked runs", waitTests, {
     file: "src/jobs/health/stuck-runs.ts", find: "target: this.awaitingTargets(sample)", put: "target: []",
   }),
-  mutant("H61g", "an older worker ignores the wait", probeTests, {
+  mutant("H59g", "an older worker ignores the wait", probeTests, {
     file: "src/worker/remote/older-workers.ts", find: "if (mayIgnoreWait &&", put: "if (false &&",
   }),
-  mutant("H61g", "a node reports targets to an older leader", probeTests, {
+  mutant("H59g", "a node reports targets to an older leader", probeTests, {
     file: "src/worker/session.ts", find: ' && supports(this.state, "targetWaits")', put: "",
   }),
-  mutant("H61g", "a batch with if_exists brings the field to older members", "test/definition/targets.test.ts", {
+  mutant("H59g", "a batch with if_exists brings the field to older members", "test/definition/targets.test.ts", {
     file: "src/jobs/versions.ts", find: "if (waitsForTarget(change))", put: "if (false)",
   }),
-  mutant("H61h", "a request that was written counts as unsent", probeTests, {
+  mutant("H59h", "a request that was written counts as unsent", probeTests, {
     file: "src/worker/http/exchange.ts", find: " || this.isSent", put: "",
   }),
-  mutant("H61h", "a failed resend hides the request before it", probeTests, {
+  mutant("H59h", "a failed resend hides the request before it", probeTests, {
     file: "src/worker/http.ts", find: "{ ...sending, watch: undefined }", put: "sending",
   }),
 ];

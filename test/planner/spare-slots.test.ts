@@ -1,4 +1,4 @@
-// Tests that alerts get through when every slot is taken (H60), with the real planner and state.
+// Tests that alerts get through when every slot is taken (H58), with the real planner and state.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,7 +34,7 @@ function alert(shop: Shop, count: number, policy: Partial<ClassSpec> = {}): stri
   return starts.slice(from).join(" ");
 }
 
-test("H60a: a full member runs two HTTP or email alerts, and the third once one has ended", () => {
+test("H58a: a full member runs two HTTP or email alerts, and the third once one has ended", () => {
   for (const [jobType, fair] of [["http", false] as const, ["email", false] as const, ["http", true] as const]) {
     const shop = fullShop({ fair });
     assert.equal(alert(shop, 3, { jobType }), "alert alert");
@@ -46,14 +46,14 @@ test("H60a: a full member runs two HTTP or email alerts, and the third once one 
   }
 });
 
-test("H60a: an older run's claim on the node doesn't hold an alert back", () => {
+test("H58a: an older run's claim on the node doesn't hold an alert back", () => {
   const shop = fullShop();
   shop.add("large", 1, { priority: "high", resources: { cpuMilli: 1_000, memoryMib: 0 } });
   for (let second = 0; second < 30; second++) wait(shop, SECOND);
   assert.equal(alert(shop, 1), "alert");
 });
 
-test("H60b: nothing else gets a spare slot", () => {
+test("H58b: nothing else gets a spare slot", () => {
   assert.equal(alert(fullShop({ version: 6 }), 1), "");
   assert.equal(alert(fullShop(), 1, { jobType: "shell" }), "");
   assert.equal(alert(fullShop({ slots: 0 }), 1), "");
@@ -65,7 +65,7 @@ test("H60b: nothing else gets a spare slot", () => {
   assert.equal(alert(worker, 1), "");
 });
 
-test("H60b: apply refuses a spare slot to an ordinary job, a third alert, and any alert before state version 7", () => {
+test("H58b: apply refuses a spare slot to an ordinary job, a third alert, and any alert before state version 7", () => {
   for (const [version, waiting, running] of [[7, "hung.5", 3] as const, [7, "alert.2", 4] as const, [6, "alert.2", 2] as const]) {
     const shop = fullShop({ version });
     alert(shop, waiting === "hung.5" ? 1 : 3);
@@ -75,7 +75,7 @@ test("H60b: apply refuses a spare slot to an ordinary job, a third alert, and an
   }
 });
 
-test("H60a: a healthy member's spare slot goes before a sick member's free one", () => {
+test("H58a: a healthy member's spare slot goes before a sick member's free one", () => {
   const shop = fullShop();
   const sick = shop.machine.up("sick", { tags: ["alerts"] });
   Object.assign(shop.machine.state.nodes.find("n") ?? {}, { tags: ["alerts"] });
@@ -89,7 +89,7 @@ test("H60a: a healthy member's spare slot goes before a sick member's free one",
   assert.equal(onSick.length, 1);
 });
 
-test("H60c: a slot that comes free goes to the next job, although alerts are still running", () => {
+test("H58c: a slot that comes free goes to the next job, although alerts are still running", () => {
   const shop = fullShop();
   alert(shop, 2);
   for (const [jobId, waitMs] of [["hung.1", 0] as const, ["hung.2", limits.queueAfterMs] as const]) {
@@ -100,7 +100,7 @@ test("H60c: a slot that comes free goes to the next job, although alerts are sti
   assert.equal(shop.starts.join(" "), "hung hung alert alert hung hung");
 });
 
-test("H60c: an alert in a spare slot doesn't cost its queue a turn", () => {
+test("H58c: an alert in a spare slot doesn't cost its queue a turn", () => {
   for (const turnsBefore of [0, 1, 2, 3, 4]) {
     const [usual, withAlerts] = [0, 2].map((alerts) => {
       const shop = fullShop({ slots: 1 });

@@ -1,4 +1,4 @@
-// Tests runs that wait for an unreachable target (H61), with the real planner and state.
+// Tests runs that wait for an unreachable target (H59), with the real planner and state.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -73,13 +73,13 @@ test("a target's name has its scheme, host and port, and tells apart whatever a 
   for (const url of urls) assert.equal(new URL(targetOf({ url })).href, `${new URL(url).origin}/`);
 });
 
-test("H61a: parked runs aren't due, and nothing is written while they wait", () => {
+test("H59a: parked runs aren't due, and nothing is written while they wait", () => {
   const gateway = cutOff(100);
   for (let hour = 0; hour < 24; hour++) assert.equal(gateway.after(HOUR), 0);
   assert.equal(gateway.machine.wheel.hasDue, false);
 });
 
-test("H61b: parked runs hold no key's order and use no rate", () => {
+test("H59b: parked runs hold no key's order and use no rate", () => {
   const gateway = new Gateway();
   gateway.set({ weight: 1, rate: { count: 1, perMs: HOUR, burst: 0 } });
   gateway.reports = { n: [DOWN] };
@@ -90,7 +90,7 @@ test("H61b: parked runs hold no key's order and use no rate", () => {
   assert.deepEqual([gateway.parked, gateway.starts], [50, ["up"]]);
 });
 
-test("H61b: a new job doesn't start in its own entry, which knows nothing of targets", () => {
+test("H59b: a new job doesn't start in its own entry, which knows nothing of targets", () => {
   for (const [targetWaitMs, started] of [[HOUR, 0] as const, [undefined, 1] as const]) {
     const { machine, starts } = new Gateway();
     const job = spec(at(machine.clockMs), { ...waiting, targetWaitMs }, { payload: { url: DOWN } });
@@ -102,7 +102,7 @@ test("H61b: a new job doesn't start in its own entry, which knows nothing of tar
   }
 });
 
-test("H61c: once the target is back, its runs start in their key's order, and leave no rows", () => {
+test("H59c: once the target is back, its runs start in their key's order, and leave no rows", () => {
   const gateway = cutOff(20, key("a"));
   const order: number[] = [];
   gateway.onStart = (slot) => order.push(gateway.machine.state.live.job[slot] as number);
@@ -115,7 +115,7 @@ test("H61c: once the target is back, its runs start in their key's order, and le
   assert.equal(gateway.machine.state.targetWaits.rows.size, 0);
 });
 
-test("H61c: after a restart, one run finds out for all, and they go on once the target is back", () => {
+test("H59c: after a restart, one run finds out for all, and they go on once the target is back", () => {
   const gateway = cutOff(30);
   gateway.restart();
   gateway.reports = {};
@@ -131,7 +131,7 @@ test("H61c: after a restart, one run finds out for all, and they go on once the 
   assert.equal(gateway.parked, 0);
 });
 
-test("H61c: a run goes to the node that reaches its target, and holds up nobody while that one is full", () => {
+test("H59c: a run goes to the node that reaches its target, and holds up nobody while that one is full", () => {
   const gateway = new Gateway();
   const other = gateway.machine.up("other", { slots: 1 });
   gateway.reports = { n: [DOWN] };
@@ -145,7 +145,7 @@ test("H61c: a run goes to the node that reaches its target, and holds up nobody 
   assert.equal(gateway.run(3, limits.rereadMs), "down down");
 });
 
-test("H61c: a node that joins gets the parked runs, and no node can report for another", () => {
+test("H59c: a node that joins gets the parked runs, and no node can report for another", () => {
   const gateway = cutOff(1);
   const session = gateway.machine.up("other");
   const { targets } = gateway.leader.planner ?? assert.fail();
@@ -154,7 +154,7 @@ test("H61c: a node that joins gets the parked runs, and no node can report for a
   assert.notEqual(targets.release(nowMs, Boolean), undefined);
 });
 
-test("H61c: a set that gives a parked run another target lets it start", () => {
+test("H59c: a set that gives a parked run another target lets it start", () => {
   const gateway = cutOff(1);
   const { machine } = gateway;
   const job = spec(at(machine.clockMs), waiting, { payload: { url: "http://up.test" } });
@@ -163,7 +163,7 @@ test("H61c: a set that gives a parked run another target lets it start", () => {
   assert.equal(gateway.starts.length, 1);
 });
 
-test("H61d: a request that wasn't sent uses no attempt, however often, even of a job that runs at most once", () => {
+test("H59d: a request that wasn't sent uses no attempt, however often, even of a job that runs at most once", () => {
   const gateway = new Gateway();
   gateway.send("down", 1, { delivery: "at_most_once" });
   gateway.after();
@@ -176,14 +176,14 @@ test("H61d: a request that wasn't sent uses no attempt, however often, even of a
   assert.deepEqual([machine.stateOf(slot), countedAttempts(machine.state, slot)], ["running", 1]);
 });
 
-test("H61d: a step of the clock doesn't end the wait", () => {
+test("H59d: a step of the clock doesn't end the wait", () => {
   const gateway = cutOff(3);
   gateway.machine.clockMs += 30 * DAY_MS;
   gateway.after();
   assert.deepEqual([gateway.parked, gateway.starts], [3, []]);
 });
 
-test("H61e: once the wait has run out, also across a restart, attempts count and the run fails", () => {
+test("H59e: once the wait has run out, also across a restart, attempts count and the run fails", () => {
   const gateway = cutOff(1);
   gateway.after(4 * DAY_MS);
   gateway.restart();
@@ -199,7 +199,7 @@ test("H61e: once the wait has run out, also across a restart, attempts count and
   );
 });
 
-test("H61e: a job without the field can't wait, and a cancellation is final", () => {
+test("H59e: a job without the field can't wait, and a cancellation is final", () => {
   const gateway = new Gateway();
   gateway.reports = { n: [DOWN] };
   gateway.send("down", 1, { targetWaitMs: undefined });
@@ -211,7 +211,7 @@ test("H61e: a job without the field can't wait, and a cancellation is final", ()
   assert.equal(gateway.machine.history[0]?.note, "cancelled");
 });
 
-test("H61f: parked runs count as stuck after a minute, also during a trial, and as overdue", () => {
+test("H59f: parked runs count as stuck after a minute, also during a trial, and as overdue", () => {
   const gateway = cutOff(2);
   const { machine } = gateway;
   const watch = new StuckRunWatch(machine.state);
@@ -231,7 +231,7 @@ test("H61f: parked runs count as stuck after a minute, also during a trial, and 
   assert.match(stuck(), /^1 /);
 });
 
-test("H61g: an older worker neither gets the run nor keeps it from being parked", () => {
+test("H59g: an older worker neither gets the run nor keeps it from being parked", () => {
   const gateway = new Gateway();
   gateway.machine.up("older");
   gateway.reports = { n: [DOWN], older: [EVERY_TARGET] };

@@ -40,7 +40,7 @@ for (const [name, { knownInMs, strike }] of Object.entries(lastingFaults)) {
   });
 }
 
-test("H58: if every member is slow, they still share the work", async () => {
+test("H57: if every member is slow, they still share the work", async () => {
   const cluster = new SickCluster(1);
   const { simulation, oracle } = cluster;
   await cluster.begin();
@@ -66,7 +66,7 @@ async function backlogWith(seed: number, takesMs: number, broken: number, order:
   return cluster;
 }
 
-test("H58: broken workers don't turn a backlog into dead letters, however long the jobs take", async () => {
+test("H57: broken workers don't turn a backlog into dead letters, however long the jobs take", async () => {
   for (const seed of seeds(1)) {
     for (const [takesMs, broken] of [
       [2_000, 1],
@@ -79,7 +79,7 @@ test("H58: broken workers don't turn a backlog into dead letters, however long t
   }
 });
 
-test("H58: a repaired worker gets a trial, and then its share", async () => {
+test("H57: a repaired worker gets a trial, and then its share", async () => {
   const cluster = await backlogWith(1, 1_000, 1);
   const unfit = (): unknown => cluster.simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit.map(({ id }) => id);
   assert.deepEqual(unfit(), ["w1"]);
@@ -93,7 +93,7 @@ test("H58: a repaired worker gets a trial, and then its share", async () => {
   assert.deepEqual(unfit(), []);
 });
 
-test("H58: if every worker fails, none is avoided", async () => {
+test("H57: if every worker fails, none is avoided", async () => {
   const { attempts, simulation } = await backlogWith(1, 200, 4);
   assert.deepEqual(new Set(attempts.values()), new Set([plainClass.retry.maxAttempts]));
   assert.deepEqual(simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit, []);

@@ -1,4 +1,4 @@
-// Checks runs that wait for their target (H61), through failovers and restarts.
+// Checks runs that wait for their target (H59), through failovers and restarts.
 // (I111) While no node reaches the target, no run ends or uses an attempt, and once all are parked, nothing is written. When one node
 //        reaches it again, every run completes.
 

@@ -1,4 +1,4 @@
-// Tests which requests count as never sent, and how a node probes and reports their targets (H61).
+// Tests which requests count as never sent, and how a node probes and reports their targets (H59).
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -78,7 +78,7 @@ test("an attempt that times out while connecting is reported as unsent, but only
   }
 });
 
-test("H61h: a request that the target may have received counts, even if its resend can't connect", async (t) => {
+test("H59h: a request that the target may have received counts, even if its resend can't connect", async (t) => {
   const { send } = sender(t);
   const { server, url } = await listening(t, (request, response) => {
     if (request.url === "/ok") return void response.end();
@@ -115,7 +115,7 @@ test("a target is probed at least once a minute, until it answers or no run has 
   }
 });
 
-test("H61g: a node repeats its report, but sends none before state version 7", () => {
+test("H59g: a node repeats its report, but sends none before state version 7", () => {
   for (const [to, expected] of [[6, 0] as const, [7, 2] as const]) {
     const machine = new Machine();
     const sent: SessionMessage[] = [];
@@ -133,7 +133,7 @@ test("H61g: a node repeats its report, but sends none before state version 7", (
   }
 });
 
-test("H61g: an older worker's member hands the run back, and says why", () => {
+test("H59g: an older worker's member hands the run back, and says why", () => {
   assert.match(siftForOlder(waitingStart(MINUTE_MS), "w1", 0, 6).givenBack?.texts?.join() ?? "", /doesn't support wait_for_target/);
   assert.equal(siftForOlder(waitingStart(undefined), "w1", 0, 6).givenBack, undefined);
 });

@@ -1,4 +1,4 @@
-// What a member tells the leader about its own delays (H58). The core thread sends the beats, but the main thread runs the jobs.
+// What a member tells the leader about its own delays (H57). The core thread sends the beats, but the main thread runs the jobs.
 
 import { supports } from "../../base/state-versions.ts";
 import { delayOf, type SymptomMessage } from "../../dispatch/symptoms.ts";

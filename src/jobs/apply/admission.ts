@@ -83,7 +83,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   return hasRoomForJob(state, node, job, needsOf(state, slot));
 }
 
-/** Like `hasRoom`, but alerts may use a member's spare slots, and those that do take no slot from other runs (H60). */
+/** Like `hasRoom`, but alerts may use a member's spare slots, and those that do take no slot from other runs (H58). */
 export function hasRoomForJob(state: State, node: NodeRow, job: number, spec: ClassSpec): boolean {
   if (node.running < node.slots) return hasRoom(node, spec);
   if (mayUseSpareSlot(state, job, spec)) return hasRoom(node, withSpareSlots(state, job, spec));

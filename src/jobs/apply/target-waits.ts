@@ -1,4 +1,4 @@
-// Lets a run wait for an unreachable target (H61). A parked run is in backoff until its wait runs out, or the leader releases it.
+// Lets a run wait for an unreachable target (H59). A parked run is in backoff until its wait runs out, or the leader releases it.
 
 import { unsentError } from "../../base/notstarted.ts";
 import { targetLimits } from "../../limits/targets.ts";

@@ -1,4 +1,4 @@
-// The runs that wait, or have waited, for an unreachable target (H61). A run keeps its row until it ends.
+// The runs that wait, or have waited, for an unreachable target (H59). A run keeps its row until it ends.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";

@@ -1,4 +1,4 @@
-// Nodes that count as up, but from which the leader steers new runs away (H58), and the words for why.
+// Nodes that count as up, but from which the leader steers new runs away (H57), and the words for why.
 
 import { formatCount } from "../../base/values.ts";
 import type { ClassSpec } from "../../definition/spec.ts";

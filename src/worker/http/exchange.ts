@@ -20,7 +20,7 @@ export type Sending = {
   readonly context: RunContext;
   readonly circuits: Circuits;
   readonly system: System;
-  /** Set if the run may wait for its target, and this attempt has sent nothing yet (H61). */
+  /** Set if the run may wait for its target, and this attempt has sent nothing yet (H59). */
   readonly watch?: TargetWatch | undefined;
 };
 

@@ -1,5 +1,5 @@
 // Remembers the targets that jobs with `wait_for_target` couldn't reach from this node, and probes each until it accepts a connection
-// (H61). A probe passes the same guard as a request, and sends none.
+// (H59). A probe passes the same guard as a request, and sends none.
 
 import type { buildConnector } from "undici";
 import { backoffMs } from "../../base/backoff.ts";

@@ -1679,6 +1679,7 @@ class _JobsTriggerResponseRequired(TypedDict):
 
 class _JobsTriggerResponseOptional(TypedDict, total=False):
     repeats: Literal["job", "steps"]
+    warning: str
 
 
 class JobsTriggerResponse(_JobsTriggerResponseRequired, _JobsTriggerResponseOptional):
