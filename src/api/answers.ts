@@ -63,7 +63,9 @@ export const grown = Type.Object({ status: Type.Literal("grown"), jobs_max: coun
 export const lowered = Type.Object({ status: Type.Literal("lowered") });
 export const confirmed = Type.Object({ status: Type.Literal("confirmed") });
 const repeats = Type.Optional(Type.Enum([...repeatedWorkKinds], { description: "A triggered run repeats a one-off job, or stored steps" }));
-export const triggered = Type.Object({ status: Type.Literal("triggered"), job_id: text, execution_id: text, repeats, warning: changeWarning });
+export const triggered = Type.Object({
+  status: Type.Literal("triggered"), job_id: text, execution_id: text, repeats, warning: changeWarning,
+});
 export const woken = Type.Object({ status: Type.Literal("woken"), job_id: text });
 const skips = Type.Array(
   Type.Object({ at: orNull(instant), by: text, reason: text, requested_at: instant }),

@@ -192,7 +192,7 @@ export class NodeFitness {
     return this.nowMs - trialAtMs >= fitnessLimits.trialEveryMs;
   }
 
-  /** Whether a job may start there in the entry that creates it (H29). Only the planner starts trials, so none may while a suspect's is due. */
+  /** Whether a job may start there in its own entry (H29). Only the planner starts trials, so none may while a suspect's is due. */
   takesNewJobs(session: number): boolean {
     if (this.lastChoices.has(session) || this.doubted.has(session)) return false;
     for (const { doubted } of this.verdicts.values()) {

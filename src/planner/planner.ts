@@ -85,7 +85,8 @@ export class Planner {
   /** Whether the lines lack some runs that could start. Until they have them, a fair queue can't tell whose turn it is (H36). */
   isReading = false;
   private nowMs = 0;
-  private queueOpensAtMs = Number.POSITIVE_INFINITY;
+  /** When the first of the queues' rates that held a run back in the last plan allows a start. */
+  queueOpensAtMs = Number.POSITIVE_INFINITY;
   /** When a plan last started many, and whether that was a moment ago. */
   private drainedAtMs = Number.NEGATIVE_INFINITY;
   private isDraining = false;
@@ -162,11 +163,6 @@ export class Planner {
   /** When the rate of a waiting key next allows a start. */
   get keyOpensAtMs(): number {
     return this.lines.opensAtMs;
-  }
-
-  /** The same for any rate that held a run back in the last plan. */
-  get rateOpensAtMs(): number {
-    return Math.min(this.lines.opensAtMs, this.queueOpensAtMs);
   }
 
   earliestTurns(): ReadonlyMap<number, number> | undefined {

@@ -304,7 +304,7 @@ export class Leadership {
     const stuck = this.nothingAtMs > this.pace.lastAtMs && this.nothingOf === this.waiting;
     if (!stuck) return this.pace.nextMs(this.isNothingDue);
     // A rate that was open at that look didn't help, so waking for it would only spin.
-    const opensInMs = this.planner.rateOpensAtMs - this.lookedAtClockMs;
+    const opensInMs = Math.min(this.keyOpensAtMs, this.planner.queueOpensAtMs) - this.lookedAtClockMs;
     return this.nothingAtMs + (this.planner.isReading ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
   }
 
