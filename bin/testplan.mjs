@@ -6,14 +6,14 @@ export const CLUSTERS_MAX = 3;
 
 /** The seconds of test/costs.json that each part may use in CI's share. A part that isn't listed always runs whole. */
 export const budgets = {
-  simulator: 430,
+  simulator: 360,
   properties: 130,
   browser: 150,
-  manual: 250,
-  processes: 400,
+  manual: 200,
+  processes: 320,
   example: 120,
   bench: 60,
-  engines: 600,
+  engines: 500,
 };
 
 /** Draws groups until the budget is spent. Required groups always run, and so do new ones, which have no recorded cost. */
