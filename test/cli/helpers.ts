@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { ProcessParts } from "../../src/cli/context.ts";
 import { run } from "../../src/cli/program.ts";
+import { CHECK_PATH } from "../../src/client/silence.ts";
 import type { System } from "../../src/system.ts";
 
 export const NOW_MS = Date.UTC(2026, 10, 21, 9, 30);
@@ -95,7 +96,9 @@ export async function fakeServer(
     const condition = headers["if-match"];
     const received = text === "" ? undefined : JSON.parse(text);
     // Most commands on a job end by asking what holds it back.
-    if (!url.endsWith("/why")) asked.push({ method, url, token: headers.authorization ?? "", body: received, condition });
+    // A client checks on a server that is slow, which a busy machine can cause.
+    const isCheck = url === CHECK_PATH && !(`GET ${url}` in answers);
+    if (!url.endsWith("/why") && !isCheck) asked.push({ method, url, token: headers.authorization ?? "", body: received, condition });
     const missing: Canned = { status: 404, body: { code: "not_found" } };
     const answer = answers[`${method} ${url.split("?")[0]}`] ?? missing;
     const canned = typeof answer === "function" ? answer(url, String(headers["idempotency-key"])) : answer;

@@ -93,10 +93,10 @@ export const corrected: readonly Corrected[] = [
     version: 2, call: "data of a node, its records", at: ["alerts", id, "error"], now: "<error>",
     why: "an alert showed no error while its message was stuck, here in a paused queue",
   })),
-  ...["/apply/early", "/apply/late"].map((path) => ({
-    version: 5, call: "data of a node, what version 3 added", at: [path, "state_version"], now: undefined,
+  ...[5, 6].flatMap((version) => ["/apply/early", "/apply/late"].map((path) => ({
+    version, call: "data of a node, what version 3 added", at: [path, "state_version"], now: undefined,
     why: "the state version rises soon after an upgrade, so it isn't compared",
-  })),
+  }))),
   ...["early", "late"].flatMap((namespace) => ["labelled", "kept"].map((key) => ({
     version: 5, call: "data of a backup, what version 5 added", at: [namespace, "stored", key, "result"], now: `${key.repeat(100)} written`,
     why: "a restore couldn't read the results that its backup had",

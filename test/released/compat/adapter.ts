@@ -16,7 +16,8 @@ const entryPoints = ["index", "client/index", "library/index", "testing/index", 
 /** Names that the package exports, but that tests import from the modules that define them. */
 const publicNames = ["PawlError", "createNode", "createWorker", "definePlugin"];
 /** Tests take expected values and tools from these modules, so they stay the release's. */
-const fixtures = /^(?:limits|system$|base\/(?:errors|fallbacks|duration)$|definition\/backup-job$|cli\/worker-check\/|net\/certificates$)/;
+const fixtures =
+  /^(?:limits|system$|base\/(?:errors|fallbacks|duration)$|definition\/backup-job$|cli\/(?:worker-check\/|dev\/ports$)|net\/certificates$)/;
 
 const INTERNAL_MODULE = `export function internal(name) {
   const refuse = () => { throw new Error("${INTERNAL} " + name); };

@@ -4,7 +4,14 @@
 /** `at` is a file and line of the release, or the name of a Python test. `now` is part of the failure, so that another one still counts. */
 type Tolerated = readonly [at: string, now: string, why: string];
 
-const tolerated: readonly Tolerated[] = [["process/results.test.ts:21", "current_step move", "a feature was added"]];
+const tolerated: readonly Tolerated[] = [
+  ["process/results.test.ts:21", "current_step move", "a feature was added"],
+  [
+    "cli/operation.test.ts:139",
+    "    1,\n    true,\n+   ",
+    "a client checks on a server whose response is late, and the test counts requests",
+  ],
+];
 
 export function isTolerated(failure: string): boolean {
   // A release must pass its own tests without help.
