@@ -176,9 +176,11 @@ export class Caller {
     const { servers } = this.options;
     const server = servers[this.turn % servers.length] as string;
     const [watch, { hedging }] = [watchOf(this.options), sending];
+    const { maybeDone } = sending;
     if (watch === undefined || hedging === undefined) return this.send(call, sending, server, call.signal);
     return HedgedTry.run(watch, {
       hedging, servers, server, waitMs: call.waitMs ?? 0, signal: call.signal, isFinal: isFinalFailure,
+      isProof: (failure) => provesNothingDone(call.path, failure),
       send: (to, signal, isCopy) => {
         if (isCopy && hedging === "change") sending.maybeDone = sending.stopsEarlier = true;
         return this.send(call, sending, to, signal);
@@ -189,6 +191,7 @@ export class Caller {
         this.turn += (servers.indexOf(next) - servers.indexOf(server) + servers.length) % servers.length || servers.length;
       },
       succeeded: (value) => void (sending.earlier ??= { value }),
+      refused: () => void (sending.maybeDone = maybeDone),
     });
   }
 

@@ -18,10 +18,14 @@ export type HedgedCall<T> = {
   readonly waitMs: number;
   readonly signal: AbortSignal | undefined;
   isFinal(failure: PawlError): boolean;
+  /** Whether a copy's refusal also speaks for the earlier copies. */
+  isProof(failure: PawlError): boolean;
   send(server: string, signal: AbortSignal, isCopy: boolean): Promise<T | PawlError>;
   moveTo(server: string): void;
   /** An earlier copy of a change has succeeded, while a later one may still take effect. */
   succeeded(value: T): void;
+  /** Every copy of a change has been refused, so none has happened. */
+  refused(): void;
 };
 
 const STREAMS = /^\/api\/v1\/(?:events|live|cluster\/backup)(?:\?|$)|[?&]follow=/;
@@ -43,14 +47,20 @@ export function provesNothingDone(path: string, { code }: PawlError): boolean {
 }
 
 /** The outcome that ends the try, given those of its copies, oldest first. */
-export function decide<T>(outcomes: readonly CopyOutcome<T>[], isChange: boolean, isFinal: HedgedCall<T>["isFinal"]): CopyOutcome<T> {
+export function decide<T>(
+  outcomes: readonly CopyOutcome<T>[],
+  isChange: boolean,
+  { isFinal, isProof }: Pick<HedgedCall<T>, "isFinal" | "isProof">,
+): CopyOutcome<T> {
   const isAnswer = (outcome: CopyOutcome<T>): boolean => outcome !== undefined && (!(outcome instanceof PawlError) || isFinal(outcome));
   const isOver = !outcomes.includes(undefined);
   if (!isChange) return outcomes.find(isAnswer) ?? (isOver ? outcomes.at(-1) : undefined);
   const mayCount = (outcome: CopyOutcome<T>): boolean =>
     !(outcome instanceof PawlError) || isFinal(outcome) || outcome.outcome === "unknown";
   const newest = outcomes.at(outcomes.findLastIndex(mayCount));
-  return isAnswer(newest) || isOver ? newest : undefined;
+  // Any other refusal may have come before the copy stopped the earlier ones, so only their own answers can make it certain.
+  const isCertain = isAnswer(newest) && (!(newest instanceof PawlError) || isProof(newest));
+  return isCertain || isOver ? newest : undefined;
 }
 
 /** An AbortController is costly to create. */
@@ -111,9 +121,10 @@ export class HedgedTry<T> {
     this.watch.remove(watched);
     if (!stop.signal.aborted && spare.length < silenceLimits.spareControllersMax) spare.push(stop);
     const isChange = this.call.hedging === "change";
-    const decided = this.copies.length === 1 ? outcome : decide(this.outcomes, isChange, this.call.isFinal);
+    const decided = this.copies.length === 1 ? outcome : decide(this.outcomes, isChange, this.call);
     if (isChange && decided !== outcome && !(result instanceof PawlError)) this.call.succeeded(result);
     if (decided === undefined) return;
+    if (this.outcomes.every((each) => each instanceof PawlError && each.outcome !== "unknown")) this.call.refused();
     this.close();
     this.resolve(decided instanceof PawlError ? decided : decided.value);
   }
@@ -136,7 +147,7 @@ export class HedgedTry<T> {
     return outcomes.every((outcome, at) =>
       outcome === undefined
         ? copies[at]?.watched.alternative !== undefined
-        : !(outcome instanceof PawlError && outcome.code === "overloaded"),
+        : !(outcome instanceof PawlError && (outcome.code === "overloaded" || call.isFinal(outcome))),
     );
   }
 

@@ -273,9 +273,25 @@ test("a copy's refusal is certain only if it has looked for the key, and the clu
     const cancel = network.start({ method: "DELETE", path: "/api/v1/jobs/j", change: true });
     await network.pass(takesCopies ? 2_000 : limits.clientTimeoutMs);
     network.calls[1]?.reply(400, code, "rejected");
-    await network.pass(0);
+    await network.pass(code === "forbidden" ? limits.clientTimeoutMs : 0);
     assert.equal((cancel.value as PawlError).outcome, outcome);
   }
+});
+
+test("a copy's refusal that proves nothing waits for the first request, which may be refused too or succeed", async () => {
+  const [network, change] = await copiedChange();
+  network.calls[1]?.reply(400, "invalid", "rejected");
+  await network.pass(3_000);
+  assert.deepEqual([change.value, network.calls.length], [undefined, 2]);
+  network.calls[0]?.reply(400, "invalid", "rejected");
+  await network.pass(0);
+  assert.equal(Reflect.get(change.value ?? {}, "outcome"), "rejected");
+  const [second, done] = await copiedChange();
+  second.calls[1]?.reply(403, "forbidden", "rejected");
+  await second.pass(0);
+  second.calls[0]?.reply();
+  await second.pass(0);
+  assert.equal(done.value, "a");
 });
 
 test("the first copy's refusal doesn't count once another is on its way, and an overloaded member gets no more", async () => {

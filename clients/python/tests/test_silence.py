@@ -108,19 +108,35 @@ class SilenceTest(unittest.TestCase):
 
     def test_a_change_waits_for_its_newest_copy(self):
         first, lost = _hedging.Success("first"), pawl.OutcomeUnknown("timeout", "")
-        unsent, refused = pawl.Rejected("unavailable", ""), pawl.Rejected("not_found", "")
+        unsent, refused, invalid = (pawl.Rejected(code, "") for code in ["unavailable", "not_found", "invalid"])
         for outcomes, decided in [
             ([first, None], None), ([first, lost], lost), ([None, lost], None), ([first, unsent], first), ([None, refused], refused),
+            ([None, invalid], None), ([invalid, invalid], invalid),
         ]:
-            self.assertIs(_hedging.decide(outcomes, True), decided)
-        self.assertIs(_hedging.decide([first, None], False), first)
+            self.assertIs(_hedging.decide(outcomes, True, "/api/v1/jobs"), decided)
+        self.assertIs(_hedging.decide([first, None], False, "/api/v1/jobs"), first)
 
     def test_a_copys_refusal_is_certain_once_it_has_looked_for_the_key(self):
-        for code, kind in [("not_found", pawl.Rejected), ("forbidden", pawl.OutcomeUnknown)]:
-            headers, problem = {"Pawl-Node": "b", "Pawl-Copies": "1"}, {"code": code, "detail": code, "outcome": "rejected"}
-            b = scripted(self, lambda request: (200, {}, headers) if is_check(request) else (400, problem))
-            with self.assertRaises(kind):
-                self.client(self.member("a", lambda _: True), b).jobs.cancel("j")
+        headers, problem = {"Pawl-Node": "b", "Pawl-Copies": "1"}, {"code": "not_found", "detail": "", "outcome": "rejected"}
+        b = scripted(self, lambda request: (200, {}, headers) if is_check(request) else (400, problem))
+        with self.assertRaises(pawl.Rejected):
+            self.client(self.member("a", lambda _: True), b).jobs.cancel("j")
+
+    def test_a_change_that_both_members_refuse_is_certain_not_to_have_happened(self):
+        headers, problem = {"Pawl-Node": "b", "Pawl-Copies": "1"}, {"code": "invalid", "detail": "", "outcome": "rejected"}
+
+        def slowly(_):
+            self.thaw.wait()
+            return 400, problem
+
+        def at_once(request):
+            if is_check(request):
+                return 200, {}, headers
+            self.thaw.set()
+            return 400, problem
+
+        with self.assertRaises(pawl.Rejected):
+            self.client(scripted(self, slowly), scripted(self, at_once)).jobs.cancel("j")
 
     def test_a_workers_call_fails_early(self):
         a, b = self.member("a", lambda _: True), self.member("b")

@@ -178,8 +178,11 @@ class Caller:
                 copies.maybe_done = copies.stops_earlier = True
             return partial(self.attempt, to, call, read, header=copies.next_header())
 
-        attempt = HedgedAttempt(self._watch, self.servers, hedging, call.wait, prepare)
+        attempt = HedgedAttempt(self._watch, self.servers, hedging, call.path, call.wait, prepare)
+        maybe_done = copies.maybe_done
         outcome = attempt.run(turn)
+        if all(isinstance(each, Rejected) for each in attempt.outcomes):
+            copies.maybe_done = maybe_done
         if attempt.alternative is not None:
             self.turn = attempt.alternative.turn
             earlier = (each for each in attempt.outcomes if isinstance(each, Success) and each is not outcome and hedging == "change")

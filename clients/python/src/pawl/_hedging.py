@@ -56,13 +56,15 @@ def proves_nothing_done(path: str, refusal: PawlError) -> bool:
     return isinstance(refusal, Rejected) and refusal.code in _STATE_REFUSALS and _KEY_FIRST.match(path) is not None
 
 
-def decide(outcomes: Sequence[Outcome], is_change: bool) -> Outcome:
+def decide(outcomes: Sequence[Outcome], is_change: bool, path: str) -> Outcome:
     """The outcome that ends the attempt, given those of its copies, oldest first."""
     is_over = all(each is not None for each in outcomes)
     if not is_change:
         return next(filter(_is_answer, outcomes), outcomes[-1] if is_over else None)
     newest = next((each for each in reversed(outcomes) if not _is_transient(each) or isinstance(each, OutcomeUnknown)), outcomes[-1])
-    return newest if is_over or _is_answer(newest) else None
+    # Any other refusal may have come before the copy stopped the earlier ones, so only their own answers can make it certain.
+    is_certain = _is_answer(newest) and (not isinstance(newest, PawlError) or proves_nothing_done(path, newest))
+    return newest if is_over or is_certain else None
 
 
 def _is_transient(outcome: Outcome) -> bool:
@@ -75,7 +77,7 @@ def _is_answer(outcome: Outcome) -> bool:
 
 class HedgedAttempt:
     def __init__(
-        self, watch: Watch, servers: Sequence[Connections], hedging: Hedging, wait: float,
+        self, watch: Watch, servers: Sequence[Connections], hedging: Hedging, path: str, wait: float,
         prepare: Callable[[int, bool], Callable[[Tick], Any]],
     ) -> None:
         """`prepare` gets a turn and whether the request is a copy, and returns what sends it."""
@@ -85,6 +87,7 @@ class HedgedAttempt:
         self._watch = watch
         self._servers = servers
         self._is_change = hedging == "change"
+        self._path = path
         self._wait = wait
         self._prepare = prepare
         self._silent: dict[int, tuple[int, Alternative]] = {}
@@ -96,7 +99,7 @@ class HedgedAttempt:
             self._send(0, self._prepare(turn, False), partial(self._tick_first, turn, Stopwatch()))
             if len(self.outcomes) == 1:
                 return self.outcomes[0]
-            while (outcome := decide(list(self.outcomes), self._is_change)) is None:
+            while (outcome := decide(list(self.outcomes), self._is_change, self._path)) is None:
                 self._copy_if_needed()
                 time.sleep(NEWS_SECONDS)
             return outcome
@@ -115,7 +118,7 @@ class HedgedAttempt:
             self.outcomes[at] = error
 
     def _tick_first(self, turn: int, clock: Stopwatch) -> float:
-        if decide(list(self.outcomes), self._is_change) is not None:
+        if decide(list(self.outcomes), self._is_change, self._path) is not None:
             raise _Decided
         self._tick(0, turn, clock)
         self._copy_if_needed()
@@ -134,7 +137,8 @@ class HedgedAttempt:
         waiting = [at for at, each in enumerate(outcomes) if each is None]
         if not waiting or any(at not in self._silent for at in waiting) or len(outcomes) > COPIES_PER_ATTEMPT_MAX:
             return
-        if any(isinstance(each, PawlError) and each.code == "overloaded" for each in outcomes) or time.monotonic() < self._next_copy_at:
+        is_refused = any(isinstance(each, PawlError) and (each.code == "overloaded" or _is_answer(each)) for each in outcomes)
+        if is_refused or time.monotonic() < self._next_copy_at:
             return
         silent, alternative = self._silent[waiting[-1]]
         if (self._is_change and not alternative.takes_copies) or not self._watch.may_copy():
