@@ -108,7 +108,7 @@ async function withUnreachable(job: JobView, awaited: string[], leader: Leader, 
 /** Explains a wait although a node has room. */
 function withAvoided(job: JobView, awaited: readonly string[], unfit: readonly UnfitNode[]): JobView {
   const node = unfit.find((each) => awaited.includes(each.id) && isAvoidedBy(job.spec.class, each));
-  if (node === undefined || awaited.length < 2) return job;
+  if (node === undefined) return job;
   return { ...job, waitingFor: { reason: "slot", text: `waits for a slot on a healthy node: ${unfitText(node)}` } };
 }
 

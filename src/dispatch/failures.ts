@@ -50,7 +50,12 @@ export class ResultTally {
   }
 }
 
-export type FailingType = { readonly namespace: string; readonly jobType: string; readonly tallies: Map<number, ResultTally> };
+export type FailingType = {
+  readonly namespace: string;
+  readonly jobType: string;
+  readonly tallies: Map<number, ResultTally>;
+  hasWorkflows: boolean;
+};
 type Failure = { readonly tally: ResultTally; readonly atMs: number };
 
 const names = new WeakMap<ClassSpec, string>();
@@ -70,12 +75,14 @@ export class Failures {
   private failedRuns = new Map<number, Failure>();
   private olderRuns = new Map<number, Failure>();
 
-  failed(spec: ClassSpec, session: number, sequence: number, nowMs: number): void {
+  failed(spec: ClassSpec, session: number, sequence: number, nowMs: number, isWorkflow = false): void {
     const { types } = this;
     const name = typeName(spec);
     if (!types.has(name) && types.size < fitnessLimits.failingTypesMax) {
-      types.set(name, { namespace: spec.namespace ?? "default", jobType: spec.jobType, tallies: new Map() });
+      types.set(name, { namespace: spec.namespace ?? "default", jobType: spec.jobType, tallies: new Map(), hasWorkflows: false });
     }
+    const type = types.get(name);
+    if (type !== undefined) type.hasWorkflows ||= isWorkflow;
     const tally = this.count(name, session, true, nowMs);
     if (tally === undefined) return;
     const before = this.failureInStreak(sequence);

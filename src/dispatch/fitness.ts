@@ -4,9 +4,11 @@
 import type { ClassSpec } from "../definition/spec.ts";
 import { resultOutcome } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
+import { logOf } from "../jobs/steps.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import type { UnfitNode } from "../jobs/views/unfit-nodes.ts";
+import { isWorkflow, waitsOf } from "../jobs/waits.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
 import { Failures, typeName, type FailingType, type ResultTally } from "./failures.ts";
 import { Symptoms, type Delay, type SymptomMessage } from "./symptoms.ts";
@@ -33,6 +35,18 @@ const NONE: readonly NodeRow[] = [];
 export function fitnessOf(own: Signs, member: Signs | undefined): Fitness {
   if (own.isGone) return "gone";
   return own.delay !== undefined || member?.isGone === true || member?.delay !== undefined ? "last_choice" : "fit";
+}
+
+/**
+ * A job that gives up has judged its payload, which says nothing about the node. A workflow gives up at any error outside a step, and
+ * goes to sleep when a step has failed.
+ */
+function hasFailed(state: State, slot: number, outcome: number): boolean {
+  if (outcome === resultOutcome.failed || outcome === resultOutcome.timeout) return true;
+  if (!isWorkflow(state, slot)) return false;
+  const log = outcome === resultOutcome.snoozed ? logOf(state, slot) : undefined;
+  if (log === undefined) return outcome === resultOutcome.gaveUp;
+  return waitsOf(log).some(({ kind, attempt }) => kind === "retry" && attempt === state.live.attempt[slot]);
 }
 
 export class NodeFitness {
@@ -74,13 +88,13 @@ export class NodeFitness {
     if (this.symptoms.gone.delete(session) || (hasMoved && this.lastChoices.has(session))) this.reviewAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The attempt in `slot` has this result. A handler that gives up has judged its payload, which says nothing about the node. */
+  /** The attempt in `slot` has this result. */
   ended(slot: number, outcome: number, nowMs: number): void {
     const { state, failures } = this;
-    const isFailure = outcome === resultOutcome.failed || outcome === resultOutcome.timeout;
+    const isFailure = hasFailed(state, slot, outcome);
     if (!isFailure && failures.types.size === 0) return;
     const [session, sequence] = [state.live.session[slot] as number, state.live.sequence[slot] as number];
-    if (isFailure) failures.failed(state.classOfLive(slot), session, sequence, nowMs);
+    if (isFailure) failures.failed(state.classOfLive(slot), session, sequence, nowMs, isWorkflow(state, slot));
     else if (SUCCESSES.includes(outcome)) failures.completed(state.classOfLive(slot), session, sequence, nowMs);
   }
 
@@ -182,7 +196,10 @@ export class NodeFitness {
 
   /** Whether a shunned node may get a run that can afford to fail: as its next trial, or as `overflow` while it isn't suspect yet. */
   admits(session: number, needs: ClassSpec, as: "trial" | "overflow"): boolean {
-    const tally = this.verdicts.get(typeName(needs))?.doubted.get(session);
+    const verdict = this.verdicts.get(typeName(needs));
+    const tally = verdict?.doubted.get(session);
+    // Any attempt can be a workflow's last, unless the node's failures have proved to be in steps.
+    if (verdict?.type.hasWorkflows === true && tally?.isSuspect === false) return false;
     if (tally === undefined || (as === "overflow" ? tally.isSuspect : !this.isTrialDue(tally))) return false;
     tally.trialAtMs = this.nowMs;
     return true;
