@@ -27,3 +27,11 @@ export function isParked({ live, targetWaits, clockMs }: State, slot: number): b
   const untilMs = targetWaits.rows.get(slot)?.parkedUntilMs ?? 0;
   return untilMs > clockMs && live.timerAtMs[slot] === untilMs && live.awaitsAttempt(slot);
 }
+
+/** Whether someone has ended the run's parking by hand, so that it gets one try. The leader's own release clears `parkedUntilMs`. */
+export function isWoken({ live, targetWaits, clockMs }: State, slot: number): boolean {
+  const row = targetWaits.rows.get(slot);
+  return (
+    row !== undefined && row.parkedUntilMs > clockMs && row.attempt === live.attempt[slot] && (live.timerAtMs[slot] as number) <= clockMs
+  );
+}

@@ -11,7 +11,7 @@ import { PlanWriter } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { pauseOf } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import { isParked, targetOfJob, targetOfRun, waitLeftMs } from "../jobs/target-waits.ts";
+import { isParked, isWoken, targetOfJob, targetOfRun, waitLeftMs } from "../jobs/target-waits.ts";
 import { eligibleNodes } from "../jobs/views/waiting.ts";
 import { targetLimits } from "../limits/targets.ts";
 import type { RunLine } from "./line.ts";
@@ -65,7 +65,7 @@ export class Targets {
     const { able, reaching } = this.reach(needs, slot === 0 ? targetOfJob(state, item) : targetOfRun(state, slot), this.usable);
     // If only older workers are left, one of them gets the run, and its member hands it back with the reason.
     if (able.length === 0) return false;
-    this.isHeldBack = reaching.length === 0 && (slot === 0 || waitLeftMs(state, slot) > 0);
+    this.isHeldBack = reaching.length === 0 && (slot === 0 || (waitLeftMs(state, slot) > 0 && !isWoken(state, slot)));
     this.considered = { line, nodes: reaching.length > 0 || this.isHeldBack ? reaching : able };
     if (!this.isHeldBack || slot === 0) return false;
     writer.park(slot, state.live.sequence[slot] as number, state.live.attempt[slot] as number);

@@ -79,6 +79,16 @@ test("H59a: parked runs aren't due, and nothing is written while they wait", () 
   assert.equal(gateway.machine.wheel.hasDue, false);
 });
 
+test("a parked run that is woken tries once, and is parked again", () => {
+  const gateway = cutOff(2);
+  gateway.change({ kind: "wake_job", jobId: "down.1" });
+  gateway.after();
+  assert.deepEqual([gateway.parked, gateway.starts], [1, ["down"]]);
+  gateway.refuse();
+  for (let second = 0; second < 5; second++) gateway.after();
+  assert.deepEqual([gateway.parked, gateway.starts], [2, ["down"]]);
+});
+
 test("H59b: parked runs hold no key's order and use no rate", () => {
   const gateway = new Gateway();
   gateway.set({ weight: 1, rate: { count: 1, perMs: HOUR, burst: 0 } });

@@ -40,7 +40,9 @@ export function forgetTarget(state: State, slot: number): void {
 }
 
 function release(state: State, slot: number): void {
-  if (isParked(state, slot)) moveTimer(state, slot, state.clockMs);
+  if (!isParked(state, slot)) return;
+  noteWait(state, slot, 0);
+  moveTimer(state, slot, state.clockMs);
 }
 
 function noteWait(state: State, slot: number, parkedUntilMs: number): void {
