@@ -304,9 +304,12 @@ function playFairly(seed: number): number {
     fairness.entry();
     const [failing] = shop.running().filter((slot) => !ending.includes(slot) && random(10) === 0);
     if (failing !== undefined) machine.result(failing, "failed", machine.clockMs + random(2_000));
-    if (random(5) === 0) shop.upkeep();
+    const hasUpkeep = random(5) === 0;
+    if (hasUpkeep) shop.upkeep();
     machine.clockMs = plannedMs;
     if (random(15) > 0) continue;
+    // The upkeep counted on the entry in flight, and a log that has kept an entry has kept those before it.
+    if (hasUpkeep) leader.apply(...inFlight);
     shop.restart();
     fairness = fairness.movedTo(shop.machine.state);
     inFlight = [undefined, undefined];
@@ -319,7 +322,7 @@ test("in random fair queues, no key starts twice while another waits", (t) => {
   const usual = limits.openKeyLinesMax;
   const fixed = sized(2, 12);
   let counted = 0;
-  for (const seed of seeds(fixed, { failed: [15_457_156, 3_278_118] })) {
+  for (const seed of seeds(fixed, { failed: [15_457_156, 3_278_118, 7_500_409] })) {
     Object.assign(limits, { openKeyLinesMax: [1, usual, 2][seed % 3] });
     try {
       counted += playFairly(seed);
