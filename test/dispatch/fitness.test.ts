@@ -5,6 +5,9 @@ import { test } from "node:test";
 import { MainThreadProbe } from "../../src/cluster/health/own-symptoms.ts";
 import { Failures } from "../../src/dispatch/failures.ts";
 import { NodeFitness } from "../../src/dispatch/fitness.ts";
+import { abilityBit } from "../../src/jobs/abilities.ts";
+import { openLog } from "../../src/jobs/apply/steplife.ts";
+import { setWaits } from "../../src/jobs/apply/waits.ts";
 import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { resultOutcome } from "../../src/jobs/items.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
@@ -36,6 +39,21 @@ class Leader {
     }
     machine.state.live.session[slot] = this.sessions[0];
     machine.result(slot, "completed");
+  }
+
+  /** Plays one attempt of a workflow on the first session, which may leave a step to be retried. */
+  flow(outcome: keyof typeof resultOutcome, retriesStep = false): void {
+    const { machine, fitness } = this;
+    const { live, steps } = machine.state;
+    const jobId = `job-${++this.jobs}`;
+    machine.create(jobId, spec(once(machine.clockMs)), machine.clockMs);
+    machine.fire(jobId, 0, this.sessions[0]);
+    const slot = machine.only(jobId);
+    const log = openLog(machine.state, slot);
+    setWaits(log, [{ kind: retriesStep ? "retry" : "sleep", name: "a", attempt: 1, startAtMs: 0, after: 0 }]);
+    steps.write(live.sequence[slot] as number, log);
+    live.setAbilities(slot, abilityBit.workflow);
+    fitness.ended(slot, resultOutcome[outcome], this.nowMs);
   }
 
   pass(ms: number): void {
@@ -176,4 +194,19 @@ test("the main thread is asked about once a second, and a pause of the whole pro
   probe.answered();
   assert.deepEqual([probe.blockedMs(1_500), asks], [0, 2]);
   assert.ok(probe.blockedMs(60_000) < fitnessLimits.symptomMinMs);
+});
+
+test("workflows that give up or retry a step count against their node, which then gets none as a trial", () => {
+  for (const [outcome, retriesStep, shunned] of [
+    ["gaveUp", false, "a"],
+    ["snoozed", true, "a"],
+    ["snoozed", false, ""],
+  ] as const) {
+    const leader = new Leader();
+    const [a, b] = leader.sessions;
+    times(fitnessLimits.doubtRuns, () => leader.flow(outcome, retriesStep));
+    leader.run([], b);
+    assert.equal(leader.shunned(), shunned, `${outcome} ${retriesStep}`);
+    assert.deepEqual([leader.fitness.admits(a, plainClass, "trial"), leader.fitness.admits(a, plainClass, "overflow")], [false, false]);
+  }
 });
