@@ -109,7 +109,10 @@ async function withUnreachable(job: JobView, awaited: string[], leader: Leader, 
 function withAvoided(job: JobView, awaited: readonly string[], unfit: readonly UnfitNode[]): JobView {
   const node = unfit.find((each) => awaited.includes(each.id) && isAvoidedBy(job.spec.class, each));
   if (node === undefined) return job;
-  return { ...job, waitingFor: { reason: "slot", text: `waits for a slot on a healthy node: ${unfitText(node)}` } };
+  const waitingFor = { reason: "slot", text: `waits for a slot on a healthy node: ${unfitText(node)}` } as const;
+  const { execution: run } = job;
+  const isWaiting = run !== undefined && run.waitingFor === undefined && (run.status === "queued" || run.status === "retrying");
+  return { ...job, waitingFor, ...(isWaiting && { execution: { ...run, waitingFor } }) };
 }
 
 /**

@@ -21,7 +21,7 @@ import { batchOf } from "../jobs/upsertplay.ts";
 class Cluster extends Machine {
   readonly session: number;
   /** What the leader says about the nodes, and which members this node has no link to. */
-  heard: Pick<Waits, "silent" | "leaving"> = {};
+  heard: Pick<Waits, "silent" | "leaving" | "unfit"> = {};
   unlinked: readonly string[] = [];
 
   constructor() {
@@ -221,6 +221,20 @@ test("a node that has gone silent is named before its lease ends", async () => {
   await expect(/waiting for its turn/);
   cluster.heard = { silent: ["a", "w"], leaving: ["w"] };
   await expect(/: a, w could run it, but are unreachable or shutting down\./);
+});
+
+test("why names the failing node that a run avoids, even if no other has room", async () => {
+  const cluster = new Cluster();
+  for (const jobId of ["due", "queued", "retrying"]) cluster.oneShot(jobId);
+  cluster.fire("queued", 0);
+  cluster.fire("retrying", 0, cluster.session);
+  cluster.result(cluster.only("retrying"), "failed", NOON + SECOND, "exit 1");
+  cluster.clockMs += 5 * SECOND;
+  cluster.entry([]);
+  cluster.heard = { unfit: [{ id: "a", reason: "failing", namespace: "default", jobType: "noop", failures: 5, confirmed: 3 }] };
+  for (const jobId of ["due", "queued", "retrying"]) {
+    assert.match((await cluster.why(jobId))[0], /a slot on a healthy node: .*a has failed its last 5 attempts/, jobId);
+  }
 });
 
 test("a deleted job's runs are mentioned for as long as they are going", async () => {
