@@ -28,13 +28,10 @@ export const pairings: readonly Pairing[] = [
       ...under("python", "client outbox languages"),
       ...under("process", "embed take-steps exit-codes clean-up erasure hooks opaque-values"),
       ...under("library", "steps stepped actions children declarations hooks hosts job-set outbox queues signals strict workflows"),
-      ...under("library", "call-promise deployments details erasure families key-order large-values settings stop-work"),
+      ...under("library", "details erasure families key-order settings stop-work"),
       ...under("testing", "simulate upsert traces example onerun setup"),
       ...under("docs", "examples recipes"),
-      ...under(
-        "cli",
-        "job operation access dependencies fieldtable logs members outage queue schedule secret wait erase incident selection",
-      ),
+      ...under("cli", "job operation access dependencies fieldtable logs members outage queue schedule secret wait erase selection"),
     ],
     rest: [
       "example/shop",

@@ -4,6 +4,8 @@
 /** `at` is a file and line of the release, or the name of a Python test. `now` is part of the failure, so that another one still counts. */
 type Tolerated = readonly [at: string, now: string, why: string];
 
+const OWN_LOCK = "a workflow behind its own lock was told, wrongly, that it misuses one";
+
 const tolerated: readonly Tolerated[] = [
   ["process/results.test.ts:21", "current_step move", "a feature was added"],
   [
@@ -11,6 +13,8 @@ const tolerated: readonly Tolerated[] = [
     "    1,\n    true,\n+   ",
     "a client checks on a server whose response is late, and the test counts requests",
   ],
+  ["test_a_handler_behind_a_lock_frees_its_slot_for_a_child_with_a_near_deadline", "'behind a lock' not found", OWN_LOCK],
+  ["test_a_handler_behind_a_lock_gets_time_to_go_on_and_is_never_suspended_silently", "([], False) != ([], True)", OWN_LOCK],
 ];
 
 export function isTolerated(failure: string): boolean {
