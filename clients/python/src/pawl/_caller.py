@@ -136,7 +136,7 @@ class Caller:
             try:
                 answer = self._hedged(turn, call, read, copies)
                 # With a key, a later copy repeats the first answer. Without one, it finds the work done.
-                return answer if copies.earlier is None or call.key is not None else copies.earlier.value
+                return answer if copies.earlier is None or call.key is not None else cast(T, copies.earlier.value)
             except PawlError as failure:
                 failures.append(failure)
                 copies.maybe_done |= isinstance(failure, OutcomeUnknown)
@@ -176,7 +176,8 @@ class Caller:
         def prepare(to: int, is_copy: bool) -> Callable[[Tick], T]:
             if is_copy and hedging == "change":
                 copies.maybe_done = copies.stops_earlier = True
-            return partial(self.attempt, to, call, read, header=copies.next_header())
+            header = copies.next_header()
+            return lambda tick: self.attempt(to, call, read, tick, header)
 
         attempt = HedgedAttempt(self._watch, self.servers, hedging, call.path, call.wait, prepare)
         maybe_done = copies.maybe_done

@@ -112,7 +112,8 @@ class Watch:
                     has_asked_others = True
                     asked += self._ask_all([other for other in range(len(self._servers)) if other != turn])
             # The future that never ends makes this wait even if all others are done.
-            wait([Future(), *(each for each in asked if not each.done())], TICK_SECONDS / 5, FIRST_COMPLETED)
+            never: Future[Alternative | None] = Future()
+            wait([never, *(each for each in asked if not each.done())], TICK_SECONDS / 5, FIRST_COMPLETED)
         return None
 
     def _ask_all(self, turns: Sequence[int]) -> list[Future[Alternative | None]]:
