@@ -21,7 +21,8 @@ export const intended: readonly Intended[] = [
   {
     whyNoProgramSuffers:
       "An alert in a spare slot no longer takes a turn from its queue, so these jobs start as they do on the release without alerts. " +
-      "With them, the alert's turn happened to move the slow jobs into the time when they fail at once.",
-    covers: ({ kind }, program) => (kind === "later" || kind === "alert") && isDeepStrictEqual(program, generate(27)),
+      "With them, the alert's turn happened to move slow jobs into the time when they fail at once, or to swap two priorities' turns.",
+    covers: ({ kind }, program) =>
+      (kind === "later" || kind === "alert") && [27, 4_118_619].some((seed) => isDeepStrictEqual(program, generate(seed))),
   },
 ];
