@@ -9,6 +9,7 @@ import { countedAttempts } from "../jobs/steps.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { limits } from "../limits.ts";
 import { retryAt } from "./retry.ts";
+import { ClockSteps } from "./clock-steps.ts";
 
 export type DeadlineItems = {
   readonly due: { readDue(lane: number): number; rewind(lane: number): void };
@@ -26,6 +27,7 @@ export class Deadlines {
   /** False on a stopping leader, which a worker may be unable to reach with its result. */
   areEnforced = true;
   private areRead = false;
+  private readonly steps = new ClockSteps();
   private readonly state: State;
   private readonly items: DeadlineItems;
   /** When this leader took over, in monotonic time. Attempts get their full timeout again after a failover. */
@@ -48,6 +50,7 @@ export class Deadlines {
   /** Plans timeouts for attempts that are past their deadline. `budget` limits how many are planned. Returns the unused budget. */
   plan(nowMs: number, monotonicMs: number, budget: number): number {
     const { live } = this.state;
+    this.steps.look(nowMs, monotonicMs);
     let left = budget;
     for (let scans = 0; left > 0 && scans < SCANS_PER_PLAN; scans++) {
       const item = this.items.due.readDue(lane.deadline);
@@ -59,7 +62,8 @@ export class Deadlines {
       const stopMs = this.state.pods.isBound(live.sequence[slot] as number) ? limits.podStopMs : 0;
       const overrunMs = this.mayOverrun(slot, spec) ? limits.overrunGraceMs - limits.timeoutGraceMs : 0;
       const isNewLeader = monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs + overrunMs;
-      if (!this.areEnforced || isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs) {
+      const skippedMs = this.steps.skippedMs(live.startedAtMs[slot] as number);
+      if (!this.areEnforced || isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs + skippedMs) {
         this.werePassed = true;
         continue;
       }

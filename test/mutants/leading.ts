@@ -184,6 +184,11 @@ export const leading: readonly Mutant[] = [
     find: "isNewLeader || ",
     put: "",
   }),
+  mutant("H7c", "a step of the clock ends running attempts", plannerPlanner, {
+    file: "src/planner/deadlines.ts",
+    find: " + skippedMs",
+    put: "",
+  }),
   mutant("H9a", "every late run is a misfire", plannerPlanner, {
     file: "src/planner/misfire.ts",
     find: "return judgedAtMs - dueMs > misfire.withinMs",
@@ -211,7 +216,7 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H13a", "a single node stops until its clock is right", clusterClock, {
     file: "src/cluster/time/singlenode.ts",
-    find: "Math.floor(fromMs + elapsedMs * rate)",
+    find: "fromMs + elapsedMs * rate",
     put: "fromMs",
   }),
   mutant("H13b", "wall clocks an hour apart agree", clusterClock, {

@@ -163,6 +163,46 @@ test("H7: a deadline counts in full after a failover, and a long one holds up no
   assert.equal(machine.stateOf(machine.only("long")), "retrying");
 });
 
+/** An attempt with a timeout of 30 seconds, under a leader that is older than that. */
+function runningAttempt(): Leader {
+  const leader = new Leader();
+  leader.machine.create("job", spec(at(NOON + HOUR), { timeoutMs: 30 * SECOND }), NOON + HOUR);
+  leader.machine.up("n");
+  leader.settle();
+  leader.pass(HOUR / 2);
+  // A step before the attempt mustn't extend it.
+  leader.machine.clockMs += HOUR / 2;
+  leader.settle();
+  return leader;
+}
+
+/** Steps the clock by `stepMs(second)` in each second. */
+function secondsUntilTimeout(leader: Leader, stepMs: (second: number) => number): number {
+  const { machine } = leader;
+  let second = 0;
+  for (; second < 1_000 && machine.stateOf(machine.only("job")) === "running"; second++) {
+    leader.pass(SECOND);
+    machine.clockMs += stepMs(second);
+    leader.apply(leader.plan());
+  }
+  return second;
+}
+
+test("H7: steps of the clock neither end an attempt early, nor keep it alive", () => {
+  const seconds = 30 + limits.timeoutGraceMs / SECOND;
+  assert.equal(secondsUntilTimeout(runningAttempt(), (second) => (second === 5 ? 48 * HOUR : 0)), seconds);
+  assert.equal(secondsUntilTimeout(runningAttempt(), () => 2 * SECOND), seconds);
+});
+
+test("H7: a step of the clock doesn't shorten a deadline that a workflow has moved", () => {
+  const leader = runningAttempt();
+  const { state, clockMs } = leader.machine;
+  const slot = state.live.pool.nextUsed(0);
+  state.live.timerAtMs[slot] = clockMs + 200 * SECOND;
+  state.armLive(slot);
+  assert.equal(secondsUntilTimeout(leader, (second) => (second === 5 ? 48 * HOUR : 0)), 200);
+});
+
 /** Runs a job that is late; gives what was fired and what was recorded as missed. */
 function catchUp(of: ReturnType<typeof spec>, lateMs: number): { fired: number[]; missed: [number, number, number][] } {
   const leader = new Leader();
