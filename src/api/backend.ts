@@ -76,6 +76,13 @@ export interface Backend {
   /** Calls `changed` with all users and tokens, now and whenever one has changed. */
   watchPrincipals(changed: (rows: readonly Principal[]) => void): void;
   loginState(): LoginState;
+  /** A single node's own time. Without it, the system's clock always applies. */
+  readonly time?: {
+    /** Undefined unless the node distrusts its machine's clock. */
+    ownMs(): number | undefined;
+    /** What to add to a time that a caller counted from this reading of its clock. */
+    shiftMs(readMs: number): number;
+  };
   /** For workers that are no members; undefined where none can attach themselves. */
   readonly workers?: WorkerDoor | undefined;
   readonly workerCalls?: CallDoor | undefined;

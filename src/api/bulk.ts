@@ -38,6 +38,7 @@ import { isModeTooNew, modeOf, submitBatch } from "./job-input/if-exists.ts";
 import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/batch-stream.ts";
 import { mayReplace } from "../jobs/bulk.ts";
+import { toNodeTime, type ToNodeTime } from "./job-input/caller-clock.ts";
 
 export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   const window = new BulkWindow(system);
@@ -49,7 +50,7 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
       body: newJob, query: bulkQuery, answers: { 200: answers.bulk }, contentType: NDJSON,
       handle: async ({ body, query, origin, caller, header }) => {
         const mode = modeOf(query);
-        const request = { backend, system, body, query, mode, origin, caller };
+        const request = { backend, system, body, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header) };
         if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request);
         if (open >= limits.bulkRequestsMax) throw new PawlError("overloaded", `${limits.bulkRequestsMax} bulk requests are already open`);
         open++;
@@ -89,6 +90,7 @@ type Parts = {
   readonly mode: CreateMode | undefined;
   readonly origin: ChangeOrigin;
   readonly caller: Requester;
+  readonly inNodeTime: ToNodeTime;
 };
 
 /** Whose change a chunk is, and by which key and hash it is known. */
@@ -169,13 +171,15 @@ class ListOfJobs {
 
   /** False, and nothing taken, from the first chunk on for which the request has no room. */
   private async takeChunks(chunks: Iterable<Chunk>): Promise<boolean> {
-    const { window, parts: { backend, caller, system, mode } } = this;
+    const { window, parts: { backend, caller, system, mode, query, inNodeTime } } = this;
+    const timed: ToNodeTime = (body, line = 1) => inNodeTime(body, line - 1 - (query.cursor ?? 0));
     for (const chunk of chunks) {
       this.lines += chunk.lastLine - chunk.firstLine + 1;
       if (this.lines > this.linesMax) return false;
       while (this.untold.length >= limits.bulkChunksInFlightMax) await this.untold[0];
       if (this.hasBroken || this.answer.destroyed) return true;
-      const read = await withKnownSecrets(backend, readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode), chunk.bytes);
+      const parsed = readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed);
+      const read = await withKnownSecrets(backend, parsed, chunk.bytes);
       // (B5)
       while ((read.hasFollowers || mayReplace(mode)) && this.untold.length > 0) await this.untold[0];
       await window?.enter();

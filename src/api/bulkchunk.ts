@@ -20,6 +20,7 @@ import { bodyCheck } from "./validation.ts";
 import { shownRefusal } from "./responses/stored-errors.ts";
 import { presentAccepted, specInMode } from "./job-input/if-exists.ts";
 import { reasonField } from "../protocol/error-reasons.ts";
+import { asSent } from "./job-input/caller-clock.ts";
 
 /** A line that was refused; the field is told where it is known. */
 type Refusal = { readonly code: ErrorCode; readonly message: string; readonly field?: string | undefined };
@@ -46,7 +47,7 @@ const checked = bodyCheck(newJob, "the line", submissionOf);
 const writer = new BulkWriter();
 
 export function readChunk(
-  chunk: Chunk, backend: Backend, caller: Requester, nowMs: number, idOfLine: (line: number) => string, mode?: CreateMode,
+  chunk: Chunk, backend: Backend, caller: Requester, nowMs: number, idOfLine: (line: number) => string, mode?: CreateMode, timed = asSent,
 ): ReadChunk {
   const { firstLine, lastLine, bytes } = chunk;
   const tooLong = new Set(chunk.tooLong);
@@ -60,7 +61,7 @@ export function readChunk(
       if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
       const body = checkedJobBody(parseText(textOf(lines[place]), "the line"), checked, backend, nowMs);
       const ownId = body.job_id ?? idOfLine(firstLine + place);
-      const asked = specInMode(placed(body, caller), mode, backend, nowMs, ownId);
+      const asked = specInMode(placed(timed(body, firstLine + place), caller), mode, backend, nowMs, ownId);
       const spec = scoped(asked, asked.namespace, caller);
       checkMayMake(caller, spec);
       writer.add(ownId, spec);

@@ -41,6 +41,7 @@ import { erasureRoutes } from "./routes/erasures.ts";
 import { jobGroupRoutes } from "./routes/job-groups.ts";
 import { scheduleSetRoutes } from "./apply/schedule-sets.ts";
 import { signalRoutes } from "./routes/signals.ts";
+import { toNodeTime } from "./job-input/caller-clock.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [
@@ -168,7 +169,9 @@ async function cancelWhole(backend: Backend, change: Extract<Change, { kind: "ca
   }
 }
 
-async function submit(backend: Backend, system: System, { body, query, origin, caller }: Call<NewJobBody, CreateQuery>): Promise<Result> {
+async function submit(backend: Backend, system: System, call: Call<NewJobBody, CreateQuery>): Promise<Result> {
+  const { query, origin, caller } = call;
+  const body = toNodeTime(backend, call.header)(call.body);
   const mode = modeOf(query);
   const nowMs = system.wallMs();
   const jobId = body.job_id ?? (origin.key === undefined ? timeOrderedId(nowMs) : derivedId(origin));

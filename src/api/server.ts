@@ -65,6 +65,8 @@ import { workerRoutes } from "./routes/workers.ts";
 import { WorkerSockets } from "./workers/websockets.ts";
 import { resultRoutes } from "./results/routes.ts";
 import { backupScheduleRoutes } from "./backups/routes.ts";
+import { CLOCK_HEADER } from "../base/clock-header.ts";
+import { withWallClock } from "../system/wall-clock.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -102,12 +104,12 @@ export type Api = {
 
 /** Builds the server without listening. Rejects when a route is not declared (A11) or there is no token (A6). */
 export async function createApi(options: ApiOptions): Promise<Api> {
-  const { backend, system, listen, token } = options;
+  const { backend, system, listen, token } = inNodeTime(options);
   checkToken(token);
   const warn = (fields: object, message: string): void => app.log.warn(fields, message);
   const tokens = { tokens: options.tokens ?? alone(token), isRotating: options.tokens !== undefined };
   const proxies = new TrustedProxies(options.trustedProxies);
-  const access = accessTo({ backend, system, hasTls: options.tls !== undefined, ...tokens, warn, proxies, login: options.login });
+  const access = accessTo({ ...options, hasTls: options.tls !== undefined, ...tokens, warn, proxies });
   const { app, connections } = bareServer(options, access, proxies);
   const workers = backend.workers && new WorkerSockets(backend, backend.workers, system, access, connections);
   workers?.serve(app.server);
@@ -119,7 +121,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const followed = new FollowedOutputs(backend, system);
   const removals = new ForcedRemovals(removalCluster(backend), system, warn);
   const shared = new SharedAnswers(system);
-  const scheme = options.tls === undefined ? "http" : "https";
+  const documentFor = (host: string) => document.for(routes, `${options.tls === undefined ? "http" : "https"}://${host}`);
   const rows: readonly Route[] = [
     ...jobRoutes(backend, system),
     ...bulkRoutes(backend, system),
@@ -150,7 +152,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...backupScheduleRoutes(backend, system),
     ...workerRoutes(backend),
     ...taking.routes,
-    ...clusterRoutes(backend, system, connections, removals, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),
+    ...clusterRoutes(backend, options.system, connections, removals, () => access.metrics(), documentFor),
   ];
   const routes = rows.map((row) => shared.of(superseding(recorded(discreet(row), backend, system, warn), backend)));
   guard(app, access, backend);
@@ -170,6 +172,11 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     inject: (request) => app.inject(request),
     routes,
   };
+}
+
+/** Routes use the time by which the node schedules. Only credentials and certificates expire by the machine's clock. */
+function inNodeTime(options: ApiOptions): ApiOptions {
+  return { ...options, system: withWallClock(options.system, () => options.backend.time?.ownMs()) };
 }
 
 function closeWith(app: FastifyInstance, parts: readonly ({ close(): unknown } | undefined)[]): void {
@@ -308,6 +315,8 @@ function guard(app: FastifyInstance, access: Access, backend: Backend): void {
     if (route?.permission === "public") return;
     const caller = access.identify(request);
     reply.header("pawl-node", selfId);
+    const ownMs = backend.time?.ownMs();
+    if (ownMs !== undefined) reply.header(CLOCK_HEADER, ownMs);
     access.admit(request, caller, route, isChange(request));
   };
   app.addHook("onRequest", (request, reply, done) => settle((error) => done(error ?? undefined), () => check(request, reply)));

@@ -48,6 +48,8 @@ import type { WaitKind } from "../definition/actions.ts";
 import type { BodyHolders, BodySpan } from "../protocol/bodies.ts";
 import { scheduleSetCalls } from "./schedule-sets.ts";
 import type { SentSignal } from "./trigger-skip.ts";
+import { clockHeaders } from "../base/clock-header.ts";
+import type { DelayOptions } from "./types.ts";
 
 const API = "/api/v1";
 
@@ -146,21 +148,22 @@ type Cancellation = { running?: "leave" | "cancel"; dependants?: "cancel"; finis
 function jobCalls(caller: Caller, json: Json, system: System) {
   const path = (jobId: string, rest = ""): string => `${API}/jobs/${encodeURIComponent(jobId)}${rest}`;
   const get = <T>(jobId: string, rest: string): Promise<T> => json<T>({ method: "GET", path: path(jobId, rest) });
-  const change = <T>(method: "POST" | "PUT" | "DELETE", at: string, options: UpdateOptions | undefined, body?: unknown): Promise<T> => {
-    const headers = options?.revision === undefined ? undefined : { "if-match": `"${options.revision}"` };
-    return json<T>({ method, path: at, body, headers, change: true, idempotencyKey: options?.idempotencyKey });
+  const change = <T>(method: "POST" | "PUT" | "DELETE", at: string, options?: UpdateOptions & DelayOptions, body?: unknown): Promise<T> => {
+    return json<T>({ method, path: at, body, headers: headersOf(options), change: true, idempotencyKey: options?.idempotencyKey });
   };
   return {
     /** Creates a job, which is due now if it has no time. Rejects with the code "exists" if its `job_id` is taken. */
-    async submit(job: Dated<NewJob>, options?: ChangeOptions) {
-      return submit(caller, withDefaultTime(job, options, system.wallMs()), options);
+    async submit(job: Dated<NewJob>, options?: ChangeOptions & DelayOptions) {
+      const nowMs = system.wallMs();
+      const timed = withDefaultTime(job, options, nowMs);
+      return submit(caller, timed, timed === job ? options : { countedFromMs: nowMs });
     },
     /** Creates a job, or atomically keeps or replaces the one that has its `job_id`. The status says which happened. */
-    upsert(job: Dated<NewJob>, { idempotencyKey, ...mode }: UpsertOptions): Promise<Upserted> {
-      return submit(caller, job, idempotencyKey === undefined ? {} : { idempotencyKey }, queryOf(mode));
+    upsert(job: Dated<NewJob>, { idempotencyKey, countedFromMs, ...mode }: UpsertOptions): Promise<Upserted> {
+      return submit(caller, job, { idempotencyKey, countedFromMs }, queryOf(mode));
     },
     /** Changes the given fields of a job that hasn't finished; null resets a field. */
-    update(jobId: string, fields: Dated<JobUpdate>, options?: UpdateOptions) {
+    update(jobId: string, fields: Dated<JobUpdate>, options?: UpdateOptions & DelayOptions) {
       return change<Changed<"updated">>("PUT", path(jobId), options, fields);
     },
     /**
@@ -272,8 +275,16 @@ export async function* definitions(
   }
 }
 
-async function submit(caller: Caller, job: Dated<NewJob>, options: ChangeOptions | undefined, query = ""): Promise<Submitted> {
-  const call = { method: "POST", path: `${API}/jobs${query}`, body: job, change: true, idempotencyKey: options?.idempotencyKey } as const;
+function headersOf(options: (UpdateOptions & DelayOptions) | undefined): Record<string, string> | undefined {
+  const clock = clockHeaders(options?.countedFromMs);
+  return options?.revision === undefined ? clock : { ...clock, "if-match": `"${options.revision}"` };
+}
+
+type SubmitOptions = DelayOptions & { idempotencyKey?: string | undefined };
+
+async function submit(caller: Caller, job: Dated<NewJob>, options: SubmitOptions | undefined, query = ""): Promise<Submitted> {
+  const [headers, idempotencyKey] = [clockHeaders(options?.countedFromMs), options?.idempotencyKey];
+  const call = { method: "POST", path: `${API}/jobs${query}`, body: job, headers, change: true, idempotencyKey } as const;
   return caller.run(call, async (response) => {
     const [nextRun, timezone] = [response.header("pawl-next-run"), response.header("pawl-timezone")];
     const known = nextRun === undefined || timezone === undefined ? {} : { next_run: nextRun, timezone };

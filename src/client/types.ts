@@ -176,7 +176,7 @@ export type Changed<Status extends string> = { status: Status; job_id: string; m
 export type Submitted = Changed<"submitted"> & { next_run?: string; timezone?: string };
 export type Upserted = Override<Submitted, { status: "submitted" | Shape<typeof answers.existing>["status"]; receipt?: string }>;
 type IfExists = "keep" | "replace" | "keep_unfinished";
-export type UpsertOptions = ChangeOptions & Input<Shape<typeof schemas.createQuery>> & { if_exists: IfExists };
+export type UpsertOptions = ChangeOptions & DelayOptions & Input<Shape<typeof schemas.createQuery>> & { if_exists: IfExists };
 export type Triggered = Changed<"triggered"> & { execution_id: string; repeats?: "job" | "steps" };
 export type WokenExecution = Shape<typeof answers.executionWoken>;
 export type CancelledExecution = Shape<typeof answers.executionCancelled>;
@@ -236,6 +236,10 @@ export type Page<T> = { items: readonly T[]; cursor?: string };
 export type ReadOptions = { consistency?: Consistency };
 /** The key under which a change may be retried, also by another process; made by the client when absent. */
 export type ChangeOptions = { idempotencyKey?: string };
+export type DelayOptions = {
+  /** The `Date.now()` from which you counted `schedule_time`. A single node whose machine's clock is wrong then keeps the delay. */
+  countedFromMs?: number | undefined;
+};
 /** The revision that the change was made from, as `get` shows it: refused as "conflict" when the job has another one by then. */
 export type UpdateOptions = ChangeOptions & { revision?: number };
 

@@ -52,6 +52,7 @@ import type { RetentionLag } from "../jobs/space.ts";
 import { retentionLag } from "../planner/retention.ts";
 import { LogAge } from "./upkeep/log-age.ts";
 import { LogRetention } from "./upkeep/log-retention.ts";
+import { withWallClock } from "../system/wall-clock.ts";
 
 export type AssembleOptions = {
   readonly id: string;
@@ -156,7 +157,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   scrubber.start();
   const stopFilters = buildFilters(system, pace, cold, (error) => replica.fail(error));
   const stopPrefetch = prefetchListed(state, cold, (error) => replica.fail(error));
-  const queries = new Queries(state, history, cold, system, retentionDays);
+  const queries = new Queries(state, history, cold, withWallClock(system, () => replica.clock.ownMs()), retentionDays);
   queries.activity.start();
   const ahead = system.after(limits.forecastAheadMs, () => queries.forecasts.ahead());
   const firstSpaces = new FirstSpaceReader(state, queries.slices, system, (error) => replica.fail(error));

@@ -47,6 +47,7 @@ import { MainThreadProbe } from "./health/own-symptoms.ts";
 import type { Caller } from "./answers/slices.ts";
 import { QueryCallers } from "./answers/callers.ts";
 import { spaceView } from "./bodies/drop-plan.ts";
+import { TimeFeed } from "./time/shared-time.ts";
 
 export type HostParts = Pick<AssembleOptions, "system" | "disk" | "transport"> & {
   readonly options: CoreOptions;
@@ -96,6 +97,7 @@ export class Host {
   private readonly mainThread: MainThreadProbe = new MainThreadProbe(() =>
     (this.assembled?.replica.raft.circle().ids.size ?? 0) > 1 ? this.parts.post({ kind: "ask_alive" }) : this.mainThread.answered());
   private readonly feed = new FaceFeed((message) => this.parts.post(message));
+  private readonly time = new TimeFeed((base) => this.parts.post({ kind: "time", base }));
   /** Under way while a snapshot takes the place of the replica. */
   private replacing: Promise<void> = Promise.resolve();
 
@@ -138,6 +140,7 @@ export class Host {
     this.begin(assembled, this.session);
     keepSweepingKeys(this.system, () => (this.ended ? "ended" : this.assembled), (error) => this.fail(error));
     this.withdraw = keepOffer(this.system, options, () => (this.ended ? "ended" : this.assembled?.replica));
+    this.time.look(assembled.replica.clock, assembled.replica.state.appliedIndex);
     post({ kind: "opened" });
     this.noteStanding();
   }
@@ -194,6 +197,7 @@ export class Host {
     this.committedAtOpening = assembled.replica.raft.status().commit;
     this.noteState();
     assembled.replica.start(session, this.attached);
+    this.time.opened(assembled.log, assembled.replica.state.appliedIndex);
     this.voter = undefined;
   }
 
@@ -261,6 +265,7 @@ export class Host {
   private noteStanding(): void {
     if (!this.assembled) return;
     const { replica } = this.assembled;
+    this.time.look(replica.clock, replica.state.appliedIndex);
     const { halt } = replica.state.settings;
     const { leader, commit, applied, role, term } = replica.raft.status();
     const ready = leader !== undefined && this.clusterId !== "" && applied >= commit && replica.hasCaughtUp;

@@ -16,6 +16,7 @@ import type { OutputErasure, OutputLeft, ResultBatch, StartBatch, StopBatch } fr
 import type { LiveReport } from "../jobs/results.ts";
 import type { NodeSettings } from "../jobs/health/facts.ts";
 import type { BackupOptions } from "../base/backup-address.ts";
+import type { ClockBase } from "./time/singlenode.ts";
 
 export type SentError = {
   readonly code: ErrorCode;
@@ -130,6 +131,7 @@ export type CoreToFace =
   | { readonly kind: "find_logs"; readonly peer: string; readonly id: number; readonly executionId: string; readonly attempt?: number }
   /** Whether this node can serve: it has a leader and has applied what that leader committed before. */
   | { readonly kind: "standing"; readonly ready: boolean; readonly reason: string; readonly leader: string | undefined }
+  | { readonly kind: "time"; readonly base: ClockBase | undefined }
   | { readonly kind: "logins"; readonly logins: LoginState }
   /** All users and tokens, at the beginning and whenever one has changed. */
   | { readonly kind: "principals"; readonly rows: readonly Principal[] }

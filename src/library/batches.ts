@@ -11,7 +11,8 @@ import { libraryLimits } from "../limits/library.ts";
 import { API, parseObject, type ClusterLink } from "./link.ts";
 import { byteLength, JsonText } from "./payload.ts";
 import type { JobHandle } from "./types.ts";
-import type { WireFields } from "./fields.ts";
+import { COUNTED_FROM, type WireFields } from "./fields.ts";
+import { clockHeaders } from "../base/clock-header.ts";
 
 export type CreateReply = Pick<JobHandle, "status" | "receipt">;
 
@@ -23,11 +24,13 @@ type Problem = {
   readonly outcome?: Outcome;
 };
 type Line = CreateReply & { readonly line?: number; readonly error?: Problem };
-type Entry = { readonly text: string; resolve(reply: CreateReply): void; reject(error: unknown): void };
+type Entry = { readonly text: string; readonly isDelay: boolean; resolve(reply: CreateReply): void; reject(error: unknown): void };
 type Batch = {
   readonly number: number;
   readonly entries: Entry[];
   bytes: number;
+  /** The earliest clock reading from which a delay was counted, so that none ends early. */
+  readMs?: number;
   /** Each resolves once an earlier batch is done, with its error if the cluster was unreachable. */
   readonly earlier: Set<Promise<PawlError | void>>;
   done?: Promise<PawlError | void>;
@@ -54,8 +57,11 @@ export class JobBatches {
     this.lanes.set(query, lane);
     const key = orderKeyOf(job);
     const previous = key === undefined ? undefined : this.lastWithKey.get(key);
-    const batch = this.batchIn(lane, bytes, previous?.number ?? 0);
-    const reply = new Promise<CreateReply>((resolve, reject) => void batch.entries.push({ text, resolve, reject }));
+    const readMs = job[COUNTED_FROM];
+    const isDelay = readMs !== undefined;
+    const batch = this.batchIn(lane, bytes, previous?.number ?? 0, readMs);
+    if (isDelay) batch.readMs = Math.min(batch.readMs ?? readMs, readMs);
+    const reply = new Promise<CreateReply>((resolve, reject) => void batch.entries.push({ text, isDelay, resolve, reject }));
     batch.bytes += bytes;
     this.schedule(lane);
     if (key === undefined || previous === batch) return await reply;
@@ -70,10 +76,11 @@ export class JobBatches {
   }
 
   /** A batch waits only for batches with lower numbers, so that two can't wait for each other. */
-  private batchIn({ waiting }: Lane, bytes: number, numberMin: number): Batch {
+  private batchIn({ waiting }: Lane, bytes: number, numberMin: number, readMs: number | undefined): Batch {
     const last = waiting.at(-1);
     const hasRoom = last !== undefined && last.entries.length < this.jobsMax && last.bytes + bytes < limits.bulkChunkMaxBytes;
-    if (hasRoom && last.number >= numberMin) return last;
+    const hasStepped = readMs !== undefined && Math.abs(readMs - (last?.readMs ?? readMs)) > limits.clockReadingAgeMs;
+    if (hasRoom && !hasStepped && last.number >= numberMin) return last;
     const batch: Batch = { number: ++this.made, entries: [], bytes: 0, earlier: new Set() };
     waiting.push(batch);
     return batch;
@@ -91,14 +98,14 @@ export class JobBatches {
     });
   }
 
-  private async send(lane: Lane, { entries, earlier }: Batch): Promise<void> {
+  private async send(lane: Lane, { entries, earlier, readMs }: Batch): Promise<void> {
     lane.inFlight++;
     try {
       for (const done of earlier) {
         const outage = await done;
         if (outage !== undefined) throw new PawlError(outage.code, outage.message);
       }
-      const replies = await this.request(lane, entries);
+      const replies = await this.request(lane, entries, readMs);
       replies.forEach((reply, at) => (reply instanceof PawlError ? entries[at]?.reject(reply) : entries[at]?.resolve(reply)));
     } catch (error) {
       for (const { reject } of entries) reject(error);
@@ -109,12 +116,16 @@ export class JobBatches {
     this.schedule(lane);
   }
 
-  private async request({ query, repeatable }: Lane, entries: readonly Entry[]): Promise<(CreateReply | PawlError)[]> {
+  private async request({ query, repeatable }: Lane, entries: readonly Entry[], readMs?: number): Promise<(CreateReply | PawlError)[]> {
+    const isMixed = readMs !== undefined && entries.some(({ isDelay }) => !isDelay);
+    const headers = clockHeaders(readMs, isMixed ? entries.map(({ isDelay }) => Number(isDelay)).join("") : undefined);
     if (entries.length === 1)
-      return [await this.link.json({ method: "POST", path: `${API}/jobs${query}`, change: true, repeatable, json: entries[0]?.text })];
+      return [
+        await this.link.json({ method: "POST", path: `${API}/jobs${query}`, change: true, repeatable, headers, json: entries[0]?.text }),
+      ];
     const lines = `${entries.map(({ text }) => text).join("\n")}\n`;
     return this.link.caller.run(
-      { method: "POST", path: `${API}/jobs/batch${query}`, change: true, repeatable, lines },
+      { method: "POST", path: `${API}/jobs/batch${query}`, change: true, repeatable, headers, lines },
       (response, maybeDone) => readReplies(response, entries.length, maybeDone),
       (replies) => !replies.some((reply) => reply instanceof PawlError),
     );

@@ -3,7 +3,7 @@
 import { PawlError } from "../base/errors.ts";
 import { JobBatches, type CreateReply } from "./batches.ts";
 import { explainOldServer, hasCode } from "./errors.ts";
-import type { WireFields } from "./fields.ts";
+import { COUNTED_FROM, type WireFields } from "./fields.ts";
 import { API, hasFinished, isTooNew, jobPath, type ClusterLink } from "./link.ts";
 
 export type WireJob = WireFields & { readonly job_id: string };
@@ -70,7 +70,8 @@ export class JobChanges {
     const hasTime = TRIGGERS.some((name) => (job[name] ?? null) !== null);
     try {
       if (this.holdQuery !== "") return await this.batches.add(job, `?if_exists=keep${this.holdQuery}`, true);
-      return await this.batches.add(hasTime ? job : { ...job, schedule_time: new Date(this.link.system.wallMs()) }, "", true);
+      const nowMs = this.link.system.wallMs();
+      return await this.batches.add(hasTime ? job : { ...job, schedule_time: new Date(nowMs), [COUNTED_FROM]: nowMs }, "", true);
     } catch (error) {
       if (hasCode(error, "exists")) return { status: "kept" };
       throw error;

@@ -11,7 +11,10 @@ import { warnOfLost, warnOfUnused } from "./setting-warnings.ts";
 import { traceparentOf } from "./trace.ts";
 import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySettings } from "./types.ts";
 
-export type WireFields = Readonly<Record<string, unknown>>;
+/** The clock reading from which `schedule_time` was counted. JSON omits a symbol, so an outbox row keeps only the instant. */
+export const COUNTED_FROM = Symbol("counted from");
+
+export type WireFields = Readonly<Record<string, unknown>> & { readonly [COUNTED_FROM]?: number };
 
 // oxfmt-ignore
 export const SETTINGS: readonly (keyof JobSettings)[] = [
@@ -50,7 +53,9 @@ export function jobFields(link: ClusterLink, job: JobDefinition, options: Enqueu
     if ((options.cron ?? options.every) !== undefined) warnOfUnused(link, job, "schedule", options);
   }
   if ("retry" in fields) warnOfCap(link, job, options);
-  return addDefined(fields, timeFields(options, link.system.wallMs()));
+  const nowMs = link.system.wallMs();
+  addDefined(fields, timeFields(options, nowMs));
+  return options.in !== undefined && "schedule_time" in fields ? Object.assign(fields, { [COUNTED_FROM]: nowMs }) : fields;
 }
 
 /** Other job queues let a backoff grow without limit, so a policy that was copied from one gives up far sooner than its author expects. */

@@ -49,6 +49,7 @@ import type { ToWorker } from "../worker/remote/messages.ts";
 import { NONCE_BYTES, Vault } from "../worker/secrets/vault.ts";
 import type { LiveReport } from "../jobs/results.ts";
 import { withChild } from "../api/workers/children.ts";
+import { NodeTime } from "../cluster/time/shared-time.ts";
 
 type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (error: PawlError) => void };
 /** What is used of the worker thread. */
@@ -73,6 +74,7 @@ const gone = (): PawlError => new PawlError("unavailable", "this node is stoppin
 export class CoreLink {
   readonly opened: Promise<void>;
   readonly failed: Promise<unknown>;
+  readonly time: NodeTime;
   private readonly worker: CoreThread;
   private readonly watch: CoreWatch;
   private readonly logger: Logger;
@@ -112,6 +114,7 @@ export class CoreLink {
     this.worker = worker;
     this.logger = logger;
     this.system = system;
+    this.time = new NodeTime(system);
     this.watch = new CoreWatch(system, () => this.post({ kind: "ask_alive" }), (error) => this.fail(error));
     this.opened = new Promise((resolve, reject) => (this.settleOpened = { resolve, reject }));
     this.failed = new Promise((resolve) => (this.settleFailed = resolve));
@@ -190,6 +193,8 @@ export class CoreLink {
         this.standing = message;
         this.wasReady ||= message.ready;
         return;
+      case "time":
+        return this.time.take(message.base);
       case "workers":
         return this.toWorkers(message.messages);
       case "job_types":
@@ -288,6 +293,7 @@ export class CoreLink {
         isUnavailable: this.standing.leader === undefined || this.stopping,
       }),
       metrics: async () => (await this.coreMetrics()) + (await faceMetrics()),
+      time: this.time,
       loginState: () => this.logins,
       watchPrincipals: (changed) => {
         this.principalWatchers.add(changed);

@@ -30,6 +30,7 @@ import { isCompletePatch } from "../job-input/complete-patch.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
 import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
 import { refuseBackupJob } from "../job-input/backup-job.ts";
+import { toNodeTime } from "../job-input/caller-clock.ts";
 
 /** The job versions that the caller accepts, from If-Match or the `revision` field. */
 type Condition = readonly { readonly uid: number | undefined; readonly revision: number }[];
@@ -40,7 +41,8 @@ export function etagOf({ uid, revision }: JobVersion): string {
 }
 
 export async function updateJob(backend: Backend, system: System, call: Call<JobChangeBody, unknown>): Promise<Result> {
-  const { body, param, header, origin, caller } = call;
+  const { param, header, origin, caller } = call;
+  const body = toNodeTime(backend, header)(call.body);
   const jobId = param("job_id");
   refuseCopy(jobId, "change");
   refuseBackupJob(jobId);

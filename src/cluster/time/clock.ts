@@ -13,7 +13,7 @@
 
 import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
-import { clockDoubt, timeAlone } from "./singlenode.ts";
+import { clockDoubt, exactTimeAlone, ownTime, timeAlone, type ClockBase } from "./singlenode.ts";
 import { offsetsOf, SkewAlarm } from "./skew.ts";
 import { healthLimits } from "../../limits/health.ts";
 
@@ -70,6 +70,7 @@ export class TrustedClock {
   setVoters(voters: readonly string[]): void {
     this.others = voters.filter((id) => id !== this.self);
     this.quorum = Math.floor(voters.length / 2) + 1;
+    if (!this.isAlone) this.baseMs = Math.floor(this.baseMs);
   }
 
   /**
@@ -102,12 +103,17 @@ export class TrustedClock {
   /** This leader has proposed an entry with this clock at `monotonicMs`. */
   proposed(clockMs: number, monotonicMs: number): void {
     this.planned = this.onItsWay = withEntry(this.onItsWay, clockMs);
-    this.goOn(clockMs, monotonicMs, clockMs);
+    if (!this.isAlone) return this.goOn(clockMs, monotonicMs, clockMs);
+    // No wall clock may be there to correct this node, so an entry must cost it no time, not even the fraction that was rounded off.
+    const [wallMs, nowMs] = [Math.floor(this.system.wallMs()), this.system.monotonicMs()];
+    const exactMs = Math.max(clockMs, exactTimeAlone({ baseMs: this.baseMs, elapsedMs: nowMs - this.baseMonotonicMs }, wallMs, false));
+    this.goOn(exactMs, nowMs, exactMs);
   }
 
   private goOn(clockMs: number, monotonicMs: number, replicatedMs: number): void {
     this.confirmed = false;
     if (clockMs < this.baseMs && replicatedMs >= clockMs) return;
+    if (this.isAlone && clockMs === this.baseMs && replicatedMs >= clockMs && clockMs > 0) return;
     this.baseMs = Math.min(clockMs, replicatedMs);
     this.baseMonotonicMs = monotonicMs;
   }
@@ -158,6 +164,17 @@ export class TrustedClock {
 
   private get isAlone(): boolean {
     return this.others.length === 0;
+  }
+
+  /** What a node that has no others counts from. */
+  get base(): ClockBase | undefined {
+    return this.isAlone ? { clockMs: this.baseMs, monotonicMs: this.baseMonotonicMs } : undefined;
+  }
+
+  /** The time of a node that has no others, while it distrusts its machine's clock. */
+  ownMs(): number | undefined {
+    const { base, system } = this;
+    return base && ownTime(base, system.monotonicMs(), system.wallMs());
   }
 
   /** What is wrong with the clock of a node that has no others; undefined when it is followed. */

@@ -10,15 +10,28 @@ import { limits } from "../../limits.ts";
 /** The timestamp of the newest log entry, and the monotonic time that has elapsed since then. */
 export type TimeBase = { readonly baseMs: number; readonly elapsedMs: number };
 
-export function timeAlone({ baseMs, elapsedMs }: TimeBase, wallMs: number, isConfirmed: boolean): number {
+/** The node's time at a moment of its monotonic clock. */
+export type ClockBase = { readonly clockMs: number; readonly monotonicMs: number };
+
+export function timeAlone(since: TimeBase, wallMs: number, isConfirmed: boolean): number {
+  return Math.floor(exactTimeAlone(since, wallMs, isConfirmed));
+}
+
+/** The node's time, or undefined if it is following the system clock. */
+export function ownTime(base: ClockBase, monotonicMs: number, wallMs: number): number | undefined {
+  const nowMs = timeAlone({ baseMs: base.clockMs, elapsedMs: monotonicMs - base.monotonicMs }, wallMs, false);
+  return Math.abs(nowMs - wallMs) > limits.clockAgreesMs ? nowMs : undefined;
+}
+
+export function exactTimeAlone({ baseMs, elapsedMs }: TimeBase, wallMs: number, isConfirmed: boolean): number {
   const fromMs = Math.max(baseMs, limits.clockFirstMs);
-  const ownMs = Math.floor(fromMs + elapsedMs);
+  const ownMs = fromMs + elapsedMs;
   if (wallMs > ownMs) {
     const isFollowed = isConfirmed || fromMs < limits.clockRealMs || wallMs - ownMs <= limits.clockMaxGapMs;
     return isFollowed ? wallMs : ownMs;
   }
   const rate = fromMs - wallMs > limits.clockMeetsMaxMs ? 1 : limits.clockMeetsRate;
-  return Math.max(wallMs, Math.floor(fromMs + elapsedMs * rate));
+  return Math.max(wallMs, fromMs + elapsedMs * rate);
 }
 
 /** Returns a warning for the operator, or undefined if the node is following the system clock. */

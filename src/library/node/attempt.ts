@@ -174,7 +174,7 @@ export class TakenRun {
     if (snooze !== undefined) {
       const { name, forMs, untilMs } = snooze;
       // Clamp the wake-up time, because a date that the API can't parse would fail the whole request.
-      const until = untilMs === undefined ? undefined : Math.min(Math.max(0, untilMs), this.owner.system.wallMs() + 2 * limits.sleepMaxMs);
+      const until = untilMs === undefined ? undefined : Math.min(Math.max(0, untilMs), Date.UTC(9999, 0, 1));
       const when = until === undefined ? { retry_after: `${forMs}ms` } : { until: new Date(until).toISOString() };
       return { outcome: "snoozed", ...(name === undefined ? { error } : { sleep: name }), ...when };
     }

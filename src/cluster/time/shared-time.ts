@@ -1,0 +1,78 @@
+// Lets a single node's main thread compute the time by which its core schedules. The core sends only the base that it counts from, so both
+// threads notice a step of the machine's clock at the same moment.
+
+import { readHeader } from "../../jobs/command.ts";
+import { limits } from "../../limits.ts";
+import type { LogReader } from "../../raft/types.ts";
+import type { System } from "../../system.ts";
+import type { TrustedClock } from "./clock.ts";
+import { ownTime, type ClockBase } from "./singlenode.ts";
+
+/** The core's end. It sends undefined once the node has other voters. */
+export class TimeFeed {
+  private readonly send: (base: ClockBase | undefined) => void;
+  private sent: ClockBase | undefined;
+  /** The newest command at startup. Requests arrive while the log is replayed, and mustn't count from an older entry. */
+  private newest = { index: 0, clockMs: 0 };
+
+  constructor(send: (base: ClockBase | undefined) => void) {
+    this.send = send;
+  }
+
+  opened(log: LogReader, appliedIndex: number): void {
+    this.newest = { index: 0, clockMs: 0 };
+    for (let index = log.lastIndex; index > appliedIndex && this.newest.index === 0; index--) {
+      const [entry] = log.entries(index, index, 0);
+      if (entry?.kind === "command" && entry.data.length > 0) this.newest = { index, clockMs: readHeader(entry.data).clockMs };
+    }
+  }
+
+  /** Each message wakes the main thread, so a base is sent only if it has moved noticeably. */
+  look({ base }: Pick<TrustedClock, "base">, appliedIndex: number): void {
+    const { sent, newest } = this;
+    const next = base && appliedIndex < newest.index ? { ...base, clockMs: Math.max(base.clockMs, newest.clockMs) } : base;
+    const isSame = next && sent ? movedMs(sent, next) < limits.clockAgreesMs : next === sent;
+    if (!isSame) this.send((this.sent = next));
+  }
+}
+
+function movedMs(from: ClockBase, to: ClockBase): number {
+  return Math.max(Math.abs(to.clockMs - from.clockMs), to.monotonicMs - from.monotonicMs);
+}
+
+/** The main thread's end. */
+export class NodeTime {
+  private readonly system: System;
+  private base: ClockBase | undefined;
+  /** The machine's wall clock minus its monotonic one, when the node last distrusted it. */
+  private wrongOffsetMs = Number.POSITIVE_INFINITY;
+
+  constructor(system: System) {
+    this.system = system;
+  }
+
+  take(base: ClockBase | undefined): void {
+    this.base = base;
+    this.ownMs();
+  }
+
+  /** The node's time while it distrusts its machine's clock. Otherwise undefined. */
+  ownMs(): number | undefined {
+    if (this.base === undefined) return undefined;
+    const [wallMs, monotonicMs] = [this.system.wallMs(), this.system.monotonicMs()];
+    const ownMs = ownTime(this.base, monotonicMs, wallMs);
+    if (ownMs !== undefined) this.wrongOffsetMs = wallMs - monotonicMs;
+    return ownMs;
+  }
+
+  /** What to add to a time that a caller counted from `readMs`. */
+  shiftMs(readMs: number): number {
+    if (this.base === undefined) return 0;
+    const ownMs = this.ownMs();
+    if (ownMs !== undefined) return ownMs - readMs;
+    // The machine's clock may have been corrected while the request was on its way.
+    const isOfWrongClock = Math.abs(this.system.monotonicMs() + this.wrongOffsetMs - readMs) <= limits.clockReadingAgeMs;
+    const shiftMs = this.system.wallMs() - readMs;
+    return isOfWrongClock && Math.abs(shiftMs) > limits.clockReadingAgeMs ? shiftMs : 0;
+  }
+}
