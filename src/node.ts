@@ -120,9 +120,9 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const link = new CoreLink(begun(options.core ?? startThread("core"), core), system, logger);
   const investigate = investigator(link.outputSources(config.node.id), config.alerts, system);
   const runner = new Runner({
-    executors: withBackupExecutor(executors, { config, system, backend: () => backend }), system, outputs, vault, logger, shard: 0,
+    executors: withBackupExecutor(executors, { config, system, backend: () => backend }), system: link.time.asSystem(), outputs, vault,
     investigate, slots: config.worker.slots, report: (batch) => link.results(batch), reportProgress: (report) => link.progress(report),
-    saveCheckpoint: (...sent) => link.saveCheckpoint(...sent), storeSteps: (writes) => link.storeSteps(writes),
+    saveCheckpoint: (...sent) => link.saveCheckpoint(...sent), storeSteps: (writes) => link.storeSteps(writes), logger, shard: 0,
   });
   link.serve(runner, outputs, vault);
   openExecutors(executors, link);

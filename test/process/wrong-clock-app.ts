@@ -6,16 +6,17 @@ import { connect, defineJob, toHandlers } from "../../src/library/index.ts";
 
 const MINUTE = 60_000;
 const [dataDir = "", name = ""] = process.argv.slice(2);
-const valve = defineJob("valve", { run: (_: number) => "closed" });
+const valve = defineJob("valve", { run: (number: number) => `closed ${number}` });
 const node = await createNode({ dataDir, handlers: toHandlers([valve]) });
 const { jobs } = node.client;
 const pawl = connect({ node });
 const timeOf = async (id: string): Promise<number> => Date.parse((await jobs.get(id)).schedule_time ?? "");
 
 const first = await pawl.enqueue(valve, 0);
-assert.equal(await first.result(), "closed");
+assert.equal(await first.result(), "closed 0");
 const nowMs = await timeOf(first.id);
 assert.ok(Math.abs(nowMs - performance.timeOrigin) < 5 * MINUTE, "now is the node's time");
+assert.ok(Math.abs(Date.parse((await jobs.get(first.id)).end_time ?? "") - nowMs) < MINUTE, "and so are the times of a run");
 
 async function assertDelay(id: string, minutes: number): Promise<void> {
   const lateMs = (await timeOf(id)) - nowMs - minutes * MINUTE;
@@ -27,6 +28,7 @@ const batch = await Promise.all([{ in: "30m" }, { at }, {}, { in: "10m" }].map((
 for (const [place, minutes] of [30, 600, 0, 10].entries()) await assertDelay(batch[place]?.id ?? "", minutes);
 await assertDelay((await pawl.set(valve, 2, { key: name, in: "11m", atLatest: "1h" })).id, 11);
 await assertDelay((await pawl.enqueue(valve, 3, { key: `unique ${name}`, unique: "unfinished", in: "12m" })).id, 12);
+// oxlint-disable-next-line unicorn/no-thenable
 for (const { id } of (await pawl.enqueueMany(valve, [4, 5, 6], { key: name, in: "13m", then: valve, thenPayload: 7 })).items) {
   await assertDelay(id, 13);
 }

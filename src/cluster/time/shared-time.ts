@@ -7,6 +7,7 @@ import type { LogReader } from "../../raft/types.ts";
 import type { System } from "../../system.ts";
 import type { TrustedClock } from "./clock.ts";
 import { ownTime, type ClockBase } from "./singlenode.ts";
+import { withWallClock } from "../../system/wall-clock.ts";
 
 /** The core's end. It sends undefined once the node has other voters. */
 export class TimeFeed {
@@ -63,6 +64,10 @@ export class NodeTime {
     const ownMs = ownTime(this.base, monotonicMs, wallMs);
     if (ownMs !== undefined) this.wrongOffsetMs = wallMs - monotonicMs;
     return ownMs;
+  }
+
+  asSystem(): System {
+    return withWallClock(this.system, () => this.ownMs());
   }
 
   /** What to add to a time that a caller counted from `readMs`. */
