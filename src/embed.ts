@@ -1,7 +1,9 @@
 // Owns: a node inside a program: settings from an object instead of a file, in-process handlers, a client without a socket. The node is
 // the same as that of `pawl start`; single by default, or a member of a cluster.
 
+import { write } from "node:fs";
 import { resolve } from "node:path";
+import type { Door } from "./api/http/startup-server.ts";
 import { PawlError, messageOf } from "./base/errors.ts";
 import type { Client, Cluster, Transport } from "./client/index.ts";
 import { loadConfig } from "./config/config.ts";
@@ -10,8 +12,10 @@ import { makeAdminToken } from "./config/admin-token.ts";
 import { keys } from "./config/keys.ts";
 import { shown, variableOf } from "./config/place.ts";
 import { holdText } from "./jobs/health/upgrades.ts";
-import { startNode } from "./node.ts";
+import { serviceLimits } from "./limits/services.ts";
+import { startNode, type RunningNode } from "./node.ts";
 import { realSystem } from "./system.ts";
+import { startRestarting } from "./threads/restarting-node.ts";
 import type { Handler } from "./worker/plugin.ts";
 
 export type EmbedOptions = {
@@ -29,10 +33,12 @@ export type EmbedOptions = {
   readonly slots?: number | undefined;
   /** "host:port" to serve the HTTP API too; by default only `client` reaches the node. */
   readonly listen?: string | undefined;
-  /** trace, debug, info, warn, error, fatal or silent; "silent" by default. */
+  /** trace, debug, info, warn, error, fatal or silent. By default there is no log, but restarts and a long wait to start go to stderr. */
   readonly logLevel?: string | undefined;
   /** Holds the data format at this state version, so that you can roll back an upgrade. PAWL_CLUSTER_MAX_STATE_VERSION by default. */
   readonly maxStateVersion?: number | undefined;
+  /** Starts the node again after a failure that can pass, such as a full disk. `failed` then settles only if a restart can't help. */
+  readonly restartOnFailure?: boolean | undefined;
 };
 
 export type EmbeddedNode = {
@@ -53,10 +59,15 @@ export type EmbeddedNode = {
 export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   const dataDir = resolve(options.dataDir);
   const config = configOf(options, dataDir);
-  makeAdminToken(config.auth.adminTokenFile);
   const listens = options.listen !== undefined || options.configFile !== undefined;
-  const node = await startNode(config, { system: realSystem, handlers: options.handlers, listen: listens, logFd: 2 });
-  const { state_version: stateVersion = 0 } = await ready(node.client, node.failed);
+  const start = (settings: Config, door?: Door): Promise<RunningNode> => {
+    makeAdminToken(settings.auth.adminTokenFile);
+    return startNode(settings, { system: realSystem, handlers: options.handlers, listen: listens, logFd: 2, door });
+  };
+  const report = (message: string): void => (options.logLevel === "silent" ? undefined : printNotice(message));
+  const restarts = options.restartOnFailure === true;
+  const node = await (restarts ? startRestarting(config, { system: realSystem, listens, start, report }) : start(config));
+  const { state_version: stateVersion = 0 } = await ready(node.client, node.failed, report);
   const { heldVersion = stateVersion } = config.cluster;
   if (heldVersion < stateVersion) process.stderr.write(`pawl: the hold ${holdText(heldVersion, stateVersion)}\n`);
   let isWatched = false;
@@ -78,6 +89,11 @@ export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   };
 }
 
+/** Ignores errors, unlike process.stderr, whose file may be on the disk that is full. */
+function printNotice(message: string): void {
+  write(2, `pawl: ${message}\n`, () => undefined);
+}
+
 function configOf(options: EmbedOptions, dataDir: string): Config {
   const flags: Record<string, string | undefined> = { "node-data-dir": dataDir, "log-level": options.logLevel ?? "silent" };
   if (options.id !== undefined || options.configFile === undefined) flags["node-id"] = options.id ?? "embedded";
@@ -95,16 +111,19 @@ function configOf(options: EmbedOptions, dataDir: string): Config {
 }
 
 /** A linearizable read is answered once there is a leader; a node that fails first says why. */
-async function ready(client: Client, failed: Promise<unknown>): Promise<Cluster> {
+async function ready(client: Client, failed: Promise<unknown>, report: (message: string) => void): Promise<Cluster> {
   const failure = failed.then((reason) => {
     throw reason instanceof Error ? reason : new PawlError("unavailable", String(reason));
   });
-  for (;;) {
+  for (let reportAtMs = realSystem.monotonicMs() + serviceLimits.waitReportFirstMs; ; ) {
     try {
       return await Promise.race([client.cluster.status(), failure]);
     } catch (error) {
       const waits = error instanceof PawlError && (error.code === "no_quorum" || error.code === "unavailable");
       if (!waits) throw error;
+      if (realSystem.monotonicMs() < reportAtMs) continue;
+      reportAtMs = realSystem.monotonicMs() + serviceLimits.waitReportEveryMs;
+      report(`createNode is waiting: ${error.message}`);
     }
   }
 }

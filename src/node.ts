@@ -18,6 +18,7 @@ import type { Api } from "./api/server.ts";
 import type { Client, Transport } from "./client/index.ts";
 import { giveBackFreed, withholdDescriptors } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
+import { freeSpaceOf, scaleOf } from "./base/freespace.ts";
 import { startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
 import { AdminTokenWatch } from "./threads/admintokenwatch.ts";
@@ -37,6 +38,7 @@ import { claimIdentity, makeDataDir } from "./config/identity.ts";
 import type { Claim } from "./config/identity.ts";
 import { checkStandstill, writeStandstill } from "./config/standstill.ts";
 import { checkLimits } from "./limitchecks.ts";
+import { limits } from "./limits.ts";
 import { loadTls } from "./net/certificates.ts";
 import { holdDirectory } from "./storage/disk/hold.ts";
 import type { Hold } from "./storage/disk/hold.ts";
@@ -84,6 +86,8 @@ export type RunningNode = {
   abandon(): void;
   /** After a failure: ends what runs without a grace and lets go of ports and data, so that this process can start a node again. */
   discard(): Promise<void>;
+  /** After `discard`: whether a job has ignored its abort signal, and would run beside its own retry. */
+  isBusy(): boolean;
   /** Whether nobody takes the log's last lines, so that the process cannot end by itself. */
   isLogStuck(): boolean;
 };
@@ -109,14 +113,14 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const logOutput = new LogOutput(options.logFd);
   const logger = options.logger ?? pino({ level: config.log.level, base: { node: config.node.id } }, logOutput.stream);
   const certificates = new CertificateWatch(config, system, logger);
-  const joinAtMs = config.cluster.join ? system.wallMs() : undefined;
-  const claim = claimIdentity(config.node.dataDir, config.cluster.name, config.node.id, joinAtMs);
+  const claim = claimIdentity(config.node.dataDir, config.cluster.name, config.node.id, config.cluster.join ? system.wallMs() : undefined);
+  const admin = new AdminTokenWatch(config.auth.adminTokenFile, system, logger);
+  clusterKeyFile(config.node.dataDir).read();
   const files = openOutputFiles({ folder: join(config.node.dataDir, "output"), maxBytes: config.worker.outputMib * MIB, system, logger });
   const outputs = new OutputStore(undefined, undefined, files, system);
   const executors = await executorsOf(config, options, logger);
-  clusterKeyFile(config.node.dataDir).read();
   const vault = new Vault();
-  const core = { ...coreOptions(config, claim, offeredTypes(executors)), certificateEnd: certificates.end, isOfNodeAlone };
+  const core = { ...(await coreOptions(config, claim, offeredTypes(executors))), certificateEnd: certificates.end, isOfNodeAlone };
   const link = new CoreLink(begun(options.core ?? startThread("core"), core), system, logger);
   const investigate = investigator(link.outputSources(config.node.id), config.alerts, system);
   const runner = new Runner({
@@ -136,7 +140,6 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   };
   const metrics = new FaceMetrics(system, runner.lateness, config.node.dataDir, about);
   const exposed = new ExposureWatch(() => exposures(config), system, logger);
-  const admin = new AdminTokenWatch(config.auth.adminTokenFile, system, logger);
   const watches = [metrics, certificates, exposed, admin];
   const backend: Backend = backendOf(config, link, executors, metrics, investigate);
   let api: Api | undefined;
@@ -165,7 +168,8 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
       await logOutput.close(system);
     };
     const ends = { stop: () => end("in_order"), discard: () => end("at_once"), abandon: () => executors.forEach((each) => each.close?.()) };
-    return { apiAddress, ...local, failed: link.failed, isAnswering: () => link.isAnswering, isLogStuck: () => logOutput.isStuck, ...ends };
+    const probes = { isAnswering: () => link.isAnswering, isLogStuck: () => logOutput.isStuck, isBusy: () => runner.isBusy };
+    return { apiAddress, ...local, failed: link.failed, ...probes, ...ends };
   } catch (error) {
     for (const watch of watches) watch.stop();
     await runner.close();
@@ -211,7 +215,10 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
   }
 }
 
-function coreOptions(config: Config, claim: Claim, types: readonly string[]): CoreOptions {
+async function coreOptions(config: Config, claim: Claim, types: readonly string[]): Promise<CoreOptions> {
+  const diskScale = await freeSpaceOf(config.node.dataDir).then(scaleOf, () => 1);
+  // The log must fit on a small disk too. The size of its files follows from `logMemoryBytes`.
+  const logMaxMib = diskScale < 1 ? Math.ceil(diskScale * limits.logKeepDefaultMib) : Infinity;
   const { incarnation, joined, joinedClusterId, isNew, contacts = [] } = claim;
   const listed = config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api }));
   return {
@@ -235,8 +242,8 @@ function coreOptions(config: Config, claim: Claim, types: readonly string[]): Co
     tags: config.worker.tags,
     offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId() },
     jobRoom: config.storage.jobCapacity,
-    logKeepBytes: config.storage.logKeepMib * MIB,
-    logMemoryBytes: config.storage.logMemoryMib * MIB,
+    logKeepBytes: Math.min(config.storage.logKeepMib, logMaxMib) * MIB,
+    logMemoryBytes: Math.min(config.storage.logMemoryMib, logMaxMib) * MIB,
   };
 }
 
@@ -297,8 +304,6 @@ async function stopNode(
     link.leave();
   }
   await runner.close();
-  // Only the end of the process keeps it from running beside its own retry.
-  if (how === "at_once" && runner.isBusy) throw new PawlError("io", "forced to exit: a job ignored its abort signal");
   await api.close();
   await link.stop();
   if (how === "at_once") await giveBackFreed();

@@ -2,7 +2,8 @@
 
 import { statfs } from "node:fs/promises";
 
-export type FreeSpace = { readonly bytes: number; readonly inodes: number };
+/** Without `sizeBytes`, the disk counts as large. */
+export type FreeSpace = { readonly bytes: number; readonly inodes: number; readonly sizeBytes?: number | undefined };
 /** `isSoon` means soon enough for a warning. */
 export type DiskForecast = { readonly daysLeft: number; readonly isSoon: boolean };
 /** Members share their forecasts from state version 5. */
@@ -15,12 +16,20 @@ export async function freeSpaceOf(path: string): Promise<FreeSpace> {
   return freeSpaceIn(await statfs(path));
 }
 
-type Statistics = Readonly<Record<"bavail" | "bsize" | "files" | "ffree", number>> & { readonly frsize?: number | undefined };
+type Statistics = Readonly<Record<"bavail" | "bsize" | "files" | "ffree", number> & Partial<Record<"frsize" | "blocks", number>>>;
 
 /** Blocks are counted in `frsize`, which older versions of Node.js don't report. `bsize` is the best size for a write. */
-export function freeSpaceIn({ bavail, bsize, frsize, files, ffree }: Statistics): FreeSpace {
+export function freeSpaceIn({ bavail, blocks = 0, bsize, frsize, files, ffree }: Statistics): FreeSpace {
   // File systems without a fixed inode count, such as Btrfs, report 0.
-  return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree };
+  return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree, sizeBytes: blocks * (frsize || bsize) };
+}
+
+/** The reserve and its margins are meant for a disk of at least this size. */
+const LARGE_DISK_BYTES = 768 * 2 ** 20;
+
+/** The factor by which they shrink on this disk. Some network file systems report a size of 0. */
+export function scaleOf({ sizeBytes }: FreeSpace): number {
+  return sizeBytes ? Math.min(1, sizeBytes / LARGE_DISK_BYTES) : 1;
 }
 
 /** Describes the shortage if free bytes or free inodes are below `share` of the reserve. Otherwise returns undefined. */

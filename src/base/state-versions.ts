@@ -156,6 +156,8 @@ export const introducedIn = {
   targetWaits: 7,
   /** A later copy of a call stops the earlier ones. */
   callCopies: 7,
+  /** Members tell each other the sizes of their disks. */
+  diskSizes: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

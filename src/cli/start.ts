@@ -6,7 +6,7 @@
 
 import { dirname } from "node:path";
 import { Option, type Command } from "commander";
-import type { Door } from "../api/http/startup-server.ts";
+import { doorOf, type Door } from "../api/http/startup-server.ts";
 import { PawlError } from "../base/errors.ts";
 import { freeSpaceOf } from "../base/freespace.ts";
 import { loadAlsoFrom, startThread } from "../base/packed.ts";
@@ -23,15 +23,15 @@ import { exitCodes, nodeExitCodeOf } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Context } from "./context.ts";
 import { writeNodeNote } from "./devfile.ts";
-import { answerMeanwhile, doorOf } from "./daemon/early-listener.ts";
-import { fullDiskError, outlastingFullDisks } from "./daemon/full-disk.ts";
-import type { Life, RestartParts } from "./daemon/full-disk.ts";
+import { answerMeanwhile } from "./daemon/early-listener.ts";
+import { fullDiskError, outlastingFullDisks } from "../threads/restarts.ts";
+import type { Life, RestartParts } from "../threads/restarts.ts";
 import { onStopSignal } from "./daemon/stop-signals.ts";
 import type { System } from "../system.ts";
 import { toldToSystemd } from "./daemon/systemd-notify.ts";
 
 /** What `pawl start` needs of a node; src/node.ts has it. */
-export type Node = Omit<Life, "discard">;
+export type Node = Omit<Life, "discard" | "isBusy">;
 
 type StartOptions = Readonly<Record<string, string | boolean | undefined>>;
 
@@ -80,7 +80,7 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
     await selfSign(config, typeof names === "string" ? names : "", context.io);
   }
   const parts: RestartParts = {
-    system, complain,
+    system, complain, after: "full_disk",
     freeSpace: () => freeSpaceOf(config.node.dataDir),
     start: (door) => startOnce(config, door, system),
     openDoor: (refusal) => doorOf(config, refusal),

@@ -24,11 +24,11 @@ import type { Wheel } from "../wheel/wheel.ts";
 import { Checkpointer } from "./upkeep/checkpointer.ts";
 import type { LogBounds } from "./upkeep/checkpointer.ts";
 import type { Reached } from "./members/members.ts";
-import { DiskSpace } from "./upkeep/diskspace.ts";
+import { DiskSpace, outlookOf } from "./upkeep/diskspace.ts";
 import { prefetchListed } from "./upkeep/list-prefetch.ts";
 import { buildFilters } from "./upkeep/filter-builder.ts";
 import { FirstSpaceReader } from "./answers/namespaces/legacyreader.ts";
-import { LogWriter } from "./leading/logwriter.ts";
+import { LogWriter, type SoleMember } from "./leading/logwriter.ts";
 import { VersionCheck } from "./leading/versioncheck.ts";
 import { encodePlace } from "./members/members.ts";
 import type { Pace } from "./time/pace.ts";
@@ -107,16 +107,26 @@ export type Assembled = {
   close(): Promise<void>;
 };
 
+function soleMemberOf(raft: Raft, events: ReplicaEvents): SoleMember {
+  return {
+    isAlone: () => raft.circle().ids.size === 1,
+    changed: (isWaiting) => {
+      if (isWaiting) events.alarm("a log write is stuck: the disk is slow or hanging, and this node waits for it");
+      events.stalled?.();
+    },
+  };
+}
+
 export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const { id, birth, system, disk, transport, events, capacity, logBounds, pace, timings = new Timings() } = options;
   const found = await findStored(disk, capacity, (run) => system.soon(run), options.versions, pace);
   const { log, stage, store, cold, state, wheel } = found;
   const raft = raftOf(options, log, state, store.restored?.membership);
-  const writer = new LogWriter(log, () => system.monotonicMs(), timings.logWrite);
+  const writer = new LogWriter(log, () => system.monotonicMs(), timings.logWrite, soleMemberOf(raft, events));
   const voter = new Voter({ raft, writer, transport, system, fatal: (error) => events.fatal(error) });
   events.members(raft.circle());
   const { history, close: closeStored } = await voting(options, voter, found);
-  const retention = new LogRetention({ ...logBounds, log, peers: () => raft.status().peers, freeBytes: () => space.free.bytes });
+  const retention = new LogRetention({ ...logBounds, log, peers: () => raft.status().peers, freeBytes: () => space.scaledFreeBytes });
   const consensus = {
     membershipAt: (index: number) => storedMembership(raft, index),
     durableIndex: () => raft.durableIndex,
@@ -133,7 +143,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     freeSpace: () => disk.freeSpace(),
     membership: () => raft.membership().membership,
     alarm: (message) => events.alarm(message),
-    measured: (free, forecast) => options.healthSources?.measured(supports(state, "diskForecasts") ? { ...free, forecast } : free),
+    measured: (free, forecast) => options.healthSources?.measured(outlookOf(state, free, forecast)),
   });
   await space.watch();
   const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;

@@ -171,6 +171,7 @@ export class Host {
       events: {
         fatal: (error) => this.fail(error),
         role: () => this.noteStanding(),
+        stalled: () => this.noteStanding(),
         members: (at) => this.membersAre(at),
         events: () => this.applied(),
         alarm: (message) => this.log("warn", message),
@@ -268,9 +269,10 @@ export class Host {
     this.time.look(replica.clock, replica.state.appliedIndex);
     const { halt } = replica.state.settings;
     const { leader, commit, applied, role, term } = replica.raft.status();
-    const ready = leader !== undefined && this.clusterId !== "" && applied >= commit && replica.hasCaughtUp;
+    const ready = leader !== undefined && this.clusterId !== "" && applied >= commit && replica.hasCaughtUp && !replica.writer.isWaiting;
     const note = halt === undefined ? "" : `the cluster is ${haltText("paused", halt)}`;
-    const reason = leader === undefined ? "no leader is known" : ready ? note : "catching up with the log";
+    const wait = replica.writer.isWaiting ? "waiting for the disk" : "catching up with the log";
+    const reason = leader === undefined ? "no leader is known" : ready ? note : wait;
     const now = `${ready}/${leader}/${role}/${term}/${reason}`;
     if (now === this.standing) return;
     this.standing = now;

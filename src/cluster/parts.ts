@@ -48,6 +48,8 @@ export interface ReplicaEvents {
   /** Something ended this replica: it must not go on. */
   fatal(error: Error): void;
   role(status: RaftStatus): void;
+  /** A sole member has begun or ceased to wait for its disk. */
+  stalled?(): void;
   /** Whom to be linked with from now on; told once at the start too. */
   members(circle: Circle): void;
   /** New events may be read. */

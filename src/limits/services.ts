@@ -3,6 +3,14 @@
 export const serviceLimits = {
   /** How many pings (one per limits.coreAskMs) the core thread may miss before the node stops notifying systemd's watchdog. */
   coreLateMax: 2,
+  /** An embedded node's backoff between restarts. It starts over once a node has lasted for the longest delay. */
+  restartMinMs: 500,
+  restartMaxMs: 30_000,
+  /** How long a failed embedded node waits for its last writes and handlers to end. */
+  discardMaxMs: 600_000,
+  /** When `createNode` says what it is waiting for. */
+  waitReportFirstMs: 5_000,
+  waitReportEveryMs: 60_000,
   systemdNotifyMs: 10_000,
   /** The timeout for each system command that the installer runs. */
   installCommandMs: 300_000,

@@ -3,6 +3,8 @@
 const MIB = 2 ** 20;
 
 export const spaceLimits = {
+  /** How often a small disk is checked while jobs arrive, before it is scaled to the size of that disk. */
+  busyCheckMs: 500,
   /** Dropping bodies is the way out of a full disk, so it may use all but this much. */
   lastBytes: 16 * MIB,
   /** About as much as a rewrite adds between two looks at the disk. */

@@ -62,6 +62,8 @@ export class CertificateWatch {
       "day",
       this.system.after(limits.certificateCheckMs, () => this.tellDaily()),
     );
+    // A start that fails early doesn't stop this watch.
+    this.timers.get("day")?.unref?.();
   }
 
   begin(replaced: (tls: TlsMaterial, end: CertificateEnd) => void): void {

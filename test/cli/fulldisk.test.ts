@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outlastingFullDisks, type Life } from "../../src/cli/daemon/full-disk.ts";
+import { outlastingFullDisks, type Life } from "../../src/threads/restarts.ts";
 import { diskReserve, limits } from "../../src/limits.ts";
 import { TestSystem } from "../api/harness.ts";
 
@@ -18,6 +18,7 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
     apiAddress: "",
     isAnswering: () => true,
     isLogStuck: () => false,
+    isBusy: () => false,
     abandon: () => undefined,
     stop: async () => void events.push("stop"),
     discard: () => discarded.then(() => void events.push("discard")),
@@ -30,6 +31,7 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
   const node = outlastingFullDisks(lifeOf(Promise.resolve(failure)), {
     system,
     start,
+    after: "full_disk",
     freeSpace: async () => ({ bytes: 1e12, inodes: disk.inodes }),
     openDoor: async () => undefined,
     complain: () => undefined,

@@ -8,6 +8,7 @@ import { realSystem } from "../../src/system.ts";
 import { freeSpaceIn } from "../../src/base/freespace.ts";
 
 class Machine {
+  sizeBytes = 2 ** 30;
   free = Number.POSITIVE_INFINITY;
   inodes = Number.POSITIVE_INFINITY;
   mono = 0;
@@ -23,7 +24,7 @@ class Machine {
     };
     this.space = new DiskSpace({
       self: "a", system: { ...realSystem, monotonicMs: () => this.mono, after },
-      freeSpace: async () => ({ bytes: this.free, inodes: this.inodes }),
+      freeSpace: async () => ({ bytes: this.free, inodes: this.inodes, sizeBytes: this.sizeBytes }),
       membership: () => ({ voters }), alarm: (message) => void this.alarms.push(message),
     });
   }
@@ -39,6 +40,20 @@ class Machine {
     return this.space.refusal({ kind })?.code;
   }
 }
+
+test("a small disk keeps a third in reserve, and is checked more often while jobs arrive", async () => {
+  const at = new Machine(["a"]);
+  at.sizeBytes = 60 * 2 ** 20;
+  await at.space.watch();
+  await at.looks(20 * 2 ** 20);
+  assert.equal(at.refused(), undefined);
+  at.free--;
+  at.mono += 50;
+  await Promise.resolve(at.refused());
+  assert.equal(at.refused(), "disk_full");
+  await at.looks(25 * 2 ** 20);
+  assert.equal(at.refused(), undefined);
+});
 
 test("below the reserve what grows is refused, what shrinks or goes on is not; it ends by itself, not by a hair (S1, S2)", async () => {
   const at = new Machine(["a"]);

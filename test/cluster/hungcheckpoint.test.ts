@@ -66,3 +66,19 @@ test("one that returns in time is one like all others, and a pause of the proces
   assert.ok(checkpointsOf(alone) > before);
   assert.equal(alone.error, undefined);
 });
+
+test("a sole member keeps leading while its log hangs, and waits as long as for a checkpoint", async () => {
+  const alone = await Alone.leading();
+  const hang = async (forMs: number): Promise<void> => {
+    alone.node.disk.hung = "all";
+    const change = { kind: "create", jobId: `job-${jobs++}`, spec: spec(at(WALL_START_MS + 86_400_000)) } as const;
+    alone.node.assembled?.replica.submit(change, undefined, 100, () => undefined);
+    await alone.pass(forMs);
+  };
+  await hang(checkpointHungMs - 1_000);
+  assert.deepEqual([alone.error, alone.node.assembled?.replica.raft.status().role], [undefined, "leader"]);
+  alone.node.diskReturns();
+  await submit(alone);
+  await hang(checkpointHungMs + 1_000);
+  assert.match(String(alone.error), /has been stuck for 300 s/);
+});

@@ -36,7 +36,7 @@ async function erasing(freeBytes: number, takenBytes = 0): Promise<string> {
     return { cancel: () => clearImmediate(immediate) };
   };
   const rewriter = new Rewriter({
-    space: { isLow: freeBytes < RESERVE, freeBytesNow },
+    space: { isLow: freeBytes < RESERVE, scale: 1, freeBytesNow },
     system: { monotonicMs: () => (nowMs += 10), after },
     checkpointer: { hurry: () => () => true },
     wake: () => undefined,

@@ -45,7 +45,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
     "storage/disk/hold.ts", "testing/remote.ts", "kubernetes", "protocol", ...everywhere,
-    "worker/kubernetes/executor.ts", "worker/kubernetes/api.ts", "worker/kubernetes/sweep.ts",
+    "worker/kubernetes/executor.ts", "worker/kubernetes/api.ts", "worker/kubernetes/sweep.ts", "threads/restarts.ts",
   ],
   library: ["base", "client", "config", "handler", "protocol", "jobs/access.ts", "definition/steps.ts", "definition:types", ...everywhere],
   config: ["base", ...everywhere],

@@ -1,6 +1,7 @@
 // A placeholder server that answers liveness checks during startup. If it can't listen, the real server reports the error later.
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { isLoopback } from "../../base/address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
@@ -11,6 +12,17 @@ export type Door = { close(): void };
 
 export function starting(node: string): PawlError {
   return new PawlError("unavailable", `${node} is starting and still loading its data; try again in a moment, or use another node`);
+}
+
+type DoorSettings = {
+  readonly node: { readonly id: string };
+  readonly api: { readonly host: string; readonly port: number };
+  readonly tls?: unknown;
+};
+
+/** Starts the placeholder server, but only where listening is certain to be allowed: on a fixed loopback port without TLS. */
+export async function doorOf({ node, api, tls }: DoorSettings, refusal?: PawlError): Promise<Door | undefined> {
+  return isLoopback(api.host) && tls === undefined && api.port !== 0 ? serveStartup(node.id, api, refusal) : undefined;
 }
 
 /** Plain HTTP only, because certificates are loaded later. */

@@ -1,10 +1,8 @@
 // Starts a placeholder server on the API address, so a node responds before most of the program has loaded.
 // (E1) Only the settings flags are parsed here. If they are invalid, no server starts, and start.ts reports the error.
 
-import { serveStartup, type Door } from "../../api/http/startup-server.ts";
-import { isLoopback } from "../../base/address.ts";
-import type { PawlError } from "../../base/errors.ts";
-import { loadConfig, type Config } from "../../config/config.ts";
+import { doorOf, type Door } from "../../api/http/startup-server.ts";
+import { loadConfig } from "../../config/config.ts";
 import type { System } from "../../system.ts";
 
 /** A request takes two turns of the event loop: one to accept the connection and one to read from it. */
@@ -13,11 +11,6 @@ const TURNS_PER_REQUEST = 2;
 /** Yields to the event loop between loading steps, so pending requests get a response. */
 export async function answerMeanwhile(system: System): Promise<void> {
   for (let turn = 0; turn < TURNS_PER_REQUEST; turn++) await new Promise<void>((resolve) => system.soon(resolve));
-}
-
-/** Starts the placeholder server, but only where listening is certain to be allowed: on a fixed loopback port without TLS. */
-export async function doorOf({ node, api, tls }: Config, refusal?: PawlError): Promise<Door | undefined> {
-  return isLoopback(api.host) && tls === undefined && api.port !== 0 ? serveStartup(node.id, api, refusal) : undefined;
 }
 
 /** `args` are the arguments of `pawl start`. Errors in them are ignored here (E1). */

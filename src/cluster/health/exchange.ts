@@ -99,9 +99,9 @@ export class HealthExchange implements HealthSources {
     this.share();
   }
 
-  measured({ bytes, inodes, forecast }: DiskOutlook): void {
+  measured({ bytes, inodes, ...rest }: DiskOutlook): void {
     // JSON has no Infinity.
-    this.disk = { bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), inodes: Math.min(inodes, Number.MAX_SAFE_INTEGER), forecast };
+    this.disk = { bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), inodes: Math.min(inodes, Number.MAX_SAFE_INTEGER), ...rest };
     this.share();
   }
 

@@ -1,6 +1,7 @@
 // Owns: the writes of the log, one at a time, and the watch over their disk: how long the one in flight has been under way, and what a
 // node does that waits too long. A disk that hangs does not slow heartbeats: a leader would go on leading without being able to commit.
 // (K1) The wait counts only while the loop runs: after a pause the completion of the write may just not have been read yet.
+// (K2) Nobody can take over from a sole member, so it keeps leading, and waits as long as for a checkpoint.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Histogram } from "../../base/histogram.ts";
@@ -11,15 +12,22 @@ export interface LogDisk {
   write(write: LogWrite, done: (error?: Error) => void): void;
 }
 
+/** (K2) `changed` is called when `isWaiting` has changed. */
+export type SoleMember = { isAlone(): boolean; changed(isWaiting: boolean): void };
+
 export class LogWriter {
   readonly stats = { writes: 0, lastMs: 0 };
+  /** A sole member's write has stalled (K2). */
+  isWaiting = false;
+  private readonly sole: SoleMember | undefined;
   private readonly disk: LogDisk;
   private readonly monotonicMs: () => number;
   private readonly took: Histogram;
   private sinceMs: number | undefined;
   private whenIdle: (() => void) | undefined;
 
-  constructor(disk: LogDisk, monotonicMs: () => number, took: Histogram) {
+  constructor(disk: LogDisk, monotonicMs: () => number, took: Histogram, sole?: SoleMember) {
+    this.sole = sole;
     this.disk = disk;
     this.took = took;
     this.monotonicMs = monotonicMs;
@@ -34,6 +42,7 @@ export class LogWriter {
       this.stats.lastMs = this.monotonicMs() - (this.sinceMs ?? 0);
       this.sinceMs = undefined;
       this.took.add(this.stats.lastMs);
+      this.setWaiting(false);
       done();
       this.whenIdle?.();
     });
@@ -60,13 +69,25 @@ export class LogWriter {
   isStalled(nowMs: number): boolean {
     if (this.sinceMs === undefined) return false;
     const stalledMs = nowMs - this.sinceMs;
-    if (stalledMs > limits.diskStallExitMs) throw new PawlError("io", `a log write has been stuck for ${Math.round(stalledMs / 1000)} s`);
+    if (stalledMs > this.exitMs) throw new PawlError("io", `a log write has been stuck for ${Math.round(stalledMs / 1000)} s`);
+    this.setWaiting(stalledMs > limits.diskStallStepDownMs && this.sole?.isAlone() === true);
+    if (this.isWaiting) return false;
     return stalledMs > limits.diskStallStepDownMs;
   }
 
   /** When to look next, though no input comes. */
   nextWakeMs(leads: boolean): number {
     if (this.sinceMs === undefined) return Number.POSITIVE_INFINITY;
-    return this.sinceMs + (leads ? limits.diskStallStepDownMs : limits.diskStallExitMs) + 1;
+    return this.sinceMs + (leads && !this.isWaiting ? limits.diskStallStepDownMs : this.exitMs) + 1;
+  }
+
+  private get exitMs(): number {
+    return this.sole?.isAlone() === true ? limits.checkpointHungMs : limits.diskStallExitMs;
+  }
+
+  private setWaiting(isWaiting: boolean): void {
+    if (isWaiting === this.isWaiting) return;
+    this.isWaiting = isWaiting;
+    this.sole?.changed(isWaiting);
   }
 }

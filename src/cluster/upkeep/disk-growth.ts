@@ -5,6 +5,7 @@ import type { DiskForecast } from "../../base/freespace.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 
+/** `bytes` are those above the reserve. */
 type Sample = { readonly atMs: number; readonly bytes: number };
 
 export class DiskGrowth {
@@ -14,10 +15,10 @@ export class DiskGrowth {
   private readonly samples: Sample[] = [];
 
   /** `atMs` is monotonic. */
-  add(atMs: number, freeBytes: number): void {
+  add(atMs: number, freeBytes: number, reserveScale = 1): void {
     const { samples } = this;
     if (!Number.isFinite(freeBytes) || atMs - (samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) < MINUTE_MS) return;
-    samples.push({ atMs, bytes: freeBytes });
+    samples.push({ atMs, bytes: freeBytes - reserveScale * limits.diskReserveBytes });
     while (atMs - (samples[1]?.atMs ?? atMs) >= 2 * DAY_MS) samples.shift();
     const [overall, recent] = [forecastOf(samples), forecastOf(samples.filter((each) => atMs - each.atMs <= HOUR_MS))];
     // A sudden load takes hours to show in the day's average.
@@ -31,7 +32,7 @@ function forecastOf(samples: readonly Sample[]): DiskForecast | undefined {
   if (spanMs < healthLimits.diskWatchedMinMs || samples.length < 4) return undefined;
   const bytesPerMs = spanMs >= DAY_MS ? dailyGrowthOf(samples) : steadyGrowthOf(samples);
   if (bytesPerMs <= 0) return undefined;
-  const leftMs = Math.max(0, last.bytes - limits.diskReserveBytes) / bytesPerMs;
+  const leftMs = Math.max(0, last.bytes) / bytesPerMs;
   // Retention frees space once a day, so less than a day's watch says nothing about the days after.
   const reachMs = spanMs >= DAY_MS ? healthLimits.diskWarningMs : Math.min(DAY_MS, healthLimits.diskForecastReach * spanMs);
   return { daysLeft: leftMs / DAY_MS, isSoon: leftMs < reachMs };

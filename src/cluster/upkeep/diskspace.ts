@@ -4,11 +4,13 @@
 //      low or those that are not make no majority. What is refused was put into no entry.
 // (S2) It ends by itself when space has been freed, a good deal above where it began, so that it does not flicker.
 
-import { shortageOf, unlimitedSpace } from "../../base/freespace.ts";
-import type { DiskForecast, FreeSpace } from "../../base/freespace.ts";
+import { scaleOf, shortageOf, unlimitedSpace } from "../../base/freespace.ts";
+import type { DiskForecast, DiskOutlook, FreeSpace } from "../../base/freespace.ts";
 import { messageOf, PawlError } from "../../base/errors.ts";
+import { supports } from "../../base/state-versions.ts";
 import type { Change } from "../../jobs/views.ts";
 import { diskReserve, diskReserveEnd, limits } from "../../limits.ts";
+import { spaceLimits } from "../../limits/space.ts";
 import type { Membership } from "../../raft/types.ts";
 import type { System, Timer } from "../../system.ts";
 import { DiskGrowth } from "./disk-growth.ts";
@@ -42,6 +44,8 @@ export class DiskSpace {
   private readonly parts: DiskSpaceParts;
   private readonly told = new Map<string, { readonly isLow: boolean; readonly atMs: number }>();
   private timer: Timer | undefined;
+  /** Infinity during a look. */
+  private seenAtMs = Infinity;
   private stopped = false;
 
   constructor(parts: DiskSpaceParts) {
@@ -50,11 +54,14 @@ export class DiskSpace {
 
   /** Looks now, and from then on again and again. */
   async watch(): Promise<void> {
+    this.timer?.cancel();
+    this.seenAtMs = Infinity;
     try {
       this.seen(await this.parts.freeSpace());
     } catch (error) {
       this.parts.alarm(`can't check free disk space: ${messageOf(error)}`);
     }
+    this.seenAtMs = this.parts.system.monotonicMs();
     if (!this.stopped) this.timer = this.parts.system.after(limits.diskCheckMs, () => void this.watch(), "roughly");
   }
 
@@ -65,10 +72,10 @@ export class DiskSpace {
 
   private seen(free: FreeSpace): void {
     this.free = free;
-    this.growth.add(this.parts.system.monotonicMs(), free.bytes);
+    this.growth.add(this.parts.system.monotonicMs(), free.bytes, this.scale);
     this.parts.measured?.(free, this.growth.forecast);
     const wasLow = this.isLow;
-    this.shortage = shortageOf(free, wasLow ? diskReserveEnd : diskReserve);
+    this.shortage = shortageOf(free, wasLow ? diskReserveEnd : diskReserve, this.scale);
     if (this.isLow === wasLow) return;
     const refusing = `nearly full: new jobs, updates and triggers are refused until space is freed (${this.shortage})`;
     this.parts.alarm(`the disk is ${this.isLow ? refusing : "no longer nearly full"}`);
@@ -77,6 +84,16 @@ export class DiskSpace {
   /** For work that writes much between two checks. `watch` reports a failure. */
   async freeBytesNow(): Promise<number> {
     return (await this.parts.freeSpace().catch(() => this.free)).bytes;
+  }
+
+  /** Below 1 on a small disk, whose reserve is smaller by this factor. */
+  get scale(): number {
+    return scaleOf(this.free);
+  }
+
+  /** What a large disk would have free if it were as close to its reserve. */
+  get scaledFreeBytes(): number {
+    return this.free.bytes / this.scale;
   }
 
   get isLow(): boolean {
@@ -92,6 +109,8 @@ export class DiskSpace {
   refusal(change: { readonly kind: string; readonly change?: { readonly kind: string } | undefined }): PawlError | undefined {
     if (!growth.has((change.change ?? change).kind)) return undefined;
     if (this.isLow) return full(`the disk of node ${this.parts.self} is nearly full (${this.shortage})`);
+    // A small reserve is used up sooner. Looking more often only while jobs arrive lets an idle node sleep.
+    if (this.scale < 1 && this.parts.system.monotonicMs() - this.seenAtMs > this.scale * spaceLimits.busyCheckMs) void this.watch();
     const short = this.parts.membership().voters.some((set) => set.filter((id) => this.isShort(id)).length * 2 >= set.length);
     return short ? full("too many disks are nearly full: the nodes with free space aren't a majority") : undefined;
   }
@@ -102,6 +121,11 @@ export class DiskSpace {
     const told = this.told.get(id);
     return told !== undefined && told.isLow && this.parts.system.monotonicMs() - told.atMs < limits.diskToldMaxMs;
   }
+}
+
+/** What a member tells the others of its disk. */
+export function outlookOf(state: { readonly version: number }, { sizeBytes, ...free }: FreeSpace, forecast?: DiskForecast): DiskOutlook {
+  return { ...free, ...(supports(state, "diskForecasts") && { forecast }), ...(supports(state, "diskSizes") && { sizeBytes }) };
 }
 
 function full(why: string): PawlError {

@@ -11,7 +11,7 @@ import type { DiskSpace } from "./diskspace.ts";
 
 type RewriterParts = {
   readonly checkpointer: Pick<Checkpointer, "hurry">;
-  readonly space: Pick<DiskSpace, "isLow" | "freeBytesNow">;
+  readonly space: Pick<DiskSpace, "isLow" | "scale" | "freeBytesNow">;
   readonly system: Pick<System, "monotonicMs" | "after">;
   /** Gives the replica a turn, in which a checkpoint can begin. */
   wake(): void;
@@ -65,7 +65,7 @@ export class Rewriter {
     while (this.isBusy) await this.pause(erasureLimits.sliceMs);
     this.isBusy = true;
     try {
-      const bytes = await this.whileItFits(rewrite, floorBytes ?? this.floorBytes);
+      const bytes = await this.whileItFits(rewrite, this.parts.space.scale * (floorBytes ?? this.floorBytes));
       rewrite.return();
       return bytes;
     } finally {
@@ -79,7 +79,8 @@ export class Rewriter {
       const { done, value } = this.slice(rewrite);
       if (done === true) return 0;
       if (value !== undefined) bytes = value;
-      const neededBytes = value === undefined ? marginFor(bytes) : roomFor(bytes);
+      const { scale } = this.parts.space;
+      const neededBytes = value === undefined ? marginFor(bytes, scale) : roomFor(bytes, scale);
       if (bytes > 0 && (await this.parts.space.freeBytesNow()) < floorBytes + neededBytes) return bytes;
     }
   }
@@ -87,7 +88,8 @@ export class Rewriter {
   /** For work that can't be dropped once it has begun. */
   async untilFits(bytes: number, lacks: (bytes: number) => void, checksMax = Infinity): Promise<void> {
     for (let checks = 0; checks < checksMax; checks++) {
-      const lackedBytes = Math.max(0, this.floorBytes + roomFor(bytes) - (await this.parts.space.freeBytesNow()));
+      const { scale } = this.parts.space;
+      const lackedBytes = Math.max(0, scale * this.floorBytes + roomFor(bytes, scale) - (await this.parts.space.freeBytesNow()));
       lacks(lackedBytes);
       if (lackedBytes === 0) return;
       await this.pause(limits.diskCheckMs);
@@ -145,11 +147,11 @@ export class Rewriter {
   }
 }
 
-function marginFor(bytes: number): number {
-  return Math.min(bytes, spaceLimits.marginBytes);
+function marginFor(bytes: number, scale: number): number {
+  return Math.min(bytes, scale * spaceLimits.marginBytes);
 }
 
 /** The second margin is for what others write meanwhile. */
-function roomFor(bytes: number): number {
-  return bytes + 2 * marginFor(bytes);
+function roomFor(bytes: number, scale: number): number {
+  return bytes + 2 * marginFor(bytes, scale);
 }

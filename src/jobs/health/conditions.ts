@@ -207,7 +207,10 @@ function daysText(days: number): string {
 }
 
 function diskLow({ id, isDiskFull, disk }: MemberFacts): Match[] {
-  const left = disk && shortageOf(disk, healthLimits.diskLow);
+  // A disk that would be low even when empty is low once it is half full.
+  const [sizeBytes, { minBytes }] = [disk?.sizeBytes || Infinity, healthLimits.diskLow];
+  const share = sizeBytes <= minBytes ? sizeBytes / 2 / minBytes : 1;
+  const left = disk && shortageOf(disk, healthLimits.diskLow, share);
   return when(left !== undefined && isDiskFull !== true, `${id} is low on disk space (${left})`);
 }
 

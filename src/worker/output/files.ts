@@ -7,7 +7,7 @@
 
 import fs from "node:fs";
 import path from "node:path";
-import { freeSpaceOf, shortageOf, unlimitedSpace, type FreeSpace } from "../../base/freespace.ts";
+import { freeSpaceOf, scaleOf, shortageOf, unlimitedSpace, type FreeSpace } from "../../base/freespace.ts";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import { messageOf, PawlError } from "../../base/errors.ts";
@@ -253,7 +253,8 @@ export class OutputFiles {
     const nowMs = system.monotonicMs();
     if (nowMs - this.lookedAtMs < limits.diskCheckMs) return !this.isFull;
     this.lookedAtMs = nowMs;
-    this.isFull = shortageOf(await freeSpace(folder).catch(() => unlimitedSpace), diskReserveEnd) !== undefined;
+    const free = await freeSpace(folder).catch(() => unlimitedSpace);
+    this.isFull = shortageOf(free, diskReserveEnd, scaleOf(free)) !== undefined;
     if (this.isFull) this.warn("the disk is nearly full");
     else this.hasWarned = false;
     return !this.isFull;
