@@ -11,7 +11,7 @@ import { benchDashboard } from "./dashboard.ts";
 import { benchDay, benchHundred } from "./day.ts";
 import type { BenchOptions, Figure, Scale } from "./figure.ts";
 import { benchEnded } from "./ended.ts";
-import { benchEdge } from "./edge.ts";
+import { benchEdge, benchWear } from "./edge.ts";
 import { benchHistory } from "./history.ts";
 import { benchLogins } from "./logins.ts";
 import { benchLoop } from "./loop.ts";
@@ -67,7 +67,8 @@ export const benches: readonly Bench[] = [
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },
   { name: "grown", about: "fifty million schedules on one node", run: benchGrown },
   { name: "start", about: "a node's start and its idle memory", run: benchStart },
-  { name: "edge", about: "100,000 schedules in 256 MiB and half a core", run: benchEdge },
+  { name: "edge", about: "many schedules on a real kernel with 256 MB", run: benchEdge },
+  { name: "wear", about: "what a small machine writes to its disk", run: benchWear },
   { name: "history", about: "thirty million finished runs", run: benchHistory },
   { name: "dashboard", about: "the dashboard's queries on ten million schedules", run: benchDashboard },
 ];

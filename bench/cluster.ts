@@ -49,8 +49,6 @@ export type ClusterOptions = {
   /** Another built checkout, whose bin/pawl is run. */
   readonly build?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** A command that runs the one that follows it, as the same process: that of a smaller machine (smallmachine.ts). */
-  readonly within?: readonly string[];
   /** Fills the data directory of a node before it starts. */
   readonly fills?: (dataDir: string, node: { readonly id: string; readonly peer: string; readonly api: string }) => Promise<void>;
 };
@@ -95,8 +93,8 @@ export class BenchCluster {
   static async start(options: ClusterOptions): Promise<BenchCluster> {
     const folder = mkdtempSync(join(tmpdir(), "pawl-bench-"));
     const ports = options.ports ?? (await freePorts(2 * options.nodes));
-    const { within = [], executable, build = root } = options;
-    const program = [...within, ...(executable === undefined ? [process.execPath, join(build, "bin", "pawl")] : [executable])];
+    const { executable, build = root } = options;
+    const program = executable === undefined ? [process.execPath, join(build, "bin", "pawl")] : [executable];
     const ids = Array.from({ length: options.nodes }, (_, at) => `bench-${at + 1}`);
     writeFileSync(join(folder, "cluster.toml"), settings(ids, ports, options.slots ?? 4096), { mode: 0o600 });
     writeFileSync(join(folder, "token"), TOKEN, { mode: 0o600 });

@@ -8,8 +8,12 @@ export type Scrape = ReadonlyMap<string, number>;
 export async function scrape(cluster: BenchCluster, node: BenchNode): Promise<Scrape> {
   const response = await fetch(`${node.api}/metrics`, { headers: { authorization: `Bearer ${cluster.token}` } });
   if (!response.ok) throw new Error(`metrics of ${node.id}: ${response.status}`);
+  return parseMetrics(await response.text());
+}
+
+export function parseMetrics(text: string): Scrape {
   const values = new Map<string, number>();
-  for (const line of (await response.text()).split("\n")) {
+  for (const line of text.split("\n")) {
     const space = line.lastIndexOf(" ");
     if (space > 0 && !line.startsWith("#")) values.set(line.slice(0, space), Number(line.slice(space + 1)));
   }

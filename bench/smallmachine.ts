@@ -1,90 +1,112 @@
-// Emulates a small machine with Linux cgroups (v1 or v2, whichever has the memory and CPU controllers). Requires root.
+// A small machine with a real kernel: User-mode Linux with one processor, no swap, default overcommit and no network but loopback.
+// A control group can't stand in for it, because the kernel judges mappings by the whole machine's memory.
+// The machine sees the host's files read-only, and has an ext4 disk of its own. Needs Debian's user-mode-linux, e2fsprogs and iproute2.
 
-import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
 
-const ROOT = "/sys/fs/cgroup";
-const PERIOD_US = 100_000;
+const SCRIPT_MAX_MS = 600_000;
+const POLL_MS = 20;
+const CONSOLE_KEPT_CHARS = 20_000;
 
-export type Size = { readonly memoryMib: number; readonly cores: number };
+/** Runs a script for each line on the console. `folder` is the host's, and is mounted again to make it writable. */
+const initScript = (folder: string): string => `#!/bin/sh
+set -e
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/mnt TMPDIR=/mnt SHARED='${folder}'
+mount -t proc proc /proc
+mount -t sysfs sysfs /sys
+mount -t tmpfs tmpfs /run
+mount -t hostfs -o "$SHARED" hostfs "$SHARED"
+mount -t ext4 -o noatime /dev/ubda /mnt
+ip link set lo up
+cd /mnt
+set +e
+echo "status 0."
+while read -r name; do
+  sh -e "$SHARED/$name.sh" < /dev/null > "$SHARED/$name.out" 2>&1
+  echo "status $?."
+done
+`;
 
-type Group = {
-  readonly folder: string;
-  /** The cgroup's limit files and their values, in the order in which they must be written. */
-  readonly bounds: readonly (readonly [file: string, value: string | number])[];
-};
-
-/** Returns the cgroups and their limits, using v1 if it is present. Peak memory is read from the first group. */
-function groupsFor({ memoryMib, cores }: Size, name: string): readonly Group[] {
-  const [bytes, quotaUs] = [memoryMib * 2 ** 20, Math.round(cores * PERIOD_US)];
-  const cpu = ["cpu", "cpu,cpuacct"].find((each) => existsSync(join(ROOT, each, "cpu.cfs_quota_us"))) ?? "cpu";
-  if (existsSync(join(ROOT, "memory", "memory.limit_in_bytes"))) {
-    return [
-      {
-        folder: join(ROOT, "memory", name),
-        bounds: [
-          ["memory.limit_in_bytes", bytes],
-          ["memory.swappiness", 0],
-        ],
-      },
-      {
-        folder: join(ROOT, cpu, name),
-        bounds: [
-          ["cpu.cfs_period_us", PERIOD_US],
-          ["cpu.cfs_quota_us", quotaUs],
-        ],
-      },
-    ];
-  }
-  return [
-    {
-      folder: join(ROOT, name),
-      bounds: [
-        ["memory.max", bytes],
-        ["memory.swap.max", 0],
-        ["cpu.max", `${quotaUs} ${PERIOD_US}`],
-      ],
-    },
-  ];
+/** The machine's memory is a file, which must be executable. On a disk, the host would keep writing it out. */
+function memoryFolder(memoryMib: number, fallback: string): string {
+  const { bavail, bsize } = statfsSync("/dev/shm");
+  const isUsable = bavail * bsize > memoryMib * 2 ** 20 && !/ \/dev\/shm .*noexec/.test(readFileSync("/proc/mounts", "utf8"));
+  return isUsable ? "/dev/shm" : fallback;
 }
 
 export class SmallMachine {
-  private readonly groups: readonly Group[];
+  /** A folder that both sides can write. Scripts have it as $SHARED. */
+  readonly shared = mkdtempSync(join(tmpdir(), "pawl-small-"));
+  private kernel: ChildProcessWithoutNullStreams | undefined;
+  private console = "";
+  private scripts = 0;
 
-  private constructor(groups: readonly Group[]) {
-    this.groups = groups;
+  /** Makes the disk, with `executable` on it as ./pawl. */
+  constructor(executable: string) {
+    const files = join(this.shared, "files");
+    mkdirSync(files);
+    copyFileSync(executable, join(files, "pawl"));
+    // Otherwise the kernel would finish formatting in the background, and that would count as Pawl's writes.
+    execFileSync("mkfs.ext4", ["-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", "-d", files, join(this.shared, "disk"), "2G"]);
+    rmSync(files, { recursive: true });
+    writeFileSync(join(this.shared, "init"), initScript(this.shared), { mode: 0o755 });
   }
 
-  /** Returns undefined if this process can't create cgroups. */
-  static make(size: Size): SmallMachine | undefined {
-    const machine = new SmallMachine(groupsFor(size, `pawl-bench-${process.pid}`));
-    try {
-      for (const { folder, bounds } of machine.groups) {
-        mkdirSync(folder);
-        for (const [file, value] of bounds) writeFileSync(join(folder, file), String(value));
-      }
-      return machine;
-    } catch {
-      machine.remove();
-      return undefined;
+  async boot(memoryMib: number): Promise<void> {
+    const { shared } = this;
+    const devices = [`mem=${memoryMib}M`, `ubda=${shared}/disk`, "con=null", "con0=fd:0,fd:1", `uml_dir=${shared}`];
+    const root = ["root=/dev/root", "rootfstype=hostfs", "ro", `init=${shared}/init`, "quiet"];
+    const env = { PATH: process.env["PATH"], HOME: shared, TMPDIR: memoryFolder(memoryMib, shared) };
+    // The kernel signals its whole process group when it ends, so it needs its own. `setpriv` ends it if this process dies.
+    const kernel = spawn("setpriv", ["--pdeathsig", "TERM", "linux.uml", ...devices, ...root], { env, detached: true });
+    kernel.once("exit", () => (this.kernel = undefined));
+    // `status` reports a kernel that has ended.
+    kernel.stdin.on("error", () => undefined);
+    for (const stream of [kernel.stdout, kernel.stderr]) {
+      stream.on("data", (bytes: Buffer) => (this.console = (this.console + bytes.toString()).slice(-CONSOLE_KEPT_CHARS)));
     }
+    this.kernel = kernel;
+    this.console = "";
+    await this.status();
   }
 
-  /** A command prefix that joins the cgroups and then execs the command, keeping its pid. */
-  get enter(): readonly string[] {
-    const lists = this.groups.map(({ folder }) => join(folder, "cgroup.procs"));
-    return ["/bin/sh", "-c", `n=${lists.length}; while [ $n -gt 0 ]; do echo $$ >"$1"; shift; n=$((n-1)); done; exec "$@"`, "sh", ...lists];
+  /** Runs a shell script on the disk, and returns its output. Rejects if one of its commands fails. */
+  async run(script: string): Promise<string> {
+    const path = join(this.shared, String(++this.scripts));
+    writeFileSync(`${path}.sh`, script);
+    this.kernel?.stdin.write(`${this.scripts}\n`);
+    const status = await this.status();
+    const output = readFileSync(`${path}.out`, "utf8");
+    if (status !== 0) throw new Error(`this script exited with ${status}:\n${script}\n${output}\n${this.console}`);
+    return output;
   }
 
-  /** Peak memory of all processes in the cgroup, including the page cache. */
-  get peakMib(): number {
-    const { folder } = this.groups[0] as Group;
-    const file = ["memory.peak", "memory.max_usage_in_bytes"].map((name) => join(folder, name)).find(existsSync);
-    return file === undefined ? Number.NaN : Number(readFileSync(file, "utf8")) / 2 ** 20;
+  private async status(): Promise<number> {
+    for (const endMs = performance.now() + SCRIPT_MAX_MS; this.kernel !== undefined && performance.now() < endMs; await wait(POLL_MS)) {
+      const match = /status (\d+)\./.exec(this.console);
+      if (match === null) continue;
+      this.console = this.console.replace(match[0], "");
+      return Number(match[1]);
+    }
+    throw new Error(`the small machine doesn't respond:\n${this.console}`);
   }
 
-  /** All processes in the cgroups must have exited first. */
-  remove(): void {
-    for (const { folder } of this.groups) if (existsSync(folder)) rmdirSync(folder);
+  /** Loses whatever the kernel hasn't written to the disk. */
+  async cutPower(): Promise<void> {
+    if (this.kernel?.pid === undefined) return;
+    const closed = once(this.kernel, "close");
+    // On this signal, the kernel kills its processes on the host and exits, without syncing.
+    this.kernel.kill("SIGTERM");
+    await closed;
+  }
+
+  async remove(): Promise<void> {
+    await this.cutPower();
+    rmSync(this.shared, { recursive: true, force: true });
   }
 }

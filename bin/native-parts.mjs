@@ -7,6 +7,30 @@ const modules = join(import.meta.dirname, "..", "node_modules");
 const deps = join(modules, "classic-level", "deps");
 /** These are versions of interfaces and standards, not of code. */
 const NOT_CODE = ["modules", "napi", "unicode"];
+/** Each part's vendor and product in the National Vulnerability Database. Scanners find native code only by these. */
+const CPE_NAMES = {
+  "Node.js": "nodejs:node.js",
+  Snappy: "google:snappy",
+  ada: "ada-url:ada",
+  ares: "c-ares:c-ares",
+  brotli: "google:brotli",
+  icu: "unicode:international_components_for_unicode",
+  llhttp: "llhttp:llhttp",
+  nghttp2: "nghttp2:nghttp2",
+  openssl: "openssl:openssl",
+  simdutf: "simdutf:simdutf",
+  sqlite: "sqlite:sqlite",
+  undici: "nodejs:undici",
+  uv: "libuv:libuv",
+  v8: "google:v8",
+  zlib: "zlib:zlib",
+  zstd: "facebook:zstandard",
+};
+
+/** Returns undefined for a part without a known name. Advisories use upstream versions, so suffixes such as "-node.66" are dropped. */
+export function cpeOf({ name, version }) {
+  return CPE_NAMES[name] && `cpe:2.3:a:${CPE_NAMES[name]}:${version.split(/[-+]/)[0]}:*:*:*:*:*:*:*`;
+}
 
 /** Each part is `within` an npm package or another part. One without a `folder` of license files is covered by the license of Node.js. */
 export function nativeParts() {

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { nativeParts } from "./native-parts.mjs";
+import { cpeOf, nativeParts } from "./native-parts.mjs";
 
 const root = join(import.meta.dirname, "..");
 const at = (...parts) => join(root, ...parts);
@@ -67,7 +67,15 @@ function billOfMaterials() {
   for (const part of nativeParts()) {
     const purl = `pkg:generic/${part.name.toLowerCase().replace(".js", "")}@${part.version}`;
     const owner = [metadata.component, ...components].find(({ name }) => name === part.within);
-    components.push({ "bom-ref": purl, type: "library", name: part.name, version: part.version, scope: "required", purl });
+    components.push({
+      "bom-ref": purl,
+      type: "library",
+      name: part.name,
+      version: part.version,
+      scope: "required",
+      purl,
+      cpe: cpeOf(part),
+    });
     dependencies.find(({ ref }) => ref === owner["bom-ref"]).dependsOn.push(purl);
     dependencies.push({ ref: purl, dependsOn: [] });
   }

@@ -49,7 +49,7 @@ const quick = ["process/failover.", "dashboard/pages.", ...under("sim", "failove
 const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
 
 /** These run in every share of CI. */
-const required = ["sim/sim.", ...under("lifecycle", "pairs settings families")];
+const required = ["sim/sim.", "process/small-machine.", ...under("lifecycle", "pairs settings families")];
 /** These depend on how long elections and leases take, so no other cluster runs beside them. */
 const alone = under("process", "failover pause chaos on-time health payload-costs");
 /** These run several clusters at once. */

@@ -52,6 +52,7 @@ import type { Handler } from "./worker/plugin.ts";
 import { Runner } from "./worker/runner.ts";
 import { Vault } from "./worker/secrets/vault.ts";
 import { bootId } from "./base/bootid.ts";
+import { checkAddressSpace } from "./base/machine.ts";
 import { withBackupExecutor } from "./threads/backup-executor.ts";
 
 export type NodeOptions = {
@@ -95,6 +96,7 @@ export type RunningNode = {
 /** Starts a node; resolves when its data is open and its API listens. Rejects with a PawlError that says what to do. */
 export async function startNode(config: Config, options: NodeOptions): Promise<RunningNode> {
   checkLimits();
+  checkAddressSpace();
   const { dataDir, id } = config.node;
   makeDataDir(dataDir, config.cluster.name, id);
   withholdDescriptors();

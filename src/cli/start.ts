@@ -10,6 +10,7 @@ import { doorOf, type Door } from "../api/http/startup-server.ts";
 import { PawlError } from "../base/errors.ts";
 import { freeSpaceOf } from "../base/freespace.ts";
 import { loadAlsoFrom, startThread } from "../base/packed.ts";
+import { checkAddressSpace } from "../base/machine.ts";
 import { limits } from "../limits.ts";
 import { apiUrlsOf, loadConfig } from "../config/config.ts";
 import type { Config } from "../config/config.ts";
@@ -106,6 +107,7 @@ function leaveNote({ node, auth, tls }: Config, { own, members }: ReturnType<typ
 }
 
 async function startOnce(config: Config, opened: Door | undefined, system: System): Promise<Life> {
+  checkAddressSpace();
   const core = startThread("core");
   const door = opened ?? (await doorOf(config));
   try {

@@ -18,7 +18,7 @@ import { ResultCursor, ResultWriter, resultOutcome, withoutText } from "../jobs/
 import { retryBeyondLast } from "../jobs/alertretry.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
-import { sparseColumn } from "../jobs/tables/sparse.ts";
+import { sparseColumn } from "../base/sparse.ts";
 import { orphansOf } from "../jobs/views/pods.ts";
 import { splitWarned } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";

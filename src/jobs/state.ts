@@ -19,6 +19,7 @@ import { settingsOf } from "./definition.ts";
 import { findDefinition } from "./tables/definitionrows.ts";
 import type { Block } from "./tables/definitionrows.ts";
 import { supports } from "../base/state-versions.ts";
+import { denseColumn } from "../base/sparse.ts";
 import { classTable, scheduleTable } from "./tables/interning.ts";
 import type { InternedSchedule } from "../definition/per-job.ts";
 import { ConcurrencyKeys } from "./tables/concurrency-keys.ts";
@@ -85,7 +86,7 @@ export type TimerMemory = { readonly dueAtMs: Float64Array; readonly lanes: Uint
 
 export function timerMemory(capacity: Capacity): TimerMemory {
   const items = jobRows(capacity) + liveRoom(capacity) + 2;
-  return { dueAtMs: new Float64Array(items), lanes: new Uint8Array(items), items };
+  return { dueAtMs: denseColumn<Float64Array>(Float64Array, items), lanes: denseColumn<Uint8Array>(Uint8Array, items), items };
 }
 
 /** A small cluster need not keep more events than its few rows bring about in a while. */

@@ -5,7 +5,7 @@
 
 import { KeyColumn, wordOf, type KeyId } from "../jobs/tables/key-ids.ts";
 import { NumberIndex } from "../jobs/tables/numberindex.ts";
-import { sparseColumn } from "../jobs/tables/sparse.ts";
+import { sparseColumn } from "../base/sparse.ts";
 import type { Line, RunClaim, RunLine } from "./line.ts";
 import { PlaceHeaps, type Rank } from "./place-heaps.ts";
 import { RowHeap } from "../base/row-heap.ts";

@@ -1,7 +1,7 @@
 // Keeps the waiting runs of each key in order, in pairing heaps (Fredman et al., 1986). They don't arrive in order: a restart arms jobs by
 // row, and a job can be due in the past. A heap is known by its first place, and 0 is the empty heap.
 
-import { sparseColumn } from "../jobs/tables/sparse.ts";
+import { sparseColumn } from "../base/sparse.ts";
 
 /** Runs go by when they began waiting, and then by `arrival`. */
 export type Rank = { readonly sinceMs: number; readonly arrival: number };

@@ -27,7 +27,7 @@ import { spareSlotsInUse } from "../jobs/spare-slots.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
-import { sparseColumn } from "../jobs/tables/sparse.ts";
+import { sparseColumn } from "../base/sparse.ts";
 import { limits } from "../limits.ts";
 import { Claims } from "./claims.ts";
 import { Deadlines } from "./deadlines.ts";

@@ -3,7 +3,7 @@
 
 import { mix32 } from "../base/checksum.ts";
 import { NumberIndex } from "../jobs/tables/numberindex.ts";
-import { sparseColumn } from "../jobs/tables/sparse.ts";
+import { sparseColumn } from "../base/sparse.ts";
 
 const PLACES_KEPT_MAX = 262_144;
 

@@ -22,6 +22,7 @@
 // (W6) The bit of a slot is set exactly if the slot holds an item.
 
 import { assert } from "../base/errors.ts";
+import { denseColumn } from "../base/sparse.ts";
 import { limits } from "../limits.ts";
 
 const LEVELS = 6;
@@ -92,7 +93,7 @@ export class Wheel {
     this.lanes = lanes;
     this.movesMax = movesMax;
     const heads = SLOTS + laneCount;
-    const links = new Uint32Array(2 * (items + heads));
+    const links = denseColumn<Uint32Array>(Uint32Array, 2 * (items + heads));
     this.next = links;
     this.prev = links.subarray(1);
     this.dueCounts = new Uint32Array(laneCount);

@@ -88,3 +88,13 @@ test("a failure to notify systemd is reported once, with a fix", async (t) => {
   assert.match(String(service.complaints), /systemd-notify; put it on the PATH/);
   assert.equal(service.complaints.length, 1);
 });
+
+test("a node goes on if the kernel refuses to start systemd-notify", async (t) => {
+  // Node.js throws E2BIG at once, as it does ENOMEM, instead of passing it to the callback.
+  const service = new Service(t, { NOTIFY_SOCKET: "n".repeat(2 ** 22), WATCHDOG_USEC: "3000000" });
+  assert.equal(service.tick(), 1_000);
+  await service.node.stop();
+  assert.equal(service.stops, 1);
+  assert.equal(service.complaints.length, 1);
+  assert.match(String(service.complaints), /can't start systemd-notify.*E2BIG/);
+});

@@ -12,7 +12,7 @@ import { needsPython, python } from "../python/python.ts";
 import { freePorts, root, temporaryFolder, until } from "../support/processes.ts";
 
 type Env = Readonly<Record<string, string>>;
-type Bill = { readonly components: readonly { readonly name: string }[] };
+type Bill = { readonly components: readonly { readonly name: string; readonly cpe?: string }[] };
 
 const TOKEN = "a-token-for-this-test-alone";
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string; dependencies: Env };
@@ -89,6 +89,8 @@ async function checkNotices(release: string): Promise<void> {
   const names = new Set(components.map(({ name }) => name));
   for (const name of [...Object.keys(manifest.dependencies), "Node.js", "openssl", "LevelDB", "Snappy", "preact"])
     assert.ok(names.has(name), `the SBOM lists ${name}`);
+  for (const part of ["Node.js", "openssl", "v8", "zlib"])
+    assert.match(components.find(({ name }) => name === part)?.cpe ?? "", /^cpe:2\.3:a:\w+:[\w.]+:[\d.]+(:\*){7}$/, part);
   assert.ok(!names.has("typescript"));
   const notices = readFileSync(join(release, "LICENSES.txt"), "utf8").split("\n");
   for (const name of ["Pawl", "Node.js", "LevelDB", "fastify", "preact"]) assert.ok(notices.includes(name), `${name} has its notice`);

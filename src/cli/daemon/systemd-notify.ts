@@ -4,7 +4,7 @@
 // (D2) Watchdog pings are sent only while both the core and main threads are responsive. If the pings stop, systemd restarts the node.
 
 import { execFile } from "node:child_process";
-import { PawlError } from "../../base/errors.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import type { Timer } from "../../system.ts";
@@ -20,11 +20,18 @@ export function toldToSystemd<T extends ServiceNode>(node: T, { io: { env, syste
   const { NOTIFY_SOCKET: socket, PATH: path, WATCHDOG_USEC: watchdogUs } = env;
   if (!socket) return node;
   let hasFailed = false;
+  const fail = (error: PawlError): void => {
+    if (!hasFailed) complain(error);
+    hasFailed = true;
+  };
+  const options = { env: { PATH: path, NOTIFY_SOCKET: socket }, timeout: serviceLimits.systemdNotifyMs };
   const notify = (...states: readonly string[]): void => {
-    execFile("systemd-notify", states, { env: { PATH: path, NOTIFY_SOCKET: socket }, timeout: serviceLimits.systemdNotifyMs }, (error) => {
-      if (error !== null && !hasFailed) complain(notifyError(error));
-      hasFailed ||= error !== null;
-    });
+    try {
+      execFile("systemd-notify", states, options, (error) => error && fail(notifyError(error)));
+    } catch (cause) {
+      // Node.js throws some errors, such as ENOMEM, instead of passing them to the callback.
+      fail(new PawlError("unavailable", `can't start systemd-notify to report this node's status: ${messageOf(cause)}`, { cause }));
+    }
   };
   let timer: Timer | undefined;
   const beatMs = Number(watchdogUs) / 1_000 / BEATS;

@@ -13,7 +13,7 @@ import type { Parts } from "../../base/parts.ts";
 import { gather, mixRows, scatter } from "./columnloops.ts";
 import type { Column } from "./columnloops.ts";
 import { HashSum } from "./hashsum.ts";
-import { sparseColumn } from "./sparse.ts";
+import { denseColumn, sparseColumn } from "../../base/sparse.ts";
 
 const ALIGN = 8;
 /** What is known of a row that changed since takeChanged(): whether its hash is of what it holds now. */
@@ -46,8 +46,8 @@ export class ColumnTable {
     this.columns = columns;
     this.rowBytes = columns.reduce((sum, column) => sum + column.BYTES_PER_ELEMENT, 0);
     this.pageRows = Math.floor(pageBytes / this.rowBytes);
-    this.dirty = new Uint8Array(capacity + 1);
-    this.hashes = new Uint32Array(capacity + 1);
+    this.dirty = denseColumn<Uint8Array>(Uint8Array, capacity + 1);
+    this.hashes = denseColumn<Uint32Array>(Uint32Array, capacity + 1);
   }
 
   rowCount(): number {

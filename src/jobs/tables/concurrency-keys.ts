@@ -10,7 +10,7 @@ import type { Space } from "./groups.ts";
 import { KeyColumn, wordOf, type KeyId } from "./key-ids.ts";
 import { KeyTimes } from "./key-times.ts";
 import { PagedColumns } from "./paged-columns.ts";
-import { sparseColumn } from "./sparse.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 
 const PAGE_JOBS = 64;
 const FREED_KEPT = 16_384;

@@ -3,7 +3,7 @@
 
 import { healthLimits } from "../../limits/health.ts";
 import { liveState, type LiveTable } from "./livetable.ts";
-import { sparseColumn } from "./sparse.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 
 /** `count` attempts in a row were handed back, the first of which began at `sinceMs`. */
 export type HandBackStreak = { readonly slot: number; readonly count: number; readonly sinceMs: number; readonly hasReason: boolean };

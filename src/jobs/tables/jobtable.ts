@@ -3,6 +3,7 @@
 // (J1) A number always travels with its generation, raised at each reuse (H2b).
 // (J2) Columns marked derived are not stored: they are rebuilt when the rows are loaded.
 
+import { denseColumn } from "../../base/sparse.ts";
 import { limits } from "../../limits.ts";
 import { endings } from "../history.ts";
 import { ColumnTable } from "./columns.ts";
@@ -99,18 +100,18 @@ export class JobTable {
   constructor(capacity: number, dueAtMs: Float64Array) {
     const size = capacity + 1;
     this.dueAtMs = dueAtMs.subarray(0, size);
-    this.lastAtMs = new Float64Array(size);
-    this.schedule = this.endedAfterMs = new Uint32Array(size);
-    this.class = new Uint32Array(size);
-    this.revision = new Uint32Array(size);
-    this.generation = new Uint16Array(size);
-    this.flags = new Uint16Array(size);
-    this.idHash = new Uint32Array(size);
-    this.historyLow = new Uint32Array(size);
-    this.historyHigh = new Uint16Array(size);
-    this.liveHead = new Uint32Array(size);
-    this.liveCount = new Uint32Array(size);
-    this.running = new Uint32Array(size);
+    this.lastAtMs = denseColumn<Float64Array>(Float64Array, size);
+    this.schedule = this.endedAfterMs = denseColumn<Uint32Array>(Uint32Array, size);
+    this.class = denseColumn<Uint32Array>(Uint32Array, size);
+    this.revision = denseColumn<Uint32Array>(Uint32Array, size);
+    this.generation = denseColumn<Uint16Array>(Uint16Array, size);
+    this.flags = denseColumn<Uint16Array>(Uint16Array, size);
+    this.idHash = denseColumn<Uint32Array>(Uint32Array, size);
+    this.historyLow = denseColumn<Uint32Array>(Uint32Array, size);
+    this.historyHigh = denseColumn<Uint16Array>(Uint16Array, size);
+    this.liveHead = denseColumn<Uint32Array>(Uint32Array, size);
+    this.liveCount = denseColumn<Uint32Array>(Uint32Array, size);
+    this.running = denseColumn<Uint32Array>(Uint32Array, size);
     const stored = [
       this.dueAtMs, this.lastAtMs, this.schedule, this.class, this.revision, this.generation, this.flags, this.idHash,
       this.historyLow, this.historyHigh,

@@ -1,7 +1,7 @@
 // A concurrency key is known by 96 bits of its SHA-256, so that it takes twelve bytes however long its name is (decision 0125).
 
 import { digest } from "../../base/checksum.ts";
-import { sparseColumn } from "./sparse.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 
 /** Six UTF-16 code units, so that ids can be compared and used in maps. */
 export type KeyId = string & { readonly isKeyId: true };

@@ -6,7 +6,7 @@ import { KeyColumn, wordOf, type KeyId } from "./key-ids.ts";
 import { NumberIndex } from "./numberindex.ts";
 import { NumberPool } from "./numberpool.ts";
 import { PagedColumns } from "./paged-columns.ts";
-import { sparseColumn } from "./sparse.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 
 /** Rows change in no order, and each change rewrites its page. */
 const PAGE_ROWS = 16;

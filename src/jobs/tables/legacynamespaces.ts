@@ -4,6 +4,7 @@
 // - A job that hasn't been scanned yet has no namespace, and is counted only for callers who can see every namespace.
 // - If a new job reuses a job number, the old entry is ignored because its generation differs. The new job's class gives its namespace.
 
+import { denseColumn } from "../../base/sparse.ts";
 import { Space } from "./groups.ts";
 
 const GENERATIONS = 0x10000;
@@ -30,7 +31,7 @@ export class FirstSpaces {
 
   /** Records a job whose definition and class name different namespaces. */
   add(job: number, generation: number, space: Space): void {
-    this.places ??= new Uint32Array(this.jobsMax + 1);
+    this.places ??= denseColumn<Uint32Array>(Uint32Array, this.jobsMax + 1);
     let place = this.spaces.indexOf(space);
     if (place < 0) place = this.spaces.push(space) - 1;
     // If the namespace's index doesn't fit in the packed value, store nothing. The job then uses the namespace of its class.

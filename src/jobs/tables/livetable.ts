@@ -9,7 +9,7 @@ import { ColumnTable } from "./columns.ts";
 import { NumberIndex } from "./numberindex.ts";
 import { NumberPool } from "./numberpool.ts";
 import { SessionRows } from "./sessionrows.ts";
-import { SmallCounts, sparseColumn } from "./sparse.ts";
+import { SmallCounts, sparseColumn } from "../../base/sparse.ts";
 
 export const liveState = { none: 0, queued: 1, running: 2, retrying: 3, cancelling: 4, sleeping: 5 } as const;
 export const liveStateNames = ["none", "queued", "running", "retrying", "cancelling", "sleeping"] as const;

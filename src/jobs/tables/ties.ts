@@ -4,7 +4,7 @@
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { RowHeap, type HeapColumns } from "../../base/row-heap.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
-import { sparseColumn } from "./sparse.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 
 /** `root` identifies the parent's step log, and `name` its call. A child of a run without a parent has the depth 1. */
 export type ParentLink = { readonly root: number; readonly name: string; readonly depth: number };

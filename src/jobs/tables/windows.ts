@@ -4,7 +4,7 @@
 import type { Window } from "../../definition/per-job.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import { PagedColumns } from "./paged-columns.ts";
-import { sparseColumn } from "./sparse.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 
 const PAGE_JOBS = 32;
 

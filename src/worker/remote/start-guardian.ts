@@ -39,9 +39,16 @@ export function startGuardian(guarded: Guarded, logger: Logger): void {
   const args = argumentsFor(guarded);
   if (started.has(args.join())) return;
   started.add(args.join());
-  const guardian = spawn(process.execPath, args, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
-  guardian.on("error", ({ message }) => logger.warn({ reason: message }, "can't start the process that stops jobs if this one is killed"));
-  guardian.unref();
-  // Unref the guardian's stdin, which is a socket and would otherwise keep this process alive.
-  if (guardian.stdin instanceof Socket) guardian.stdin.unref();
+  const warn = (error: unknown): void =>
+    logger.warn({ reason: messageOf(error) }, "can't start the process that stops jobs if this one is killed");
+  try {
+    const guardian = spawn(process.execPath, args, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
+    guardian.on("error", warn);
+    guardian.unref();
+    // Unref the guardian's stdin, which is a socket and would otherwise keep this process alive.
+    if (guardian.stdin instanceof Socket) guardian.stdin.unref();
+  } catch (error) {
+    // Node.js throws some errors, such as ENOMEM, instead of emitting them.
+    warn(error);
+  }
 }

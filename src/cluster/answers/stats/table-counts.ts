@@ -8,7 +8,7 @@ import type { ShardClass } from "../../../jobs/tables/classes.ts";
 import type { ColumnTable } from "../../../jobs/tables/columns.ts";
 import { placeKey, type CountPlace } from "../../../jobs/places.ts";
 import { isFailure, jobFlags } from "../../../jobs/tables/jobtable.ts";
-import { sparseColumn } from "../../../jobs/tables/sparse.ts";
+import { sparseColumn } from "../../../base/sparse.ts";
 import { lastStep } from "../../../jobs/tables/steplogs.ts";
 import { countOfJob, countOfRun } from "../../../jobs/counted.ts";
 import { RowHeap, type HeapColumns } from "../../../base/row-heap.ts";

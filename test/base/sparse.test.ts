@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SmallCounts } from "../../src/jobs/tables/sparse.ts";
+import { SmallCounts } from "../../src/base/sparse.ts";
 
 test("a small count grows beyond a byte and shrinks again, without changing its neighbor", () => {
   for (const rows of [2, 3_000_000]) {
