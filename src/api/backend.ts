@@ -80,6 +80,8 @@ export interface Backend {
   readonly time?: {
     /** Undefined unless the node distrusts its machine's clock. */
     ownMs(): number | undefined;
+    /** The node's time at a past moment, which may have been read from the machine's clock. */
+    pastMs(readMs: number): number;
     /** What to add to a time that a caller counted from this reading of its clock. */
     shiftMs(readMs: number): number;
   };

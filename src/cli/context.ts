@@ -7,6 +7,7 @@ import type { Place } from "./connection.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Io, Output } from "./output.ts";
 import type { StaleAnswers } from "./connect/stale-reads.ts";
+import type { NodeClock } from "./connect/node-clock.ts";
 
 export type GlobalOptions = {
   readonly server?: string | undefined;
@@ -34,6 +35,7 @@ export type Context = ProcessParts & {
   readonly out: Output;
   /** Absent where every answer is fresh. */
   readonly stale?: StaleAnswers;
+  readonly clock: NodeClock;
   /** The exit code of this command; 0 unless it says otherwise. */
   exit(code: ExitCode): void;
   /** Writes what went wrong as one line to stderr. */

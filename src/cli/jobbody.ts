@@ -105,7 +105,11 @@ const whens = ["schedule", "schedule_time", "depends_on", "alert"] as const;
 /** The body of a new job; without any time it is due now. */
 export function newJobBody(typed: Typed, nowMs: number): JobBody {
   const body = jobBody(typed, {});
-  return whens.some((name) => name in body) ? body : { ...body, schedule_time: formatInstant(nowMs) };
+  return hasTime(body) ? body : { ...body, schedule_time: formatInstant(nowMs) };
+}
+
+export function hasTime(body: JobBody): boolean {
+  return whens.some((name) => name in body);
 }
 
 /** What was typed, each object whole with what `job` has besides (J1). */

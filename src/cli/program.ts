@@ -23,6 +23,7 @@ import { StaleAnswers } from "./connect/stale-reads.ts";
 import { commandAt, reworded, withGroup } from "./parser/rewrite-args.ts";
 import { instantOfShown, timesFor, withTimes } from "./format/timestamps.ts";
 import { warnOfMisspelledVariables } from "./variables.ts";
+import { NodeClock } from "./connect/node-clock.ts";
 
 /** Runs one command line (without program name) and returns its exit code. Never throws. */
 export async function run(argv: readonly string[], io: Io, parts: ProcessParts): Promise<ExitCode> {
@@ -31,12 +32,13 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
   let invocation: Invocation | undefined;
   const clients: Client[] = [];
   const stale = new StaleAnswers(io);
+  const clock = new NodeClock(io.system);
   let connection: Connection | undefined;
   const open = (given: Connection): Client => {
     const note = connection === undefined ? noteOnChoice(given.servers, root?.opts() ?? {}, io.env) : undefined;
     if (note !== undefined) io.stderr.write(`note: ${plain(note)}\n`);
     connection = given;
-    const client = clientFor(given, io, stale);
+    const client = clientFor(given, io, stale, clock);
     clients.push(client);
     return client;
   };
@@ -52,6 +54,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     io,
     out: output(io),
     stale,
+    clock,
     exit: (given) => void (code = given),
     complain,
     connect: (options) => open(findConnection(options, io.env)),
@@ -82,13 +85,13 @@ async function hintAtKey(error: unknown, command: Command, client: Client, io: I
   if (typed !== undefined && isAboutUnknownId(error, typed)) await suggestIds(typed, client, io);
 }
 
-function clientFor(connection: Connection, io: Io, stale: StaleAnswers): Client {
+function clientFor(connection: Connection, io: Io, stale: StaleAnswers, clock: NodeClock): Client {
   const { guessed = [], ca } = connection;
   const warn = (server: string): void => {
     io.stderr.write(`warning: ${server} doesn't use TLS, so the token is sent unencrypted; if that's intended, use http://\n`);
   };
-  const transport = guessed.length === 0 ? {} : { transport: clearTextToo(networkTransport(ca), guessed, warn) };
-  return createClient({ ...connection, system: io.system, stale, ...transport });
+  const transport = guessed.length === 0 ? networkTransport(ca) : clearTextToo(networkTransport(ca), guessed, warn);
+  return createClient({ ...connection, system: io.system, stale, transport: clock.watching(transport) });
 }
 
 function isJson(argv: readonly string[]): boolean {

@@ -48,6 +48,7 @@ import type { Caller } from "./answers/slices.ts";
 import { QueryCallers } from "./answers/callers.ts";
 import { spaceView } from "./bodies/drop-plan.ts";
 import { TimeFeed } from "./time/shared-time.ts";
+import { withWallClock } from "../system/wall-clock.ts";
 
 export type HostParts = Pick<AssembleOptions, "system" | "disk" | "transport"> & {
   readonly options: CoreOptions;
@@ -112,7 +113,8 @@ export class Host {
     this.waits = new LeaderWaits({ system: parts.system, leader: () => this.leader, own, send });
     this.health = new HealthExchange({ options: parts.options, system: parts.system, core: () => this.assembled, send });
     this.logs = new RemoteLogs({ post: parts.post, send });
-    this.callingHost = { system: parts.system, reply: (reply) => void this.outbox().replies.push(reply) };
+    const inNodeTime = withWallClock(parts.system, () => this.assembled?.replica.clock.ownMs());
+    this.callingHost = { system: inNodeTime, reply: (reply) => void this.outbox().replies.push(reply) };
     this.attached = new AttachedWorkers(parts.system, () => this.assembled, (messages) => parts.post({ kind: "workers", messages }));
   }
 

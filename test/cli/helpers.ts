@@ -86,7 +86,7 @@ export type FakeServer = { readonly url: string; readonly env: Record<string, st
 
 /** A server that answers by "METHOD /path" (without query) and keeps what it was asked. */
 export async function fakeServer(
-  t: TestContext, answers: Readonly<Record<string, Canned | ((url: string, key: string) => Canned)>>,
+  t: TestContext, answers: Readonly<Record<string, Canned | ((url: string, key: string, clock: unknown) => Canned)>>,
 ): Promise<FakeServer> {
   const asked: Asked[] = [];
   const server = createServer(async (request, response) => {
@@ -101,7 +101,7 @@ export async function fakeServer(
     if (!url.endsWith("/why") && !isCheck) asked.push({ method, url, token: headers.authorization ?? "", body: received, condition });
     const missing: Canned = { status: 404, body: { code: "not_found" } };
     const answer = answers[`${method} ${url.split("?")[0]}`] ?? missing;
-    const canned = typeof answer === "function" ? answer(url, String(headers["idempotency-key"])) : answer;
+    const canned = typeof answer === "function" ? answer(url, String(headers["idempotency-key"]), headers["pawl-clock"]) : answer;
     const { status = 200, body, text: sent = JSON.stringify(body), headers: more } = canned;
     response.writeHead(status, { "content-type": "application/json", ...more }).end(Buffer.isBuffer(body) ? body : sent);
   });

@@ -33,6 +33,14 @@ function troubles(facts: Partial<HealthFacts>, known: readonly Trouble[] = [], v
   return troublesOf({ judgedBy: "n1", members: facts.members ?? [], findings: judged(facts) }, known, version);
 }
 
+test("members that have booted in 1970 are told to set their clocks, and not to lower the cluster's", () => {
+  const adviceAt = (nowMs: number): string | undefined => {
+    const time = { aheadMs: NOW_MS + DAY_MS - nowMs, isTrusted: true, isAgreed: true };
+    return judged({ ...cluster({}, {}), nowMs, time }).find(({ code }) => code === "time_ahead")?.command;
+  };
+  assert.deepEqual([adviceAt(60_000), adviceAt(NOW_MS)], ["timedatectl", "pawl cluster lower-clock"]);
+});
+
 test("tokens warn like certificates, unless they are new, short-lived or long expired", () => {
   const classes = (lifeDays: number, left: readonly number[], grant?: string): string =>
     left.map((days) => judged({ tokens: [token(lifeDays, days, grant)] })[0]?.class ?? "ok").join(" ");

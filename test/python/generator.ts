@@ -67,7 +67,7 @@ const names: Readonly<Record<string, readonly string[]>> = {
 const streams: Readonly<Record<string, string>> = { events: "events", live: "live", "executions.follow": "output" };
 const verbs: Readonly<Record<string, string>> = { POST: "create", PUT: "set", DELETE: "remove" };
 /** Parameters that the client sets itself, so they don't become method arguments. */
-const ownParameters = new Set(["follow", "Last-Event-ID", "Idempotency-Key"]);
+const ownParameters = new Set(["follow", "Last-Event-ID", "Idempotency-Key", "Pawl-Clock"]);
 /** Timestamp fields. They are strings in the API, but the client also accepts a datetime. */
 const instants = new Set(["at", "from", "to", "start_time"]);
 const HEADER = "Generated from Pawl's OpenAPI document by `npm run docs`. Don't edit it.";

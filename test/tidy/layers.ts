@@ -51,7 +51,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   config: ["base", ...everywhere],
   packed: ["base:types"],
   dashboard: [
-    "definition", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts",
+    "definition", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts", "base/clock-header.ts",
     "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts", "base/abilities.ts",
   ],
   threads: top,

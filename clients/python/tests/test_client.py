@@ -22,6 +22,18 @@ class ClientTest(unittest.TestCase):
         self.addCleanup(client.close)
         return client
 
+    def test_sends_its_clock_with_delays_but_not_with_instants(self):
+        server = scripted(self, SUBMITTED, SUBMITTED, (200, b'{"done":true}\n'))
+        client, later = self.client(server.url), pawl.job("noop", at=timedelta(minutes=1))
+        client.enqueue("noop", at=timedelta(minutes=30))
+        client.enqueue("noop", at=datetime.now(timezone.utc))
+        client.jobs.submit_many([later, json.loads(json.dumps(later)), pawl.job("noop")])
+        delay, explicit, mixed = server.requests
+        due = datetime.fromisoformat(json.loads(delay.body)["schedule_time"].replace("Z", "+00:00"))
+        self.assertEqual(round(due.timestamp() * 1000) - int(delay.headers["Pawl-Clock"]), 30 * 60_000)
+        self.assertIsNone(explicit.headers["Pawl-Clock"])
+        self.assertRegex(mixed.headers["Pawl-Clock"], r"^\d+; lines=101$")
+
     def test_fails_over_with_one_key_and_stays_on_one_connection(self):
         broken, good = scripted(self, HANG_UP), scripted(self, SUBMITTED)
         client = self.client(closed_port(self), broken.url, good.url)

@@ -122,6 +122,10 @@ function withInnerRefs(value: unknown, names: ReadonlyMap<string, string>): unkn
 const JOB = `${PREFIX}/jobs/{job_id}`;
 const ifMatch = "The ETag or revision that the change is based on. Returns 412 if the job has changed since";
 const version = { description: "The version of the definition, for If-Match", schema: { type: "string" } };
+const clock =
+  "The reading of your clock from which you counted schedule_time, in milliseconds since 1970. A single node that distrusts its " +
+  "machine's clock then counts from its own time. If only some lines of a batch are meant, add a digit for each line: `; lines=101`";
+const TIMED = /^(?:POST .*\/v1\/jobs(?:\/batch)?|PUT .*\/jobs\/\{job_id\})$/;
 
 function withHeaders(operation: Json, route: Route | undefined): Json {
   if (route === undefined) return operation;
@@ -130,6 +134,7 @@ function withHeaders(operation: Json, route: Route | undefined): Json {
   const requestHeaders = [
     ...(route.change ? [header("Idempotency-Key", key)] : []),
     ...(route.path === JOB && route.method === "PUT" ? [header("If-Match", ifMatch)] : []),
+    ...(TIMED.test(`${route.method} ${route.path}`) ? [header("Pawl-Clock", clock)] : []),
     ...(route.isShared === true ? [header("Cache-Control", age)] : []),
     ...(route.contentType === "text/event-stream" ? [header("Last-Event-ID", lastEventId)] : []),
   ];

@@ -37,7 +37,7 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
     query: resultQuery,
     answers: { 200: outcomeResponse },
     handle: async (call) => {
-      const jobs = [awaitedJob(call.param("job_id"), call.query, "receipt", call.origin)];
+      const jobs = [awaitedJob(call.param("job_id"), call.query, "receipt", call.origin, parts.backend.time)];
       const [outcome] = await polls.ask(call, { jobs, waitMs: waitMsOf(call.query.wait), onlyNews: false });
       if (outcome !== undefined && outcome.status !== "not_found") return { body: presentOutcome(outcome) };
       // The job of an outbox row doesn't exist until the row is sent, and the caller should keep waiting for it.
@@ -52,7 +52,9 @@ export function resultRoutes(parts: ResultParts): { readonly routes: readonly Ro
     body: resultsRequest,
     answers: { 200: resultsResponse },
     handle: async (call) => {
-      const jobs = call.body.jobs.map((job, index) => awaitedJob(job.job_id, job, `jobs.${index}.receipt`, call.origin));
+      const jobs = call.body.jobs.map((job, index) =>
+        awaitedJob(job.job_id, job, `jobs.${index}.receipt`, call.origin, parts.backend.time),
+      );
       const outcomes = await polls.ask(call, { jobs, waitMs: waitMsOf(call.body.wait), onlyNews: true });
       return { body: { results: outcomes.map((outcome) => ({ index: outcome.index, ...presentOutcome(outcome) })) } };
     },
@@ -65,10 +67,11 @@ export function awaitedJob(
   { receipt, seen }: { readonly receipt?: string; readonly seen?: string },
   field: string,
   origin: ChangeOrigin,
+  time?: Backend["time"],
 ): AwaitedJob {
   const row = parseOutboxReceipt(receipt);
   const key = row?.isKey === true ? keyOf({ ...origin, route: `POST ${PREFIX}/jobs`, key: receipt }) : undefined;
-  if (row !== undefined) return { jobId, seen, row: { writtenAtMs: row.writtenAtMs, key } };
+  if (row !== undefined) return { jobId, seen, row: { writtenAtMs: time?.pastMs(row.writtenAtMs) ?? row.writtenAtMs, key } };
   return { jobId, seen, receipt: receipt === undefined ? undefined : parseReceipt(receipt, field) };
 }
 

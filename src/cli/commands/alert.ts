@@ -53,7 +53,7 @@ export function addAlert(program: Command, context: Context): void {
       const alerts = await context.connect(options).alerts.list();
       if (options.json) return context.out.json(alerts);
       if (alerts.length === 0) return context.out.line("none");
-      const { head, rows } = alertTable(alerts, context.io.system.wallMs(), context.out);
+      const { head, rows } = alertTable(alerts, context.clock.nowMs(), context.out);
       context.out.table(head, rows);
     });
   alert

@@ -15,7 +15,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { plain, type Display } from "../output.ts";
 import type { TableView } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
-import { pastInstant } from "../flags/job-filter.ts";
+import { nowFor, pastInstant } from "../flags/job-filter.ts";
 
 type Book = AuditRecord["book"];
 type Listing = BookOptions & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
@@ -41,7 +41,7 @@ export function addAudit(program: Command, context: Context): void {
     .option("--to <time>", "only changes before this time")
     .action(async (options: Listing) => {
       const limit = limitOf(options);
-      const nowMs = context.io.system.wallMs();
+      const nowMs = await nowFor(options, context);
       const [from, to] = (["from", "to"] as const).map((name) => options[name] && pastInstant(options[name], `--${name}`, nowMs));
       const filter = { book: bookOf(options), principal: options.by, from: expandDate(from), to: expandDate(to), limit: pageSize(limit) };
       await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));

@@ -12,7 +12,16 @@ import { numberOf } from "../flags/job-fields.ts";
 import { counted, plain } from "../output.ts";
 import { BACKFILL_RESULTS, follow } from "./operation.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
-import { addSelection, filtersFor, pastInstant, refuseEmpty, selectionOf, selectsJobs, type SelectionFlags } from "../flags/job-filter.ts";
+import {
+  nowFor,
+  addSelection,
+  filtersFor,
+  pastInstant,
+  refuseEmpty,
+  selectionOf,
+  selectsJobs,
+  type SelectionFlags,
+} from "../flags/job-filter.ts";
 
 type Options = GlobalOptions &
   SelectionFlags & {
@@ -52,7 +61,7 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   const isBulk = all === true || selectsJobs(options);
   if (isBulk === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
   refuseEmpty(options);
-  const nowMs = context.io.system.wallMs();
+  const nowMs = await nowFor(options, context);
   const period: BackfillPeriod = {
     from: pastInstant(from, "--from", nowMs),
     ...(to !== undefined && { to: pastInstant(to, "--to", nowMs) }),

@@ -10,7 +10,7 @@ import { showDone, showOne } from "../format/results.ts";
 import { addLimit, limitOf, pageSize, showCount, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
-import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
+import { nowFor, addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addSignal } from "./signal.ts";
 import { withNames } from "../format/name-column.ts";
 
@@ -34,7 +34,7 @@ export function addExecution(program: Command, context: Context): void {
       const limit = limitOf(options);
       const { job, node, ranOn } = options;
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
-      const filter = { ...executionFilterOf(options, context.io.system.wallMs()), ...named, ...filterOf(options, filtersFor.runs) };
+      const filter = { ...executionFilterOf(options, await nowFor(options, context)), ...named, ...filterOf(options, filtersFor.runs) };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const client = context.connect(options);
       const executions = client.executions.list({ ...filter, limit: pageSize(limit) });

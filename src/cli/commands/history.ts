@@ -11,6 +11,7 @@ import { addExecutionFilter, executionFilterOf, type ExecutionOptions } from "./
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
 import { showRevisions } from "./revisions.ts";
 import { runsAreOnNodes } from "../flags/placement.ts";
+import { nowFor } from "../flags/job-filter.ts";
 
 type Options = GlobalOptions & LimitOptions & ExecutionOptions & { readonly earlier?: boolean; readonly changes?: boolean };
 
@@ -26,7 +27,7 @@ async function history(id: string, options: Options, context: Context): Promise<
   if (options.changes === true) return showRevisions(id, options, context);
   const limit = limitOf(options);
   const { executions, jobs } = context.connect(options);
-  const filter = executionFilterOf(options, context.io.system.wallMs());
+  const filter = executionFilterOf(options, await nowFor(options, context));
   const own = executions.list({ ...filter, job_id: id, limit: pageSize(limit) });
   const pages = options.earlier === true ? Number.POSITIVE_INFINITY : options.json === true ? 0 : limits.historyLooksMax;
   const search = { isWhole: true, hasOwn: false };

@@ -11,7 +11,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { withLocalFiles } from "../dev/local-files.ts";
 import { plain } from "../output.ts";
 import { collect, fieldOptions } from "../flags/job-fields.ts";
-import { jobBody, needsJob, newJobBody, typedJob, type BodyInputs, type JobFlags, type Typed } from "../jobbody.ts";
+import { hasTime, jobBody, needsJob, newJobBody, typedJob, type BodyInputs, type JobFlags, type Typed } from "../jobbody.ts";
 import { parseJobCommand, parseJobName } from "../parser/positionals.ts";
 import { ownTimesNote } from "../flags/placement.ts";
 import { blockersOf, showDone, tellBlockers, warnIfEveryNode, printNextRun, tellPlaces, printSchedule, whyNow } from "../format/results.ts";
@@ -67,12 +67,14 @@ async function add(words: readonly string[], flags: Flags, context: Context): Pr
   const hasWork = (flags.url ?? flags.payload ?? flags.file) !== undefined || flags.type === "noop";
   const id = flags.id === undefined ? parseJobName(words, context.argv, hasWork) : undefined;
   const inputs = inputsOf(id === undefined ? words : words.slice(1), context);
-  const typed = newJobBody(await typedJob(id === undefined ? flags : { ...flags, id }, inputs), inputs.nowMs) as NewJob;
+  const given = await typedJob(id === undefined ? flags : { ...flags, id }, inputs);
+  const typed = newJobBody(given, inputs.nowMs) as NewJob;
+  const countedFromMs = flags.in !== undefined || !hasTime(jobBody(given, {})) ? inputs.nowMs : undefined;
   if (flags.file === undefined) checkWork(flags, typed);
   const { job: body, note } = withLocalFiles(typed, inputs.argv, flags, context);
   const client = context.connect(flags);
   const repeatsSteps = flags.ifExists === "replace" && !flags.json && !flags.restart && (await hasStoredSteps(client, body));
-  const done = await submit(client, body, flags);
+  const done = await submit(client, body, flags, countedFromMs);
   showDone(done, flags, context);
   if (flags.json || done.status === "kept" || done.status === "unchanged") return;
   warnOfShellSyntax(done.job_id, inputs.argv, context);
@@ -96,8 +98,9 @@ async function hasStoredSteps({ jobs }: Client, { job_id: id, schedule }: NewJob
   return job.trigger_repeats === "steps";
 }
 
-async function submit(client: Client, job: NewJob, { key, ifExists, atLatest, restart, keepSignals, json }: Flags): Promise<Upserted> {
-  const options = key === undefined ? {} : { idempotencyKey: key };
+async function submit(client: Client, job: NewJob, flags: Flags, countedFromMs: number | undefined): Promise<Upserted> {
+  const { key, ifExists, atLatest, restart, keepSignals, json } = flags;
+  const options = { countedFromMs, ...(key !== undefined && { idempotencyKey: key }) };
   if (atLatest !== undefined && ifExists !== "replace") throw new PawlError("invalid", "--at-latest needs --if-exists replace");
   if (keepSignals && !restart) throw new PawlError("invalid", "--keep-signals needs --restart");
   if (restart && ifExists !== "replace") throw new PawlError("invalid", "--restart needs --if-exists replace");
@@ -114,7 +117,7 @@ async function update(id: string, words: readonly string[], flags: Flags, contex
   const inputs = inputsOf(words, context);
   const typed = await typedJob(flags, inputs);
   const client = context.connect(flags);
-  showDone(await updateWithRetry(client, id, typed), flags, context);
+  showDone(await updateWithRetry(client, id, typed, flags.in === undefined ? undefined : inputs.nowMs), flags, context);
   if (flags.json) return;
   warnOfShellSyntax(id, inputs.argv, context);
   if (flags.when !== undefined) await printSchedule(id, client, context);
@@ -139,13 +142,13 @@ function warnOfShellSyntax(id: string, [first = "", ...others]: readonly string[
   io.stderr.write(`${plain(`warning: no shell runs this command, so all of it is taken as a program's name. To use a shell: ${fix}`)}\n`);
 }
 
-async function updateWithRetry(client: Client, id: string, typed: Typed): Promise<object> {
+async function updateWithRetry(client: Client, id: string, typed: Typed, countedFromMs: number | undefined): Promise<object> {
   for (let tries = 1; ; tries++) {
     const job = needsJob(typed) ? await client.jobs.get(id) : undefined;
     const body = jobBody(typed, job ?? {}) as JobUpdate;
     const canRetry = job !== undefined && typed.file["revision"] === undefined;
     try {
-      return await client.jobs.update(id, body, canRetry ? { revision: job.revision } : {});
+      return await client.jobs.update(id, body, { countedFromMs, ...(canRetry && { revision: job.revision }) });
     } catch (error) {
       const isConflict = error instanceof PawlError && error.code === "conflict" && error.outcome === "rejected";
       if (!canRetry || !isConflict || tries >= limits.changeMergesMax) throw error;

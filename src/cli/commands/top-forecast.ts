@@ -53,12 +53,13 @@ function lineOf(stats: Live, time: ShowTime): string {
   return `${time(stats.at).slice(11)}  ${work}; ${stats.jobs} jobs${trouble}; ${cluster}${pause}`;
 }
 
-async function forecast(options: ForecastOptions, { connect, io, out }: Context): Promise<void> {
+async function forecast(options: ForecastOptions, { connect, clock, out }: Context): Promise<void> {
   const hours = /^\d{1,3}$/.test(options.hours) ? Number(options.hours) : 0;
   if (hours < 1 || hours > HOURS_MAX) throw new PawlError("invalid", `--hours: expected 1 to ${HOURS_MAX}, got ${options.hours}`);
-  const nowMs = io.system.wallMs();
+  const client = connect(options);
+  const nowMs = await clock.ask(client);
   const span = { from: formatInstant(nowMs), to: formatInstant(nowMs + hours * HOUR_MS) };
-  const found = await connect(options).forecast({ ...span, queue: options.queue });
+  const found = await client.forecast({ ...span, queue: options.queue });
   if (options.json === true) return out.json(found);
   const perHour = hourly(found);
   const max = Math.max(1, ...perHour.values());

@@ -7,6 +7,7 @@ import { formatInstant } from "../../base/time.ts";
 import { typedDuration } from "../durations.ts";
 import { collect, labelList } from "./job-fields.ts";
 import { pairs } from "./payload.ts";
+import type { Context, GlobalOptions } from "../context.ts";
 
 type Filter = readonly [flag: string, parameter: string, help: string];
 
@@ -102,5 +103,16 @@ export function refuseEmpty(flags: { readonly [Name in FilterName]?: unknown }):
 
 /** Reads a duration like "7d" as "7 days ago". Other values are left for the server to validate. */
 export function pastInstant(text: string, flag: string, nowMs: number): string {
-  return /^\d+(\.\d+)?[a-z]/.test(text) ? formatInstant(nowMs - typedDuration(text, flag)) : text;
+  return isDuration(text) ? formatInstant(nowMs - typedDuration(text, flag)) : text;
+}
+
+function isDuration(text = ""): boolean {
+  return /^\d+(\.\d+)?[a-z]/.test(text);
+}
+
+/** The time from which --from and --to count back. The node is asked only if one of them is a valid duration. */
+export async function nowFor(options: GlobalOptions & { readonly from?: string; readonly to?: string }, context: Context): Promise<number> {
+  const relative = (["from", "to"] as const).filter((name) => isDuration(options[name]));
+  for (const name of relative) typedDuration(options[name] ?? "", `--${name}`);
+  return relative.length === 0 ? context.clock.nowMs() : context.clock.ask(context.connect(options));
 }

@@ -42,26 +42,26 @@ export function showDeleted(value: object, options: GlobalOptions, context: Cont
 /** A run that is due within this time is reported as running now. */
 const NOW_MS = 1_000;
 
-export function printNextRun({ next_run: at, timezone }: Omit<Submitted, "status">, why: Why | undefined, { io }: Context): void {
+export function printNextRun({ next_run: at, timezone }: Omit<Submitted, "status">, why: Why | undefined, { io, clock }: Context): void {
   if (at === undefined) return;
-  const inMs = Date.parse(at) - io.system.wallMs();
+  const inMs = Date.parse(at) - clock.nowMs();
   const isBlocked = (why?.blocked_by ?? []).length > 0;
   if (inMs < NOW_MS) return isBlocked ? undefined : void io.stderr.write(`${dueNowText(why?.waiting_for?.text)}\n`);
-  const when = upcomingText(at, timezone ?? "UTC", io.system.wallMs(), io.stderr.isTTY === true ? io.env : undefined);
+  const when = upcomingText(at, timezone ?? "UTC", clock.nowMs(), io.stderr.isTTY === true ? io.env : undefined);
   io.stderr.write(`${isBlocked ? "due" : "runs"} next at ${plain(when)}\n`);
 }
 
 const TIMES_SHOWN = 3;
 
 /** Shows how a --when phrase was understood: Pawl's description of the schedule, and its next times. */
-export async function printSchedule(jobId: string, client: Client, { io }: Context): Promise<void> {
+export async function printSchedule(jobId: string, client: Client, { io, clock }: Context): Promise<void> {
   const job = await bestEffort(client.jobs.get(jobId));
   if (job === undefined) return;
   const { schedule, schedule_text: text = "", schedule_time: at } = job;
   const [preview] = (schedule && (await bestEffort(client.schedules.preview([{ ...schedule, job_id: jobId, count: TIMES_SHOWN }])))) ?? [];
   const instants = preview !== undefined && "next" in preview ? preview.next : [job.next_run ?? at ?? []].flat();
   const zone = schedule?.timezone ?? schedule?.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
-  const times = instants.map((each) => `  ${upcomingText(each, zone, io.system.wallMs(), io.stderr.isTTY === true ? io.env : undefined)}`);
+  const times = instants.map((each) => `  ${upcomingText(each, zone, clock.nowMs(), io.stderr.isTTY === true ? io.env : undefined)}`);
   for (const line of [text, ...times]) io.stderr.write(`${plain(line)}\n`);
 }
 

@@ -85,7 +85,7 @@ export class HealthMonitor {
       erasure: replica.bodies.erasing.oldest(replica.leads),
       overdueDays: this.parts.lag().overdueDays,
       fastSchedules: fastSchedules(replica.state),
-      backup: backupStatus(replica.state, nowMs) ?? { state: "off" },
+      backup: backupStatus(replica.state, replica.clock.ownMs() ?? nowMs) ?? { state: "off" },
     });
     return { judgedBy: replica.id, members, findings };
   }

@@ -70,6 +70,12 @@ export class NodeTime {
     return withWallClock(this.system, () => this.ownMs());
   }
 
+  /** The node's time at a past moment, if that seems to have been read from the machine's wrong clock. */
+  pastMs(readMs: number): number {
+    const [ownMs, agoMs] = [this.ownMs(), this.system.wallMs() - readMs];
+    return ownMs !== undefined && agoMs >= 0 && agoMs < Math.abs(ownMs - readMs) ? ownMs - agoMs : readMs;
+  }
+
   /** What to add to a time that a caller counted from `readMs`. */
   shiftMs(readMs: number): number {
     if (this.base === undefined) return 0;

@@ -7,6 +7,7 @@ import { selectionOf, type Filters } from "./bulk-operations.ts";
 import type { ListedJob } from "../app/types.ts";
 import { ActionButton } from "./buttons.tsx";
 import { BulkButton, BulkDialog } from "./bulk-dialog.tsx";
+import { nodeNowMs } from "../app/node-time.ts";
 
 /** Up to this many jobs can be changed quickly with individual requests. */
 const INDIVIDUAL_MAX = 100;
@@ -25,7 +26,7 @@ export function BulkBar({ picked, jobs, isMore, filters, pick, again, begun }: B
   // "All that match" is on while `whole` and `picked` are the same object. Toggling a job replaces `picked`, which turns the option off.
   const [whole, setWhole] = useState<ReadonlySet<string>>();
   const [request, ask] = useState<BulkRequest>();
-  const select = selectionOf(filters, Date.now());
+  const select = selectionOf(filters, nodeNowMs());
   const isAllShown = !isMore && jobs.every(({ job_id: id }) => picked.has(id));
   const all = (): void => {
     const ids = new Set(jobs.map(({ job_id: id }) => id));

@@ -6,6 +6,7 @@
 import { signal } from "@preact/signals";
 import { backoffMs } from "../../base/backoff.ts";
 import type { ProblemBody } from "./types.ts";
+import { noteNodeTime } from "./node-time.ts";
 
 const TIMEOUT_MS = 30_000;
 const RETRY_FOR_MS = 5 * 60_000;
@@ -132,6 +133,7 @@ async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, 
     throw new Problem(502, { detail: "a proxy returned HTTP 404 instead of Pawl's response" });
   }
   if (!response.ok) throw new Problem(response.status, parsed);
+  noteNodeTime(response.headers);
   const age = response.headers.get("pawl-staleness-ms");
   if (age !== null) asOfMs.value = Date.now() - Number(age);
   const cursor = /[?&]cursor=([^&>]+)/.exec(response.headers.get("link") ?? "")?.[1];

@@ -7,6 +7,7 @@ import { backoffMs } from "../../base/backoff.ts";
 import { asOfMs, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
 import { ELECTING, isMajority } from "../overview/health.ts";
+import { nodeNowMs } from "./node-time.ts";
 
 /** The connection counts as lost after this long without a frame. The node sends one every second. */
 const SILENT_MS = 3_500;
@@ -131,12 +132,12 @@ function close(): void {
 }
 
 function tick(): void {
-  nowMs.value = Date.now();
+  nowMs.value = nodeNowMs();
   if (listening === undefined) return;
-  if (nowMs.value - heardMs > SILENT_MS) lostSinceMs.value ??= heardMs;
+  if (Date.now() - heardMs > SILENT_MS) lostSinceMs.value ??= heardMs;
   // Close the stream on logout, since it can outlast the session.
   if (signedOut.value) attempt?.stop.abort();
-  if (attempt !== undefined && nowMs.value - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();
+  if (attempt !== undefined && Date.now() - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();
 }
 
 export function setLiveUpdates(wanted: boolean): void {

@@ -3,6 +3,7 @@
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { nowMs } from "./live-stats.ts";
+import { nodeNowMs } from "./node-time.ts";
 
 export type StableList<T> = {
   readonly rows: readonly T[] | undefined;
@@ -57,7 +58,7 @@ export function useFreeze(): { readonly isStill: boolean; readonly box: RefObjec
   const focus = box.current?.contains(document.activeElement) === true ? document.activeElement : null;
   const hasFocus = focus?.matches(":focus-visible") ?? false;
   const moved = (): void => {
-    movedMs.current = Date.now();
+    movedMs.current = nodeNowMs();
   };
   return { isStill: hasFocus || nowMs.value - movedMs.current < FREEZE_MS, box, moved };
 }

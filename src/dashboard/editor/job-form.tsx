@@ -22,6 +22,7 @@ import { UpstreamList, RunsAfter, type Upstreams } from "./dependency-field.tsx"
 import { InputsField } from "../jobs/upcoming-runs.tsx";
 import { AlertFields } from "../alerts/alert-form.tsx";
 import { describeRecipient } from "../alerts/describe.ts";
+import { nodeNowMs } from "../app/node-time.ts";
 
 type PartProps = { readonly fields: Fields; readonly change: Change };
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
@@ -225,7 +226,7 @@ function TriggerOptions({ fields, change, isNew }: WhenProps) {
     const bounds = Object.fromEntries(Object.entries(schedule ?? {}).filter(([name]) => BOUNDS.has(name)));
     if (to === "cron") change({ ...none, schedule: { ...bounds, when: "every hour", timezone } });
     if (to === "every") change({ ...none, schedule: { ...bounds, every: "PT10M" } });
-    if (to === "once") change({ ...none, schedule_time: new Date(Date.now() + 3_600_000).toISOString() });
+    if (to === "once") change({ ...none, schedule_time: new Date(nodeNowMs() + 3_600_000).toISOString() });
     if (to === "boot") change({ ...none, schedule: { at_boot: true } });
     if (to === "after") change({ ...none, depends_on: [] });
   };

@@ -12,6 +12,7 @@ import type { Job } from "../app/types.ts";
 import { duration, fromNow } from "../format/humanize.ts";
 import { fieldErrorsOf, showPreviewErrors } from "./text-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
+import { nodeNowMs } from "../app/node-time.ts";
 
 type Schedule = NonNullable<Job["schedule"]>;
 type Result = {
@@ -141,8 +142,8 @@ function errorResult(error: unknown): Omit<Times, "key"> {
 }
 
 function imminentChange(zone: string): ReturnType<typeof nextClockChange> {
-  const change = nextClockChange(Date.now(), zone);
-  return change !== undefined && change.atMs - Date.now() < DST_NOTICE_MS ? change : undefined;
+  const change = nextClockChange(nodeNowMs(), zone);
+  return change !== undefined && change.atMs - nodeNowMs() < DST_NOTICE_MS ? change : undefined;
 }
 
 function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { readonly zone: string }) {

@@ -7,6 +7,7 @@ import { runSteps, scaleOf, spanFor, medianDurationMs, type SpanName } from "../
 import type { Execution, Occurrences } from "../app/types.ts";
 import { count, duration, outcomeText } from "../format/humanize.ts";
 import { Bars, TimeChart, spanName } from "../ui/time-axis.tsx";
+import { nodeNowMs } from "../app/node-time.ts";
 
 const SPANS: readonly SpanName[] = ["1h", "24h", "7d", "6w"];
 const RUNS = 500;
@@ -24,7 +25,7 @@ export function DurationChart({ id }: { readonly id: string }) {
 /** Returns the time from now until the last scheduled run in `occurrences`. */
 function aheadMs(occurrences: Occurrences["occurrences"]): number | undefined {
   const last = occurrences.findLast(({ status }) => status === "scheduled");
-  return last === undefined ? undefined : Date.parse(last.at) - Date.now();
+  return last === undefined ? undefined : Date.parse(last.at) - nodeNowMs();
 }
 
 function Chart({ path, fitting }: { readonly path: string; readonly fitting: SpanName }) {

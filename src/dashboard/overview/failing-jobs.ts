@@ -5,6 +5,7 @@ import { failureStreak, isBad } from "../jobs/last-run.ts";
 import { badgesOf } from "./headline.ts";
 import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
 import { failurePlace } from "../runs/dead-letters.ts";
+import { nodeNowMs } from "../app/node-time.ts";
 
 /** If more than this many jobs are failing, they are grouped by error instead of being listed one by one. */
 export const JOBS_MAX = 10;
@@ -31,7 +32,7 @@ export async function findUnhandled(signal: AbortSignal, maxAgeS: number): Promi
 /** Finds failing jobs by status. This is the fallback while dead letters are unavailable because a member runs an older version. */
 export async function findFailing(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
   const found = await Promise.all(["unknown", "failed"].map((status) => jobsWithStatus(status, signal, maxAgeS)));
-  const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? Date.now() : Date.parse(end));
+  const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? nodeNowMs() : Date.parse(end));
   return found
     .flat()
     .sort((a, b) => endedMs(b) - endedMs(a))

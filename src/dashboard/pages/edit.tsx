@@ -20,6 +20,7 @@ import { count } from "../format/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
 import { jobPath, type Action } from "../actions/actions.ts";
+import { nodeNowMs } from "../app/node-time.ts";
 
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
@@ -38,7 +39,7 @@ async function loadJob(id: string): Promise<Base & { readonly isPaused: boolean;
 /** If nothing says when the job should run, schedules it for now, as `pawl job add` does. */
 function withTime(fields: Fields): Fields {
   const hasTime = ["schedule", "schedule_time", "depends_on", "alert"].some((name) => fields[name] !== undefined);
-  return hasTime ? fields : { ...fields, schedule_time: new Date().toISOString() };
+  return hasTime ? fields : { ...fields, schedule_time: new Date(nodeNowMs()).toISOString() };
 }
 
 /** Validates the form before it is sent, and clears the server's errors from the previous attempt. */

@@ -16,6 +16,7 @@ import { latestFirst } from "../ui/row-order.ts";
 import { useTimedJobs } from "../runs/fetch-durations.ts";
 import { SLOWER_BY_MS } from "../runs/usual-duration.ts";
 import { HOUR_MS } from "../../base/duration.ts";
+import { nodeNowMs } from "../app/node-time.ts";
 
 const FACETS: readonly Facet[] = [
   {
@@ -37,7 +38,7 @@ const SINCE_MS = new Map(Object.entries({ hour: HOUR_MS, day: 24 * HOUR_MS, week
 function apiQuery(query: URLSearchParams): Query {
   const { status, job, node, due = "", from, to: until } = Object.fromEntries(query);
   const sinceMs = SINCE_MS.get(due);
-  const start = sinceMs === undefined ? from : new Date(Date.now() - sinceMs).toISOString();
+  const start = sinceMs === undefined ? from : new Date(nodeNowMs() - sinceMs).toISOString();
   return { ...sharedFilters(query), status, job_id: job, ran_on: node, from: start, to: until };
 }
 

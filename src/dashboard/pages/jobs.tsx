@@ -31,6 +31,7 @@ import { live } from "../app/live-stats.ts";
 import { useJobTypes } from "../jobs/type-table.tsx";
 import { FoundChildren } from "../jobs/family.tsx";
 import { failureCount } from "../overview/failing-jobs.ts";
+import { nodeNowMs } from "../app/node-time.ts";
 
 const STATES = {
   ...valuesOf("scheduled waiting paused queued running retrying sleeping"),
@@ -66,7 +67,7 @@ function filtersIn(query: URLSearchParams): Filters {
 }
 
 function useJobCounts(filters: Filters | undefined) {
-  const load = partsAt<JobCounts>((paging) => to(["counts", "jobs"], { ...(filters && namedFilters(filters, Date.now())), ...paging }));
+  const load = partsAt<JobCounts>((paging) => to(["counts", "jobs"], { ...(filters && namedFilters(filters, nodeNowMs())), ...paging }));
   const counts = useParts(filters && JSON.stringify(filters), load, COUNT_PARTS_MAX, SLOW_POLL_MS);
   return { ...counts, totals: counts.error ? undefined : counts.body?.at(-1) };
 }
@@ -79,7 +80,7 @@ export function Jobs() {
   const sort = by && query.has("reverse") ? `-${by}` : by;
   const list = useList(
     `${key} ${sort}`,
-    (paging) => to(["jobs"], { ...namedFilters(filters, Date.now()), sort, recent: RUNS, actions: "true", ...paging }),
+    (paging) => to(["jobs"], { ...namedFilters(filters, nodeNowMs()), sort, recent: RUNS, actions: "true", ...paging }),
     idOf,
     { pollMs: SLOW_POLL_MS },
   );

@@ -233,11 +233,14 @@ function skewText(aheadMs: number): string {
 }
 
 /** A single voter keeps scheduling by its own count. Several voters wait until their clocks catch up. */
-function timeAhead({ time, members }: HealthFacts): Match[] {
+function timeAhead({ time, members, nowMs }: HealthFacts): Match[] {
   if (time === undefined || !time.isAgreed || time.aheadMs <= limits.clockBehindToldMs) return [];
   const text = `the cluster's time is ${skewText(time.aheadMs)} of the system clock`;
   const isAlone = members.filter(({ role }) => role !== "learner").length === 1;
-  return [isAlone ? { text, class: "warning", command: commands.showClock } : { text: `${text}, so no runs fall due` }];
+  if (isAlone) return [{ text, class: "warning", command: commands.showClock }];
+  // A clock that shows a time before this program existed is the one that is wrong.
+  if (nowMs < limits.clockRealMs) return [{ text: `${text}, so no runs fall due; set the members' clocks`, command: commands.showClock }];
+  return [{ text: `${text}, so no runs fall due; check the members' clocks before you lower it` }];
 }
 
 /** Compares with the median, since the leader's clock may be the wrong one. Of two middle clocks, the one nearer the leader's counts. */

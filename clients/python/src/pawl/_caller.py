@@ -24,6 +24,7 @@ from typing import Any, TypeVar, cast
 from urllib.parse import parse_qs, quote, urlencode, urlsplit
 
 from ._connections import NETWORK_ERRORS, TICK_SECONDS, Connections, Response, Tick
+from ._delays import TimedBody, reading_of, with_clock
 from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
 from ._hedging import TRANSIENT as TRANSIENT
 from ._hedging import HedgedAttempt, Success, hedging_of, proves_nothing_done
@@ -279,7 +280,8 @@ def json_body(value: object) -> bytes:
     body = to_json(value)
     if len(body) > BODY_MAX_BYTES:
         raise Rejected("too_large", f"the request has {len(body)} bytes, and the limit is {BODY_MAX_BYTES}")
-    return body
+    reading = reading_of(value)
+    return body if reading is None else with_clock(body, [reading])
 
 
 def fields_body(always: Mapping[str, object], optional: Mapping[str, object]) -> bytes:
@@ -327,6 +329,7 @@ def _headers_of(call: Call, token: str) -> dict[str, str]:
         "accept": "application/json, */*",
         "content-type": None if call.body is None else "application/json",
         "idempotency-key": call.key,
+        "pawl-clock": call.body.clock if isinstance(call.body, TimedBody) else None,
         **{name.lower(): value for name, value in call.headers.items()},
     }
     return {name: str(value) for name, value in headers.items() if value is not None}

@@ -11,7 +11,7 @@ from uuid import UUID, uuid4
 from ._caller import Call, Caller, json_body, key_or_new, read_json
 from ._connections import Response
 from ._errors import invalid
-from ._job import has_trigger, job
+from ._job import delayed, has_trigger, job
 from ._routes import Routes
 from ._settings import FilePath
 
@@ -37,7 +37,7 @@ class Client(Routes):
         # A repeated call must send the same job, so a generated key records the time that "now" stood for.
         key = f"{uuid4().hex}-at-{int(datetime.now(timezone.utc).timestamp() * 1000)}" if idempotency_key is None else idempotency_key
         if isinstance(at, timedelta) or (at is None and not has_trigger(fields)):
-            at = _time_in(key) + (at or timedelta())
+            at = delayed(_time_in(key), at or timedelta())
         return self.jobs.submit(job(job_type, payload, job_id=job_id, at=at, **fields), idempotency_key=key)["job_id"]
 
     def request(

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, Union, cast
 from uuid import UUID
 
+from ._delays import counted_from
 from ._errors import invalid
 from .types import NewJob
 
@@ -39,7 +40,7 @@ def job(
     if at is None and not has_trigger(built):
         at = timedelta()
     if at is not None:
-        built["schedule_time"] = _plain(datetime.now(timezone.utc) + at if isinstance(at, timedelta) else at)
+        built["schedule_time"] = delayed(datetime.now(timezone.utc), at) if isinstance(at, timedelta) else _plain(at)
     if payload is not None:
         built["payload"] = payload
     return cast(NewJob, built)
@@ -54,7 +55,7 @@ def has_trigger(fields: Mapping[str, Any]) -> bool:
 
 
 def with_time(fields: Mapping[str, Any]) -> dict[str, Any]:
-    return dict(fields) if has_trigger(fields) else {**fields, "schedule_time": instant(datetime.now(timezone.utc))}
+    return dict(fields) if has_trigger(fields) else {**fields, "schedule_time": delayed(datetime.now(timezone.utc), timedelta())}
 
 
 def to_timedelta(given: Duration, field: str) -> timedelta:
@@ -77,6 +78,10 @@ def instant(time: datetime) -> str:
     if time.utcoffset() is None:
         raise ValueError(f"{time} has no time zone; add tzinfo, or call .astimezone() for this machine's")
     return time.astimezone(timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def delayed(now: datetime, delay: timedelta) -> str:
+    return counted_from(now, instant(now + delay))
 
 
 def duration(span: timedelta) -> str:

@@ -14,7 +14,7 @@ from typing import Any
 
 from ._errors import Rejected, invalid
 from ._ids import concurrency_key_text
-from ._job import Duration, duration, instant, to_timedelta
+from ._job import Duration, delayed, duration, instant, to_timedelta
 
 SETTINGS = (
     "retry", "timeout", "heartbeat_timeout", "priority", "queue", "concurrency_key", "max_concurrent", "delivery", "overlap", "misfire",
@@ -126,7 +126,7 @@ def time_fields(options: Mapping[str, Any], now: datetime) -> dict[str, Any]:
         return {"schedule": {**_pick(options, given), **({} if zone is None else {"timezone": str(zone)})}}
     at = options.get("at")
     if given == ["in_"] and (delay := to_timedelta(options["in_"], "in_")).total_seconds() > 0:
-        at = now + delay
+        at = delayed(now, delay)
     if isinstance(at, datetime) and at.utcoffset() is not None:
         at = instant(at)
     if at is not None and not isinstance(at, str):

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from ._caller import BODY_MAX_BYTES, Call, Caller, backoff, key_or_new, to_json
 from ._connections import NETWORK_ERRORS, Response
+from ._delays import reading_of, with_clock
 from ._errors import OutcomeUnknown, Rejected
 
 # Nodes send a comment on an idle stream much more often than this.
@@ -116,14 +117,16 @@ def batch(caller: Caller, call: Call, jobs: Iterable[object], is_import: bool = 
 def _cut(jobs: Iterable[object]) -> Iterator[tuple[int, bytes]]:
     before, size = 0, 0
     lines: list[bytes] = []
+    readings: list[int | None] = []
     for each in jobs:
+        readings.append(reading_of(each))
         lines.append(to_json(each) + b"\n")
         size += len(lines[-1])
         if len(lines) == BATCH_LINES_MAX or size >= BODY_MAX_BYTES:
-            yield before, b"".join(lines)
-            before, size, lines = before + len(lines), 0, []
+            yield before, with_clock(b"".join(lines), readings)
+            before, size, lines, readings = before + len(lines), 0, [], []
     if lines:
-        yield before, b"".join(lines)
+        yield before, with_clock(b"".join(lines), readings)
 
 
 def _read_batch(response: Response) -> list[Any]:
