@@ -263,8 +263,10 @@ class StopsTest(WorkflowCase):
             self.assertEqual(self.warning_of(handle), "")
 
     def test_a_short_timeout_of_asyncio_still_ends_the_handler(self):
-        async def program(attempt):
-            with suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(asyncio.shield(attempt.wait_for_async("ok", timeout="1d")), 0.1)
+        for wrap in asyncio.shield, asyncio.ensure_future, asyncio.gather, lambda work: work:
 
-        self.assertEqual(self.pawl.status(self.start(program)).status, "completed")
+            async def program(attempt):
+                with suppress(asyncio.TimeoutError):
+                    await asyncio.wait_for(wrap(attempt.wait_for_async("ok", timeout="1d")), 0.1)
+
+            self.assertEqual(self.pawl.status(self.start(program)).status, "completed")
