@@ -110,6 +110,8 @@ function configOf(options: EmbedOptions, dataDir: string): Config {
   return options.configFile === undefined ? { ...config, peer: { host: "127.0.0.1", port: 0 } } : config;
 }
 
+const NO_MAJORITY = "this node can't reach a majority of its cluster; start the other members, or check the network and the disk";
+
 /** A linearizable read is answered once there is a leader; a node that fails first says why. */
 async function ready(client: Client, failed: Promise<unknown>, report: (message: string) => void): Promise<Cluster> {
   const failure = failed.then((reason) => {
@@ -123,7 +125,7 @@ async function ready(client: Client, failed: Promise<unknown>, report: (message:
       if (!waits) throw error;
       if (realSystem.monotonicMs() < reportAtMs) continue;
       reportAtMs = realSystem.monotonicMs() + serviceLimits.waitReportEveryMs;
-      report(`createNode is waiting: ${error.message}`);
+      report(`createNode is waiting: ${error.code === "no_quorum" ? NO_MAJORITY : error.message}`);
     }
   }
 }

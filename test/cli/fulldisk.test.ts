@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outlastingFullDisks, type Life } from "../../src/threads/restarts.ts";
+import { Restarter, outlastingFullDisks, type Life } from "../../src/threads/restarts.ts";
 import { diskReserve, limits } from "../../src/limits.ts";
 import { TestSystem } from "../api/harness.ts";
 
@@ -75,4 +75,29 @@ test("the process exits on other failures, ENOSPC with free space, damaged data 
   await next();
   Object.assign(disk, { inodes: diskReserve.minInodes, startError: new Error("damaged") });
   assert.deepEqual(await next(), ["start", "ended: damaged"]);
+});
+
+test("an embedded node restarts once its handlers have ended, and backs off while that fails", async () => {
+  const system = new TestSystem();
+  const startsMs: number[] = [];
+  const [beganMs, done] = [system.monotonicMs(), async (): Promise<undefined> => undefined];
+  const isBusy = (): boolean => system.monotonicMs() - beganMs < 60_000;
+  const probes = { isBusy, isAnswering: () => true, isLogStuck: () => false };
+  const life: Life = { ...probes, apiAddress: "", failed: Promise.resolve(new Error("odd")), abandon: () => {}, stop: done, discard: done };
+  const restarter = new Restarter({
+    system,
+    after: "any_failure",
+    start: async () => (startsMs.push(system.monotonicMs() - beganMs) === 1 ? life : Promise.reject(new Error("odd"))),
+    freeSpace: async () => ({ bytes: 1e12, inodes: 1e6 }),
+    openDoor: done,
+    complain: () => undefined,
+  });
+  await restarter.start();
+  void restarter.lastFailure();
+  for (let round = 0; round < 260; round++) {
+    await new Promise<void>((resolve) => system.soon(resolve));
+    system.advance(500);
+  }
+  assert.deepEqual(startsMs, [0, 60_500, 61_500, 63_500, 67_500, 75_500, 91_500, 121_500]);
+  await restarter.stop();
 });

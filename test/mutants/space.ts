@@ -29,7 +29,7 @@ export const space: readonly Mutant[] = [
   }),
   mutant("H49c", "a rewrite starts although it doesn't fit", roomTest, {
     file: "src/cluster/upkeep/rewriter.ts",
-    find: "value === undefined ? marginFor(bytes) : roomFor(bytes)",
+    find: "value === undefined ? marginFor(bytes, scale) : roomFor(bytes, scale)",
     put: "0",
   }),
   mutant("H49c", "a rewrite that runs out of room keeps its copy", roomTest, {

@@ -6,6 +6,7 @@ const dataDir = process.argv[2] ?? "./pawl-data";
 
 const node = await createNode({
   dataDir,
+  restartOnFailure: true,
   handlers: {
     greet: async ({ payload, token, attempt, logger }) => {
       logger.info(`hello ${JSON.stringify(payload)}`);

@@ -34,7 +34,7 @@ const readiness = async (): Promise<string> => (await fetch(`${node.apiAddress}/
 
 async function fail(given: readonly DiskFault[]): Promise<void> {
   faults.set(given);
-  await assert.rejects(node.client.cluster.pause().then(() => node.client.cluster.resume()));
+  await assert.rejects(node.client.cluster.confirmClock());
   await reported(/restarts automatically/);
 }
 
@@ -50,7 +50,6 @@ if (ending === "stop") {
   await until("the port explains", 10_000, async () => /disk is full/.test(await readiness().catch(String)));
   faults.set([]);
   await reported(/has restarted/);
-  await node.client.cluster.resume();
   assert.equal(await result, "early");
   assert.equal(await (await pawl.enqueue(inside, "late")).result(), "late");
   stopping.abort();
