@@ -88,7 +88,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     (level: "info" | "warn") =>
     (fields: object, message: string): void =>
       post({ kind: "log", level, message, fields: { ...fields } });
-  const disk = new LevelDisk(options.dataDir, (run) => realSystem.soon(run));
+  const disk = new LevelDisk(options.dataDir, (run) => realSystem.soon(run), options.writeBufferMaxBytes);
   const timings = new Timings();
   const thread = new ThreadMetrics("core", realSystem, timings.all, options.isOfNodeAlone);
   thread.start();

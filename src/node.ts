@@ -36,6 +36,7 @@ import { readAuthorities } from "./config/authorities.ts";
 import { exposures, exposureSamples } from "./config/exposure.ts";
 import { claimIdentity, makeDataDir } from "./config/identity.ts";
 import type { Claim } from "./config/identity.ts";
+import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, writeStandstill } from "./config/standstill.ts";
 import { checkLimits } from "./limitchecks.ts";
 import { limits } from "./limits.ts";
@@ -114,7 +115,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const { system, isOfNodeAlone } = options;
   const logOutput = new LogOutput(options.logFd);
   const logger = options.logger ?? pino({ level: config.log.level, base: { node: config.node.id } }, logOutput.stream);
-  const certificates = new CertificateWatch(config, system, logger);
+  const certificates = new CertificateWatch(config, system, logger, isSoleMember(config));
   const claim = claimIdentity(config.node.dataDir, config.cluster.name, config.node.id, config.cluster.join ? system.wallMs() : undefined);
   const admin = new AdminTokenWatch(config.auth.adminTokenFile, system, logger);
   clusterKeyFile(config.node.dataDir).read();
@@ -219,7 +220,7 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
 
 async function coreOptions(config: Config, claim: Claim, types: readonly string[]): Promise<CoreOptions> {
   const diskScale = await freeSpaceOf(config.node.dataDir).then(scaleOf, () => 1);
-  // The log must fit on a small disk too. The size of its files follows from `logMemoryBytes`.
+  // The log and LevelDB's buffers must fit on a small disk too. The size of the log's files follows from `logMemoryBytes`.
   const logMaxMib = diskScale < 1 ? Math.ceil(diskScale * limits.logKeepDefaultMib) : Infinity;
   const { incarnation, joined, joinedClusterId, isNew, contacts = [] } = claim;
   const listed = config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api }));
@@ -244,6 +245,7 @@ async function coreOptions(config: Config, claim: Claim, types: readonly string[
     tags: config.worker.tags,
     offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId() },
     jobRoom: config.storage.jobCapacity,
+    writeBufferMaxBytes: (logMaxMib * MIB) / 2,
     logKeepBytes: Math.min(config.storage.logKeepMib, logMaxMib) * MIB,
     logMemoryBytes: Math.min(config.storage.logMemoryMib, logMaxMib) * MIB,
   };

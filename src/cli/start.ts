@@ -17,6 +17,7 @@ import type { Config } from "../config/config.ts";
 import { makeAdminToken } from "../config/admin-token.ts";
 import { exposures } from "../config/exposure.ts";
 import { allKeys } from "../config/keys.ts";
+import { isSoleMember } from "../config/known-members.ts";
 import { flagOf, variableOf } from "../config/place.ts";
 import { certificateTerm } from "../net/certificatecheck.ts";
 import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
@@ -64,7 +65,7 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   const sources = { file, flags: flagsOf(options), env: context.io.env };
   const config = loadConfig(sources);
   if (options["check"] === true) {
-    const warning = certificateTerm(config, context.io.system.wallMs())?.warning;
+    const warning = certificateTerm(config, context.io.system.wallMs(), isSoleMember(config))?.warning;
     const told = exposures(config).map(({ text }) => text);
     const unused = config.tls && unusedCertificateWarning(dirname(config.tls.ca), config.node.id);
     for (const text of [warning, unused, ...told]) if (text !== undefined) context.out.line(`warning: ${text}`);

@@ -62,8 +62,13 @@ export function isUnreachable({ cause }: TransportError): boolean {
 const NOT_SENT: ReadonlySet<string> = new Set([
   ...UNREACHABLE,
   "DEPTH_ZERO_SELF_SIGNED_CERT", "SELF_SIGNED_CERT_IN_CHAIN", "UNABLE_TO_VERIFY_LEAF_SIGNATURE", "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
-  "CERT_HAS_EXPIRED", "ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_INVALID_ARG",
+  "CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID", "ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_INVALID_ARG",
 ]);
+
+const CURES: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: "; renew it (see docs/certificates.md), or correct this machine's clock",
+  CERT_NOT_YET_VALID: "; set this machine's clock, which is probably behind",
+};
 
 /** `dialing` has the signal of the request that is being handed to undici, which begins a new connection in that same call. */
 type Dialing = { signal?: AbortSignal | undefined };
@@ -144,7 +149,8 @@ async function sendBy({ agent, request: send, dialing }: Network, request: Trans
     const response: Dispatcher.ResponseData = await responding;
     return { status: response.statusCode, header: (name) => [response.headers[name]].flat()[0], body: response.body };
   } catch (error) {
-    throw new TransportError(`${server}: ${messageOf(error) || codeOf(error)}`, !NOT_SENT.has(codeOf(error)), error);
+    const code = codeOf(error);
+    throw new TransportError(`${server}: ${messageOf(error) || code}${CURES[code] ?? ""}`, !NOT_SENT.has(code), error);
   }
 }
 

@@ -163,6 +163,7 @@ export type CoreOptions = {
   readonly isNew?: true | undefined;
   readonly logKeepBytes: number;
   readonly logMemoryBytes: number;
+  readonly writeBufferMaxBytes?: number | undefined;
   /** How many jobs this node reserves room for; what a cluster starts with, if undefined. */
   readonly jobRoom?: number | undefined;
   readonly members: readonly { readonly id: string; readonly host: string; readonly port: number; readonly api: string }[];

@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAddress } from "./address.ts";
+import type { Config } from "./config.ts";
 import { writeDurably } from "./durable.ts";
 
 const FILE = "members";
@@ -17,6 +18,11 @@ export function readKnownMembers(dataDir: string): readonly string[] {
     if (error instanceof Error && "code" in error) return [];
     throw error;
   }
+}
+
+/** As far as that can be told before the log is read. */
+export function isSoleMember({ node, cluster }: Config): boolean {
+  return !cluster.join && cluster.members.every(({ id }) => id === node.id) && readKnownMembers(node.dataDir).length === 0;
 }
 
 export function writeKnownMembers(dataDir: string, apis: readonly string[]): void {

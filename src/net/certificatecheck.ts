@@ -1,5 +1,6 @@
 // Validates a node's certificate, key and CA before startup, because a failed handshake wouldn't show which file is at fault. A certificate
-// that isn't valid yet causes only a warning, because a freshly booted machine's clock may be wrong.
+// that isn't valid yet causes only a warning, because a freshly booted machine's clock may be wrong. So does an expired one on
+// a sole member, which needs no certificate to run its jobs.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { dirname, join } from "node:path";
@@ -15,7 +16,7 @@ import { DAY_MS } from "../base/duration.ts";
 /** Errors point to the guide instead of giving a command, because the fix depends on the file and on the cluster's setup. */
 const GUIDE = "(see docs/certificates.md)";
 
-export type CertificateHolder = { readonly cluster: string; readonly node: string };
+export type CertificateHolder = { readonly cluster: string; readonly node: string; readonly isAlone?: boolean };
 
 /** The earliest expiry in the certificate chain, and any warning for the operator. */
 export type CertificateTerm = { readonly file: "ca.pem" | "node.pem"; readonly expiresAtMs: number; readonly warning: string | undefined };
@@ -29,11 +30,11 @@ export type CertificateSettings = {
 };
 
 /** Returns undefined if TLS is off. If a file is invalid, throws a PawlError("config") that names it. */
-export function certificateTerm({ tls, cluster, node }: CertificateSettings, nowMs: number): CertificateTerm | undefined {
+export function certificateTerm({ tls, cluster, node }: CertificateSettings, nowMs: number, isAlone: boolean): CertificateTerm | undefined {
   const directory = tls && dirname(tls.ca);
   const files = directory === undefined ? undefined : loadTls(directory);
   if (directory === undefined || files === undefined) return undefined;
-  return checkCertificates(directory, files, { cluster: cluster.name, node: node.id }, nowMs);
+  return checkCertificates(directory, files, { cluster: cluster.name, node: node.id, isAlone }, nowMs);
 }
 
 export function checkCertificates(directory: string, tls: TlsMaterial, holder: CertificateHolder, nowMs: number): CertificateTerm {
@@ -54,14 +55,16 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
   // If the CA and a certificate that it signed expire at the same time, report the CA, because it must be renewed first.
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
+  let expired: PawlError | undefined;
   if (expiresAtMs <= nowMs) {
     const renew = `renew the certificates ${GUIDE}, or correct this machine's clock`;
     const next = unusedCertificateWarning(directory, holder.node) ?? renew;
-    throw configError(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
+    expired = configError(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
+    if (holder.isAlone !== true) throw expired;
   }
   checkUsable(tls, certFile);
   const file = first.file === certFile ? "node.pem" : "ca.pem";
-  return { file, expiresAtMs, warning: warningOf(first.file, expiresAtMs, leaf, certFile, nowMs) };
+  return { file, expiresAtMs, warning: expired?.message ?? warningOf(first.file, expiresAtMs, leaf, certFile, nowMs) };
 }
 
 /** Checks that the TLS library accepts the files, since it has requirements of its own, such as a minimum key size. */

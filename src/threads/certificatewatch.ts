@@ -28,14 +28,14 @@ export class CertificateWatch {
   private readonly timers = new Map<"day" | "look", Timer>();
 
   /** Throws PawlError("config") if the existing files are unusable. */
-  constructor(settings: CertificateSettings, system: System, log: Log) {
+  constructor(settings: CertificateSettings, system: System, log: Log, isAlone = false) {
     this.settings = settings;
     this.directory = settings.tls && dirname(settings.tls.ca);
     this.system = system;
     this.log = log;
     if (this.directory === undefined) return;
     this.used = loadTls(this.directory);
-    if (this.used !== undefined) this.term = this.termOf(this.directory, this.used);
+    if (this.used !== undefined) this.term = this.termOf(this.directory, this.used, isAlone);
     this.tellDaily();
   }
 
@@ -44,9 +44,9 @@ export class CertificateWatch {
     return this.term && { file: this.term.file, expiresAtMs: this.term.expiresAtMs };
   }
 
-  private termOf(directory: string, tls: TlsMaterial): CertificateTerm {
+  private termOf(directory: string, tls: TlsMaterial, isAlone = false): CertificateTerm {
     const { cluster, node } = this.settings;
-    return checkCertificates(directory, tls, { cluster: cluster.name, node: node.id }, this.system.wallMs());
+    return checkCertificates(directory, tls, { cluster: cluster.name, node: node.id, isAlone }, this.system.wallMs());
   }
 
   private tellDaily(): void {
@@ -55,7 +55,7 @@ export class CertificateWatch {
       const { warning } = this.termOf(this.directory, this.used);
       if (warning !== undefined) this.log.warn(warning);
     } catch (error) {
-      this.log.warn(messageOf(error)); // The certificate has expired since startup.
+      this.log.warn(messageOf(error)); // The certificate has expired.
     }
     if (this.unused !== undefined) this.log.warn(this.unused);
     this.timers.set(

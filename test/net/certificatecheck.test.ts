@@ -24,9 +24,9 @@ before(async () => {
   [own, other] = await Promise.all([makeCertSet(), makeCertSet()]);
 });
 
-function check(tls: Partial<TlsMaterial>, daysLater = 0): CertificateTerm {
+function check(tls: Partial<TlsMaterial>, daysLater = 0, isAlone = false): CertificateTerm {
   const files = { ca: own.ca.cert, cert: own.a.cert, key: own.a.key, ...tls };
-  return checkCertificates("/d/tls", files, { cluster: "prod", node: "a" }, NOW_MS + daysLater * DAY_MS);
+  return checkCertificates("/d/tls", files, { cluster: "prod", node: "a", isAlone }, NOW_MS + daysLater * DAY_MS);
 }
 
 test("valid files are accepted, with a warning if near expiry or not yet valid", () => {
@@ -35,6 +35,11 @@ test("valid files are accepted, with a warning if near expiry or not yet valid",
   assert.match(check({}, 71).warning ?? "", /^\/d\/tls\/node.pem expires in 29 days, at 2027-03-01T00:00:00.000Z: renew all nodes'/);
   assert.match(check({}, -1).warning ?? "", /^\/d\/tls\/node.pem is not valid until .*: check this machine's clock$/);
   assert.equal(check({ ca: other.ca.cert + own.ca.cert }).warning, undefined, "one of several authorities signed it");
+});
+
+test("a sole member gets a warning for an expired certificate, but no other check is skipped", () => {
+  assert.match(check({}, 101, true).warning ?? "", /node.pem expired at .*; renew the certificates/);
+  assert.throws(() => check({ key: own.b.key }, 101, true), /does not match/);
 });
 
 test("unusable files are refused, and the error names the file", () => {

@@ -48,12 +48,14 @@ type Level = ClassicLevel<string, Uint8Array>;
 export class LevelDisk implements Disk {
   readonly files: Files;
   private readonly root: string;
+  private readonly writeBufferMaxBytes: number;
   private readonly posix: PosixFiles;
   private readonly opened = new Map<string, LevelKv>();
   private readonly soon: Soon;
 
   /** `root` is made, readable by its owner alone, if it does not exist. */
-  constructor(root: string, soon: Soon) {
+  constructor(root: string, soon: Soon, writeBufferMaxBytes = Infinity) {
+    this.writeBufferMaxBytes = writeBufferMaxBytes;
     this.root = root;
     this.soon = soon;
     mkdirSync(root, { recursive: true, mode: 0o700 });
@@ -70,7 +72,7 @@ export class LevelDisk implements Disk {
       keyEncoding: "utf8",
       valueEncoding: "view",
       compression: options.compression,
-      writeBufferSize: options.writeBufferBytes,
+      writeBufferSize: Math.min(options.writeBufferBytes, this.writeBufferMaxBytes),
       maxOpenFiles: options.openFilesMax,
     });
     try {

@@ -215,9 +215,7 @@ class Caller:
             connection = home.take(call.timeout or self._timeout, tick)
         except NETWORK_ERRORS as error:
             self._watch.failed(home, isinstance(error, socket.timeout))
-            is_untrusted = isinstance(error, ssl.SSLCertVerificationError)
-            advice = "; check the address, and ca_file or PAWL_CA_FILE" if is_untrusted else ""
-            raise Rejected("unavailable", f"can't connect to {home.server.url}: {error}{advice}") from error
+            raise Rejected("unavailable", f"can't connect to {home.server.url}: {error}{_certificate_advice(error)}") from error
         try:
             response = home.send(connection, call.method, target, call.body, headers, tick)
             self._watch.heard(home, response.headers.get("Pawl-Node"))
@@ -315,6 +313,16 @@ def _query_text(value: object) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     return str(_simplify(value) if isinstance(value, (datetime, timedelta)) else value)
+
+
+def _certificate_advice(error: BaseException) -> str:
+    if not isinstance(error, ssl.SSLCertVerificationError):
+        return ""
+    if "has expired" in str(error):
+        return "; renew it (see docs/certificates.md), or correct this machine's clock"
+    if "not yet valid" in str(error):
+        return "; set this machine's clock, which is probably behind"
+    return "; check the address, and ca_file or PAWL_CA_FILE"
 
 
 def _target_of(call: Call) -> str:
