@@ -11,6 +11,7 @@ import type { RunningDevNode } from "../../src/cli/dev/nodes.ts";
 import { show } from "../../src/cli/dev/show.ts";
 import { output } from "../../src/cli/output.ts";
 import { NOW_MS, folder, stillSystem } from "./helpers.ts";
+import { NodeClock } from "../../src/cli/connect/node-clock.ts";
 
 const mails = [
   { mail_id: 2, received_at: "2026-11-21T09:30:01.000Z", to: ["ops@example.com"], subject: "tick failed" },
@@ -71,6 +72,7 @@ async function shownUntil(
   const io = { stdout: { write, isTTY, rows: 20 }, stderr: { write }, env: {}, system: stillSystem, input: async function* () {} };
   const none = (): void => undefined;
   const context: Context = {
+    clock: new NodeClock(io.system),
     io, argv: [], out: output(io), exit: none, complain: none, onSignal: none, onInputEnd: none, exitNow: none,
     connect: () => assert.fail("it has a client"),
     open: () => assert.fail("it has a client"),

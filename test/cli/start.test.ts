@@ -13,6 +13,7 @@ import { makeAdminToken } from "../../src/config/admin-token.ts";
 import { limits } from "../../src/limits.ts";
 import { loadConfig } from "../../src/config/config.ts";
 import { folder, ranWith, stillSystem } from "./helpers.ts";
+import { NodeClock } from "../../src/cli/connect/node-clock.ts";
 
 const alone = '[node]\nid = "a"\ndata_dir = "data"\n[cluster]\nname = "test"\n';
 
@@ -27,6 +28,7 @@ function contextOf(exits: number[], told: unknown[]): Context {
   const io = { stdout: sink, stderr: sink, env: {}, system, input: async function* () {} };
   const none = (): void => undefined;
   return {
+    clock: new NodeClock(io.system),
     io, argv: [], out: output(io), exit: none, complain: (error) => void told.push(error), onSignal: none, onInputEnd: none,
     exitNow: (code) => void exits.push(code), connect: () => assert.fail("no server is needed"),
  open: () => assert.fail("no server is needed"),
