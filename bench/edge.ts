@@ -109,7 +109,8 @@ async function restart(machine: SmallMachine, { jobs, ticks, windowMs }: Plan): 
   ]);
 }
 
-export function benchWear(scale: Scale, { minutes = 10 }: BenchOptions): Promise<Figure[]> {
+/** An idle node writes once an hour, so a shorter window misjudges it. */
+export function benchWear(scale: Scale, { minutes = 60 }: BenchOptions): Promise<Figure[]> {
   // Linux keeps unsynced writes in memory for half a minute, and a new node has a checkpoint to write.
   const [settleMs, windowMs] = scale === "full" ? [150_000, minutes * 60_000] : [0, 500];
   return onSmallMachine(async (machine) => {
