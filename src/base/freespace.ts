@@ -24,8 +24,11 @@ export function freeSpaceIn({ bavail, blocks = 0, bsize, frsize, files, ffree }:
   return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree, sizeBytes: blocks * (frsize || bsize) };
 }
 
-/** The reserve and its margins are meant for a disk of at least this size. */
-const LARGE_DISK_BYTES = 768 * 2 ** 20;
+/**
+ * The reserve and its margins are meant for a disk of at least this size. A smaller one keeps half free, because one compaction can copy
+ * all of its data.
+ */
+const LARGE_DISK_BYTES = 512 * 2 ** 20;
 
 /** The factor by which they shrink on this disk. Some network file systems report a size of 0. */
 export function scaleOf({ sizeBytes }: FreeSpace): number {

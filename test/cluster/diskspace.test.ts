@@ -41,9 +41,9 @@ class Machine {
   }
 }
 
-test("a small disk keeps a third in reserve, and is checked more often while jobs arrive", async () => {
+test("a small disk keeps half in reserve, and is checked more often while jobs arrive", async () => {
   const at = new Machine(["a"]);
-  at.sizeBytes = 60 * 2 ** 20;
+  at.sizeBytes = 40 * 2 ** 20;
   await at.space.watch();
   await at.looks(20 * 2 ** 20);
   assert.equal(at.refused(), undefined);

@@ -207,9 +207,9 @@ function daysText(days: number): string {
 }
 
 function diskLow({ id, isDiskFull, disk }: MemberFacts): Match[] {
-  // A disk that would be low even when empty is low once it is half full.
+  // A disk that would be low even when empty is low once it is a third full.
   const [sizeBytes, { minBytes }] = [disk?.sizeBytes || Infinity, healthLimits.diskLow];
-  const share = sizeBytes <= minBytes ? sizeBytes / 2 / minBytes : 1;
+  const share = sizeBytes <= minBytes ? ((2 / 3) * sizeBytes) / minBytes : 1;
   const left = disk && shortageOf(disk, healthLimits.diskLow, share);
   return when(left !== undefined && isDiskFull !== true, `${id} is low on disk space (${left})`);
 }
