@@ -1,5 +1,8 @@
 // Owns: what the package offers to programs: a node inside a process, the client, plugins. Names only.
 
+// This comes first, so that a bundled copy explains itself before one of its dependencies fails.
+import "./base/version.ts";
+
 export { createNode } from "./embed.ts";
 export type { EmbeddedNode, EmbedOptions } from "./embed.ts";
 export { createWorker } from "./workernode.ts";

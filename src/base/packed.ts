@@ -1,9 +1,11 @@
 // Locates Pawl's own entry points and files, whether they are on disk or embedded in the single executable.
 
 import { existsSync, readFileSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { createRequire } from "node:module";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Worker, type WorkerOptions } from "node:worker_threads";
+import { PawlError } from "./errors.ts";
 
 /** Entry points that run in their own thread or process, named by source path. */
 export type Part = "core" | "cli/main" | "api/access/passwordthread" | "worker/remote/thread" | "worker/remote/guardian";
@@ -26,8 +28,33 @@ export const partFlag = "--pawl-part";
 
 export const packed = (globalThis as { pawlPacked?: Packed }).pawlPacked;
 
+const BUNDLED =
+  'The package "pawl" needs its own files, so it can\'t be bundled. Install it next to your bundle, and mark it as external: ' +
+  'use --external:pawl for esbuild, or serverExternalPackages: ["pawl"] for Next.js';
+
+/** Never called. Tools that copy only the files that a program uses, like Next.js, find them by these literal paths. */
+export function tracedFiles(): readonly unknown[] {
+  const require = createRequire(import.meta.url);
+  return [
+    require.resolve("../../package.json"),
+    require.resolve("../core.js"),
+    require.resolve("../api/access/passwordthread.js"),
+    require.resolve("../worker/remote/thread.js"),
+    require.resolve("../worker/remote/guardian.js"),
+    readdirSync(join(dirname(fileURLToPath(import.meta.url)), "../dashboard")),
+  ];
+}
+
+/** Resolves a path from this file. Bundlers would take `new URL` with a computed path for a request to bundle every file that matches. */
+function locate(path: string): URL {
+  // A CommonJS bundle has no URL.
+  const url = URL.parse(path, import.meta.url);
+  if (url === null || !existsSync(url)) throw new PawlError("config", `can't find ${basename(path)}. ${BUNDLED}`);
+  return url;
+}
+
 function urlOf(part: Part): URL {
-  return new URL(`../${part}${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url);
+  return locate(`../${part}${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`);
 }
 
 const threads: Readonly<Partial<Record<Part, WorkerOptions>>> = {
@@ -67,13 +94,13 @@ export function ownArguments(): readonly string[] {
 }
 
 export function readOwn(name: string): Uint8Array {
-  return packed === undefined ? readFileSync(new URL(`../../${name}`, import.meta.url)) : packed.read(name);
+  return packed === undefined ? readFileSync(locate(`../../${name}`)) : packed.read(name);
 }
 
 /** Lists all files under a folder of the package, as paths that `readOwn` accepts. A missing folder gives an empty list. */
 export function ownFilesIn(folder: string): readonly string[] {
   if (packed !== undefined) return packed.files.filter((name) => name.startsWith(`${folder}/`));
-  const path = fileURLToPath(new URL(`../../${folder}`, import.meta.url));
+  const path = join(fileURLToPath(locate("../..")), folder);
   if (!existsSync(path)) return [];
   const found = readdirSync(path, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   return found.map((entry) => folder + join(entry.parentPath, entry.name).slice(path.length).replaceAll("\\", "/"));
