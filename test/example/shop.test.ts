@@ -147,7 +147,7 @@ async function surviveFailover(t: TestContext, workspace: Workspace, { nodes, cl
   const servers = [...new Set([await leader(), ...nodes])].map(({ api }) => api).join(",");
   const env = { ...workspace.oldestNode, PAWL_SERVER: servers, PAWL_TOKEN_FILE: "shop.token", SERVICES_URL: await services.listen(t) };
   // The bundles must work without any installed package.
-  renameSync(join(workspace.shop, "node_modules"), join(workspace.shop, "hidden"));
+  renameSync(join(workspace.project, "node_modules"), join(workspace.project, "hidden"));
   const web = workspace.start("node dist/web.mjs", { ...env, PORT: "0" });
   const url = await until("the web server prints its address", WITHIN_MS, () => web.output.trim() || undefined);
   const shop = { url, services };

@@ -1,10 +1,10 @@
-// Copies the example application to a folder outside the checkout, and runs commands there as a reader of the manual would.
+// Copies an example application to a folder outside the checkout, and runs commands there as a reader of the manual would.
 
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { basename, delimiter, dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { matchesOutput, type ShownCommand } from "../docs/console.ts";
 import { root, temporaryFolder } from "../support/processes.ts";
@@ -16,26 +16,26 @@ type Env = Readonly<Record<string, string>>;
 export type StartedCommand = { readonly child: ChildProcess; readonly closed: Promise<unknown[]>; output: string };
 
 export class Workspace {
-  readonly shop: string;
+  readonly project: string;
   /** Puts Node.js 20 on the PATH, instead of the version that runs the tests. */
   readonly oldestNode: Env;
   private readonly started: StartedCommand[] = [];
 
-  constructor(t: TestContext) {
+  constructor(t: TestContext, example: string = EXAMPLE) {
     const folder = temporaryFolder(t, async () => {
       for (const { child } of this.started) child.kill("SIGKILL");
       await Promise.all(this.started.map(({ closed }) => closed));
     });
-    this.shop = join(folder, "shop");
+    this.project = join(folder, basename(example));
     this.oldestNode = pathWith(join(folder, "runtime/node_modules/node/bin"));
-    cpSync(join(root, EXAMPLE), this.shop, { recursive: true });
+    cpSync(join(root, example), this.project, { recursive: true });
     symlinkSync(root, join(folder, "pawl"));
     this.write("../runtime/package.json", JSON.stringify({ dependencies: { node: OLDEST_NODE }, allowScripts: { node: true } }));
   }
 
   write(path: string, text: string): void {
-    mkdirSync(dirname(join(this.shop, path)), { recursive: true });
-    writeFileSync(join(this.shop, path), text);
+    mkdirSync(dirname(join(this.project, path)), { recursive: true });
+    writeFileSync(join(this.project, path), text);
   }
 
   start(line: string, own: Env = {}): StartedCommand {
@@ -48,7 +48,7 @@ export class Workspace {
       npm_config_prefer_offline: "true",
       ...own,
     };
-    const child = spawn("sh", ["-c", `exec ${line}`], { cwd: this.shop, env, stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn("sh", ["-c", `exec ${line}`], { cwd: this.project, env, stdio: ["ignore", "pipe", "pipe"] });
     const command = { child, closed: once(child, "close"), output: "" };
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text: string) => (command.output += text));
     this.started.push(command);
