@@ -17,11 +17,24 @@ export function isSame(one: Difference, other: Difference): boolean {
   return one.kind === other.kind && one.subject === other.subject;
 }
 
+export async function differencesIn(pair: Pair, program: Program, plays: number = PLAYS): Promise<Difference[]> {
+  const plain = { ...pair, intended: pair.intended.filter(({ startsLike }) => startsLike === undefined) };
+  let found = await steadyDifferences(plain, program, plays);
+  for (const entry of pair.intended) {
+    const variant = entry.startsLike?.(program);
+    if (variant === undefined || !found.some((each) => each.kind === "later" && entry.covers(each, program))) continue;
+    const left = await steadyDifferences({ ...plain, release: (_, luck) => pair.release(variant, luck) }, program, plays);
+    const isStillLater = found.some((each) => each.kind === "later" && left.some((other) => isSame(each, other)));
+    if (!isStillLater) found = found.filter((each) => !entry.covers(each, program));
+  }
+  return found;
+}
+
 /**
  * A build that makes one more random draw has different luck from then on. So a difference counts only if every play of the build has it,
  * compared with every play of the release. Builds that agree are played only once.
  */
-export async function differencesIn(pair: Pair, program: Program, plays: number = PLAYS): Promise<Difference[]> {
+async function steadyDifferences(pair: Pair, program: Program, plays: number): Promise<Difference[]> {
   const [releases, builds]: [PlayRecord[], PlayRecord[]] = [[], []];
   const unintended = (release: PlayRecord, build: PlayRecord): Difference[] =>
     compare(program, release, build).filter((each) => !pair.intended.some((entry) => entry.covers(each, program)));

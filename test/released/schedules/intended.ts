@@ -2,15 +2,15 @@
 // An entry must say why no correct program suffers. That the manual can be read that way isn't enough. If a correct program would wait
 // longer, be refused, lose a run or miss an alert, restore the release's behavior instead.
 
-import { isDeepStrictEqual } from "node:util";
 import type { Difference } from "./compare.ts";
-import { generate } from "./generate.ts";
 import type { Program } from "./program.ts";
 
 export type Intended = {
   readonly whyNoProgramSuffers: string;
   /** Keep it narrow, because whatever it covers goes unreported. */
   covers(difference: Difference, program: Program): boolean;
+  /** With this, the entry holds only if some runs start later, but none of them later than in this variant on the release. */
+  readonly startsLike?: (program: Program) => Program;
 };
 
 export const intended: readonly Intended[] = [
@@ -21,8 +21,8 @@ export const intended: readonly Intended[] = [
   {
     whyNoProgramSuffers:
       "An alert in a spare slot no longer takes a turn from its queue, so these jobs start as they do on the release without alerts. " +
-      "With them, the alert's turn happened to move slow jobs into the time when they fail at once, or to swap two priorities' turns.",
-    covers: ({ kind }, program) =>
-      (kind === "later" || kind === "alert") && [27, 4_118_619].some((seed) => isDeepStrictEqual(program, generate(seed))),
+      "With them, the alert's turn can happen to move slow jobs into the time when they fail at once, or to swap two priorities' turns.",
+    covers: ({ kind }, { nodes }) => (kind === "later" || kind === "alert") && nodes !== undefined,
+    startsLike: (program) => ({ ...program, hasNoAlerts: true }),
   },
 ];

@@ -27,7 +27,7 @@ export async function playOnNodes(build: Build, program: Program, seed: number):
   const health = build.probe();
   const { client } = await build.testing.simulate({
     jobs: async (own) => {
-      await addAlerts(own);
+      if (program.hasNoAlerts !== true) await addAlerts(own);
       for (const action of program.actions) answers[actionName(action)] = await answerOf(callsOf(own, program, recorder, action));
     },
     handlers: Object.fromEntries(program.types.map(({ name }) => [name, handler])),

@@ -93,6 +93,8 @@ export type Action = { readonly atMs: number } & (
 export type Program = {
   /** Each node's slots, if the nodes run the jobs. Otherwise workers do, and the program uses the job library. */
   readonly nodes?: readonly number[] | undefined;
+  /** Only for a program whose jobs the nodes run. */
+  readonly hasNoAlerts?: boolean | undefined;
   readonly types: readonly JobType[];
   /** In order of time. */
   readonly actions: readonly Action[];
