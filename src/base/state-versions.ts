@@ -158,6 +158,8 @@ export const introducedIn = {
   callCopies: 7,
   /** Members tell each other the sizes of their disks. */
   diskSizes: 7,
+  /** In full tables, a first child finds room at every depth. */
+  childRoom: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

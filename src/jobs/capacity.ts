@@ -30,6 +30,14 @@ export function withReserve({ liveMax }: Capacity): number {
   return 2 * liveMax;
 }
 
+/**
+ * How many rows of a reserve a child at this depth must leave free. Deeper children may take more, so the deepest can always run, and its
+ * ancestors then finish in turn (H41e).
+ */
+export function rowsForDeeper({ liveMax }: Capacity, depth: number): number {
+  return liveMax >> (depth + 3);
+}
+
 /** The size of the live table. Rows take no memory until they are used. */
 export function liveRoom(capacity: Capacity): number {
   return withReserve(capacity) + durableMax(capacity);

@@ -3,7 +3,7 @@
 // and every namespace that fills up leaves room for the next.
 
 import { supports } from "../base/state-versions.ts";
-import { durableMax, withReserve } from "./capacity.ts";
+import { durableMax, rowsForDeeper, withReserve } from "./capacity.ts";
 import { refused, type Reply } from "./reply.ts";
 import type { State } from "./state.ts";
 import { liveRowsUsed } from "./steps.ts";
@@ -28,6 +28,13 @@ export function hasRunRoomIn(state: State, space: Space | undefined, count = 1):
 export function hasRunRoom(state: State, job: number, count = 1): boolean {
   // An alert must be able to report that its own namespace is full.
   return hasRunRoomIn(state, state.classOf(job).space, count) || (state.alerts.rows.has(job) && hasRunRoomIn(state, undefined, count));
+}
+
+/** Workflows that overflow their own rows keep the others until their children have run. So a first child may use the reserve (H41e). */
+export function hasFirstChildRoom(state: State, depth: number): boolean {
+  const { steps, capacity } = state;
+  if (!supports(state, "childRoom") || steps.total.runs + steps.total.waiting <= durableMax(capacity)) return false;
+  return liveRowsUsed(state) < withReserve(capacity) - rowsForDeeper(capacity, depth);
 }
 
 /** Whether nothing would make the job due again if its run were skipped: a one-off, at-boot or dependent job, or an alert. */

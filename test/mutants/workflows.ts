@@ -6,6 +6,7 @@ const simulator = "test/sim/workflows.test.ts";
 const steps = "test/library/workflows.test.ts";
 const signals = "test/library/signals.test.ts";
 const children = "test/library/children.test.ts";
+const childRoom = "test/jobs/child-room.test.ts";
 const stops = "test/library/stop-work.test.ts";
 const stopping = "src/jobs/families/stops.ts";
 const runtime = "src/handler/workflow-steps.ts";
@@ -64,7 +65,13 @@ export const workflows: readonly Mutant[] = [
     file: calls, find: "families.takeLate(family, name)", put: "undefined",
   }),
   mutant("H41e", "a parent's first child needs room like any job", children, {
-    file: calls, find: "children.length === 0 &&", put: "false &&",
+    file: calls, find: "isFirst = family.children.length === 0", put: "isFirst = false",
+  }),
+  mutant("H41e", "workflows fill the table of runs, and their children never start", childRoom, {
+    file: calls, find: "hasFirstChildRoom(state, link.depth)", put: "false",
+  }),
+  mutant("H41e", "children leave no room for their own children", childRoom, {
+    file: "src/jobs/capacity.ts", find: "liveMax >> (depth + 3)", put: "0",
   }),
   mutant("H41f", "a child outlives its deadline", children, {
     file: ending, find: "ties.change(job, { parent, deadlineMs });", put: "ties.change(job, { parent });",

@@ -72,7 +72,7 @@ export function makeExecution(state: State, job: number, scheduledAtMs: number, 
   return addExecution(state, job, scheduledAtMs, from, node);
 }
 
-function addExecution(state: State, job: number, scheduledAtMs: number, from: number, node?: NodeRow): number {
+export function addExecution(state: State, job: number, scheduledAtMs: number, from: number, node?: NodeRow): number {
   const { live, jobs } = state;
   const slot = live.pool.take();
   live.sequence[slot] = ++state.lastSequence;

@@ -1,5 +1,6 @@
 // Applies a workflow's `call`, which creates a child and its wait in one entry (H41).
 
+import { supports } from "../../base/state-versions.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { classText } from "../../definition/stored.ts";
 import type { ChildOrder } from "../../definition/workflows.ts";
@@ -7,7 +8,8 @@ import { limits } from "../../limits.ts";
 import { specOf, type Definition } from "../definition.ts";
 import { classFits } from "../policies.ts";
 import type { Reply } from "../reply.ts";
-import { hasRunRoomIn, noRunRoom } from "../run-room.ts";
+import { rowsForDeeper } from "../capacity.ts";
+import { hasFirstChildRoom, hasRunRoomIn, noRunRoom } from "../run-room.ts";
 import type { State } from "../state.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
 import { forgetEnded } from "../tables/endedrows.ts";
@@ -19,7 +21,7 @@ import { findJob } from "../apply/applychanges.ts";
 import { redrive } from "../apply/applyfailures.ts";
 import { addAbout } from "../apply/chains.ts";
 import { adoptChild, resultBytesIn } from "./children.ts";
-import { makeExecution, origin } from "../apply/executions.ts";
+import { addExecution, origin } from "../apply/executions.ts";
 import { addStartedJob } from "./hooks.ts";
 import { isTaken, quotaProblem, roomFor, tableIsFull, typeProblem } from "../apply/newjob.ts";
 import { endWait, setWaits } from "../apply/waits.ts";
@@ -110,20 +112,22 @@ function beginChild(state: State, call: Call, spec: JobSpec): Obstacle {
   }
   if (!(isNamed && isAbandoned(state, jobId, spec.namespace)) && isTaken(state, findJob(state, jobId), jobId) !== undefined)
     return { problem: `its child's id is taken; delete the job ${jobId}, and redrive this run` };
-  const full = roomProblem(state, family, spec);
+  const full = roomProblem(state, call, spec);
   return full?.kind === "refused" ? { blocked: full.message } : void addChild(state, call, spec);
 }
 
 /** Parents that have used up the room could never finish, so each may have one child beyond it (capacity.ts). */
-function roomProblem(state: State, { children }: Family, spec: JobSpec): Reply | undefined {
+function roomProblem(state: State, { family, link }: Call, spec: JobSpec): Reply | undefined {
   const text = classText(spec.class);
-  const isReserved = children.length === 0 && state.jobs.pool.count < state.jobsMax + state.capacity.liveMax;
+  const isFirst = family.children.length === 0;
+  const reserve = state.capacity.liveMax - (supports(state, "childRoom") ? rowsForDeeper(state.capacity, link.depth) : 0);
+  const isReserved = isFirst && state.jobs.pool.count < state.jobsMax + reserve;
   const space = state.groups.spaces.get(spec.namespace);
   return (
     (isReserved ? undefined : (quotaProblem(state, text) ?? tableIsFull(state))) ??
     typeProblem(state, spec.class) ??
     roomFor(state, classFits(state, text), true) ??
-    (hasRunRoomIn(state, space) ? undefined : noRunRoom(state))
+    (hasRunRoomIn(state, space) || (isFirst && hasFirstChildRoom(state, link.depth)) ? undefined : noRunRoom(state))
   );
 }
 
@@ -133,6 +137,6 @@ function addChild(state: State, { jobId, family, link, deadlineMs }: Call, given
   forgetEnded(state, jobId);
   const job = addStartedJob(state, jobId, { ...given, schedule: { kind: "at", atMs: clockMs } });
   adoptChild(state, family, job, link, deadlineMs);
-  addAbout(state, makeExecution(state, job, clockMs, origin.scheduled), { atMs: clockMs, calledBy: family.sequence });
+  addAbout(state, addExecution(state, job, clockMs, origin.scheduled), { atMs: clockMs, calledBy: family.sequence });
   state.families.created++;
 }
