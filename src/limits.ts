@@ -517,6 +517,6 @@ export const limits = {
   benchLooksMax: 30,
 } as const;
 
-// Not `bytes` and `inodes`: constants must not share their shape with measurements (docs/decisions/0030).
+// Not `bytes` and `inodes`: constants must not share their shape with measurements (docs/decisions/0027).
 export const diskReserve = { minBytes: limits.diskReserveBytes, minInodes: limits.diskReserveInodes } as const;
 export const diskReserveEnd = { minBytes: limits.diskReserveEndBytes, minInodes: limits.diskReserveEndInodes } as const;

@@ -11,7 +11,7 @@ export type End = DueSpan & { readonly ordinal: number; readonly ending: number 
 /** The span for runs of unknown origin, such as those from before state version 3. Such runs match only each other. */
 export const unnumbered: DueSpan = { from: 0, to: 0 };
 
-/** This is a class so that `noEnd` doesn't share its V8 object shape with real outcomes (docs/decisions/0030). */
+/** This is a class so that `noEnd` doesn't share its V8 object shape with real outcomes (docs/decisions/0027). */
 class NoEnd {
   readonly ordinal = 0;
   readonly ending = 0;

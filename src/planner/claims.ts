@@ -1,4 +1,4 @@
-// A claim reserves resources for a run that has waited a long time, so that the run doesn't starve (docs/sharing.md, decision 0051). Claims
+// A claim reserves resources for a run that has waited a long time, so that the run doesn't starve (docs/sharing.md, decision 0038). Claims
 // exist only in the leader's memory.
 // (C1) If several runs claim the same concurrency key, queue or node, the oldest run holds it. A claim blocks only later runs, so claims
 //      can't deadlock.

@@ -21,7 +21,7 @@ export class Places {
   private asked = 0;
   private count = 0;
 
-  /** Ordinary arrays of this size would cost a new leader a full garbage collection (docs/decisions/0169). */
+  /** Ordinary arrays of this size would cost a new leader a full garbage collection (docs/decisions/0060). */
   constructor(items: number) {
     this.item = sparseColumn<Uint32Array>(Uint32Array, items + 1);
     this.line = sparseColumn<Uint32Array>(Uint32Array, items + 1);
