@@ -15,6 +15,7 @@ import { EXAMPLE, OLDEST_NODE, Workspace } from "./workspace.ts";
 const WITHIN_MS = 30_000;
 const TEN_MINUTES_MS = 600_000;
 const TRACE_ID = "a".repeat(32);
+const userId = "42";
 const email = "ann@example.com";
 const newcomers = Array.from({ length: 20 }, (_, at) => `user${at}@example.com`);
 const images = Array.from({ length: 1_000 }, (_, at) => `${at}.jpg`);
@@ -76,19 +77,20 @@ async function send({ url }: Shop, method: string, path: string, body?: object):
 
 /** Enqueues jobs through the shop's API before any worker has been started. Returns the path of the export that it requested. */
 async function queueWork(shop: Shop): Promise<string> {
-  await send(shop, "POST", "/signup", { email });
-  await send(shop, "PUT", "/digest", { email, timezone });
-  await send(shop, "PUT", "/events/1", { email, title: "Lunch", start: new Date() });
-  for (const id of [1, 2]) await send(shop, "PUT", `/events/${id}`, { email, title: "Tea", start: "2099-01-01" });
-  await send(shop, "POST", "/contacts", { email });
+  await send(shop, "POST", "/signup", { userId, email });
+  await send(shop, "PUT", "/digest", { userId, email, timezone });
+  await send(shop, "PUT", "/events/1", { userId, email, title: "Lunch", start: new Date() });
+  for (const id of [1, 2]) await send(shop, "PUT", `/events/${id}`, { userId, email, title: "Tea", start: "2099-01-01" });
+  await send(shop, "POST", "/contacts", { userId, email });
   for (let version = 1; version <= 10; version++) await send(shop, "PUT", "/docs/faq", { version });
   return `/exports/${String((await send(shop, "POST", "/exports", { year: 2026 }))["id"])}`;
 }
 
 function changeWork(shop: Shop, start: Date): Promise<unknown> {
   return Promise.all([
-    ...[email, ...newcomers].map((address) => send(shop, "POST", "/signup", { email: address })),
-    send(shop, "PUT", "/events/1", { email, title: "Dinner", start }),
+    send(shop, "POST", "/signup", { userId, email }),
+    ...newcomers.map((address, at) => send(shop, "POST", "/signup", { userId: `new-${at}`, email: address })),
+    send(shop, "PUT", "/events/1", { userId, email, title: "Dinner", start }),
     send(shop, "DELETE", "/events/2"),
     send(shop, "PUT", "/albums/rome", images),
   ]);

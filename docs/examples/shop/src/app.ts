@@ -8,7 +8,7 @@ import { adminPage } from "./admin.ts";
 import { digest, exportOrders, publish, reindex, remind, resize, scan, syncContact, welcome } from "./jobs.ts";
 
 type WithId = { Params: { id: string } };
-const User = z.object({ email: z.email() });
+const User = z.object({ userId: z.string(), email: z.email() });
 
 export async function buildApp(pawl: PawlConnection) {
   const app = Fastify();
@@ -23,18 +23,18 @@ export async function buildApp(pawl: PawlConnection) {
   });
 
   app.post("/signup", async ({ body }) => {
-    const { email } = User.parse(body);
-    await pawl.enqueue(welcome, { email }, { in: "10m", key: email });
+    const { userId, email } = User.parse(body);
+    await pawl.enqueue(welcome, { email }, { in: "10m", key: userId, labels: { user: userId } });
   });
 
   app.put("/digest", async ({ body }) => {
-    const { email, timezone } = User.extend({ timezone: z.string() }).parse(body);
-    await pawl.set(digest, { email }, { key: email, cron: "0 8 * * *", timezone });
+    const { userId, email, timezone } = User.extend({ timezone: z.string() }).parse(body);
+    await pawl.set(digest, { email }, { key: userId, cron: "0 8 * * *", timezone, labels: { user: userId } });
   });
 
   app.put<WithId>("/events/:id", async ({ body, params: { id: eventId } }) => {
-    const { email, title, start } = User.extend({ title: z.string(), start: z.coerce.date() }).parse(body);
-    await pawl.set(remind, { email, title }, { key: eventId, at: start });
+    const { userId, email, title, start } = User.extend({ title: z.string(), start: z.coerce.date() }).parse(body);
+    await pawl.set(remind, { email, title }, { key: eventId, at: start, labels: { user: userId } });
   });
 
   app.delete<WithId>("/events/:id", async ({ params: { id: eventId } }) => {
@@ -69,7 +69,8 @@ export async function buildApp(pawl: PawlConnection) {
   });
 
   app.post("/contacts", async ({ body }) => {
-    await pawl.enqueue(syncContact, User.parse(body));
+    const { userId, email } = User.parse(body);
+    await pawl.enqueue(syncContact, { email }, { labels: { user: userId } });
   });
 
   await app.register(adminPage, { pawl });

@@ -8,13 +8,14 @@ import { emptyTrash, makeThumbnail, markBroken, postToCrm, saveAlbum, scanAlbum,
 vi.mock("../src/services.ts");
 beforeEach(() => void vi.resetAllMocks());
 
+const userId = "42";
 const email = "ann@example.com";
 const now = "2027-03-27T00:00:00Z";
 
 test("the welcome email goes out after ten minutes", async () => {
   await using pawl = await testPawl({ jobs, strict: true });
   const app = await buildApp(pawl);
-  await app.inject().post("/signup").body({ email });
+  await app.inject().post("/signup").body({ userId, email });
   await pawl.advance("9m");
   expect(sendEmail).not.toHaveBeenCalled();
   await pawl.advance("1m");
@@ -24,10 +25,10 @@ test("the welcome email goes out after ten minutes", async () => {
 test("the digest stays at 08:00 through daylight saving time and a move to Tokyo", async () => {
   await using pawl = await testPawl({ jobs, strict: true, now });
   const app = await buildApp(pawl);
-  await app.inject().put("/digest").body({ email, timezone: "Europe/Berlin" });
+  await app.inject().put("/digest").body({ userId, email, timezone: "Europe/Berlin" });
   await pawl.advance("2d");
-  await app.inject().put("/digest").body({ email, timezone: "Asia/Tokyo" });
-  expect((await app.inject().put("/digest").body({ email, timezone: "Mars/Olympus" })).statusCode).toBe(400);
+  await app.inject().put("/digest").body({ userId, email, timezone: "Asia/Tokyo" });
+  expect((await app.inject().put("/digest").body({ userId, email, timezone: "Mars/Olympus" })).statusCode).toBe(400);
   await pawl.advance("1d");
   const times = (await pawl.runs()).map((run) => run.start_time);
   expect(times).toEqual(["2027-03-27T07:00:00.000Z", "2027-03-28T06:00:00.000Z", "2027-03-29T23:00:00.000Z"]);
@@ -36,9 +37,9 @@ test("the digest stays at 08:00 through daylight saving time and a move to Tokyo
 test("a reminder moves with its event, and is cancelled with it", async () => {
   await using pawl = await testPawl({ jobs, strict: true, now });
   const app = await buildApp(pawl);
-  await app.inject().put("/events/1").body({ email, title: "Lunch", start: "2027-03-27T12:00:00Z" });
-  await app.inject().put("/events/1").body({ email, title: "Dinner", start: "2027-03-27T19:00:00Z" });
-  await app.inject().put("/events/2").body({ email, title: "Tea", start: "2027-03-27T16:00:00Z" });
+  await app.inject().put("/events/1").body({ userId, email, title: "Lunch", start: "2027-03-27T12:00:00Z" });
+  await app.inject().put("/events/1").body({ userId, email, title: "Dinner", start: "2027-03-27T19:00:00Z" });
+  await app.inject().put("/events/2").body({ userId, email, title: "Tea", start: "2027-03-27T16:00:00Z" });
   await app.inject().delete("/events/2");
   await pawl.advanceTo("2027-03-27T18:59:00Z");
   expect(sendEmail).not.toHaveBeenCalled();
