@@ -23,8 +23,8 @@ class Mailer {
 class Signups {
   constructor(@Inject(PAWL) private readonly pawl: PawlConnection) {}
 
-  add(to: string) {
-    return this.pawl.enqueue(mail, { to }, { key: to, in: "10m" });
+  add(userId: string, to: string) {
+    return this.pawl.enqueue(mail, { to }, { key: userId, labels: { user: userId }, in: "10m" });
   }
 }
 
@@ -56,7 +56,7 @@ test("a NestJS module enqueues jobs, and runs them and their hooks with its serv
   const send = jest.spyOn(app.get(Mailer), "send").mockImplementation(async (to) => {
     if (to === "bob") throw new Error("no such mailbox");
   });
-  for (const to of ["ann", "ann", "bob"]) await app.get(Signups).add(to);
+  for (const [userId, to] of [["1", "ann"], ["1", "ann"], ["2", "bob"]] as const) await app.get(Signups).add(userId, to);
   await pawl.advance("9m");
   expect(send).not.toHaveBeenCalled();
   await pawl.advance("2m");
