@@ -182,7 +182,7 @@ function roughly(value: number): string {
   return `≈ ${(Math.ceil(value / step - 1e-9) * step).toLocaleString("en", { maximumSignificantDigits: 2 })}`;
 }
 
-function sizeText(mib: number): string {
+export function sizeText(mib: number): string {
   if (mib >= 1_000 * 1_024) return `${roughly(mib / MIB)} TiB`;
   return mib < 1_000 ? `${roughly(mib)} MiB` : `${roughly(mib / 1_024)} GiB`;
 }

@@ -5,18 +5,18 @@ import assert from "node:assert/strict";
 import { shown } from "./figure.ts";
 import { APPLICATION, COMPARISON, RECORDS, readRecord } from "./record.ts";
 
-const COLUMNS = ["pawl, one node", "pawl, three nodes", "bullmq", "graphile-worker", "pg-boss"];
+export const COLUMNS: readonly string[] = ["pawl, one node", "pawl, three nodes", "bullmq", "graphile-worker", "pg-boss"];
 
 export function withFigures(template: string): string {
   return template.replaceAll(/\{\{(.+?)\}\}/g, (_, placeholder: string) => {
     const [record = "", figure = "", row] = placeholder.split("; ");
     const rows = record === COMPARISON || record === APPLICATION ? COLUMNS : record === RECORDS ? COLUMNS.slice(0, 3) : [row];
-    return rows.map((each) => formatFigure(record, figure, each)).join(" | ");
+    return rows.map((each) => shown(recorded(record, figure, each))).join(" | ");
   });
 }
 
-function formatFigure(record: string, figure: string, row: string | undefined): string {
+export function recorded(record: string, figure: string, row?: string): number {
   const found = readRecord(record)?.figures.find((each) => each.figure === figure && each.of === row);
   assert.ok(found !== undefined, `docs/benchmarks/${record}.json has no figure "${figure}"${row === undefined ? "" : ` for "${row}"`}`);
-  return shown(found.value);
+  return found.value;
 }

@@ -7,6 +7,7 @@ import { test } from "node:test";
 import type { Client } from "../../src/client/index.ts";
 import { TOKEN, layOut, root, until } from "../support/processes.ts";
 import { findChromium, launch } from "./chromium.ts";
+import { runOrder } from "./pictured-order.ts";
 
 const TIMEOUT_MS = 120_000;
 const RUNS = 24;
@@ -20,6 +21,7 @@ const READY_PATTERNS: Readonly<Record<string, RegExp>> = {
   failures: /Download[^]*none on record[^]*load-warehouse[^]*argv/,
   cluster: /of \d+ ?[^]*node-c/,
   queues: /runs are waiting[^]*paused by admin/i,
+  workflow: /charge[^]*label[^]*delivered/,
   people: /carla[^]*prometheus/,
 };
 
@@ -135,10 +137,12 @@ test("dashboard screenshots", { timeout: 10 * TIMEOUT_MS }, async (t) => {
     cluster: "/cluster",
     queues: "/queues",
     people: "/people",
+    workflow: "/jobs/default:order:2001",
   };
   for (const [name, address] of Object.entries(pages)) {
     if (name === "queues") await fillQueues(client);
     if (name === "people") await addUsers(client);
+    if (name === "workflow") await runOrder(t, nodes[0]?.api ?? "");
     await tab.goto(`${nodes[0]?.api}${address}`, { waitUntil: "load" });
     await until(`${address} is there`, TIMEOUT_MS, async () => {
       const text = await tab.locator("main").innerText();

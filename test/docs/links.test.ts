@@ -49,7 +49,7 @@ test("every page that the program or the example settings name exists", () => {
 });
 
 test("no page for users sends them to the decisions or the correctness rules", () => {
-  const forUsers = manualPages().filter(({ path }) => !/^docs\/(?:README|correctness)\.md$/.test(path));
+  const forUsers = manualPages().filter(({ path }) => !/^docs\/(?:README|correctness|design)\.md$/.test(path));
   const links = forUsers.flatMap((page) => linksOf(page).map((target) => `${page.path}: ${target}`));
   assert.deepEqual(
     links.filter((link) => /decisions\/|correctness\.md/.test(link)),

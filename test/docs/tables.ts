@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import { exampleTable } from "../../bench/capacity.ts";
+import { costTable, headlineTable, requirementTable } from "../../bench/headlines.ts";
 import { problems } from "../../src/api/problem.ts";
 import type { ErrorCode } from "../../src/base/errors.ts";
 import { exitCodeMeanings } from "../../src/cli/exitcodes.ts";
@@ -95,6 +96,9 @@ const tables: Readonly<Record<string, () => string>> = {
     const { head, rows } = exampleTable();
     return table(head, rows);
   },
+  headlines: () => table(...headlineTable()),
+  requirements: () => table(...requirementTable()),
+  costs: () => table(...costTable()),
   outages: () => {
     const { head, rows, caption } = recordedTable();
     return `${table(head, rows)}\n\n${caption}`;
