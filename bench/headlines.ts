@@ -72,7 +72,7 @@ function timeRows(): string[][] {
   return [
     [
       "A job is scheduled within 10 ms",
-      `a median of ${shown(idleMs)} ms until it starts when idle, and ${shown(busyMs)} ms until it is confirmed at 1,280 a second`,
+      `when idle, it starts after a median of ${shown(idleMs)} ms. At 1,280 jobs a second, confirming it takes ${shown(busyMs)} ms`,
       verdict(idleMs <= 10, busyMs <= 10),
     ],
     [
@@ -82,7 +82,7 @@ function timeRows(): string[][] {
     ],
     [
       "It starts within ten seconds during a fault",
-      `at most ${laterS} s once the fault can be known, but up to ${anyS} s if the run had already gone to the sick node`,
+      `at most ${laterS} s, from three seconds after the fault. A run that had already gone to that node took up to ${anyS} s`,
       verdict(laterS <= 10, anyS <= 10),
     ],
     ["99.99 % availability", `no enqueue took more than ${worstSeconds("Longest `enqueue`")} s during those faults`, "**not measured**"],
