@@ -1,4 +1,4 @@
-// Builds the tables of the README and the design document from the recorded figures, so that they follow each new measurement.
+// Builds the tables of the README, the design document and docs/edge.md from the recorded figures, so that they follow each measurement.
 
 import { recordedTable } from "../test/chaos/on-time/record.ts";
 import { PAYLOAD_BYTES } from "./aged/plan.ts";
@@ -48,7 +48,11 @@ function volumeRows(): string[][] {
   const memoryMib = recorded("scale-3", "own memory of a node", "while firing");
   const runs = recorded("sustained", "completed");
   return [
-    ["100 million jobs a day of 1 KB, each retried twice: 1,157 a second", `${shown(day)} a second, on four workers`, verdict(day >= 1_157)],
+    [
+      "100 million jobs a day of 1 KB, each retried twice: 1,157 a second",
+      `${shown(day)} a second, on four workers`,
+      verdict(day >= 1_157),
+    ],
     ["Kept for 30 days: three billion finished jobs", `${shown(kept)} small ones, on one node`, verdict(kept >= 3e9)],
     ["100 workers at that rate", `${shown(fleet)} jobs a second, without retries`, verdict(fleet >= 1_157)],
     ["10 million schedules", `${shown(schedules)}, in ${shown(memoryMib)} MiB on each member`, verdict(schedules >= 1e7)],
@@ -90,7 +94,10 @@ function timeRows(): string[][] {
 }
 
 export function requirementTable(): Table {
-  return [["Requirement", "Measured", "Result"], [...volumeRows(), ...timeRows()]];
+  return [
+    ["Requirement", "Measured", "Result"],
+    [...volumeRows(), ...timeRows()],
+  ];
 }
 
 function costRows(name: string, perDay: number): string[][] {
@@ -108,4 +115,14 @@ function costRows(name: string, perDay: number): string[][] {
 export function costTable(): Table {
   const rows = [...costRows("10,000", 1e4), ...costRows("1 million", 1e6), ...costRows("100 million, beyond what was measured", 1e8)];
   return [["Jobs a day", "System", "Machines", "Memory of each", "Disk of each"], rows];
+}
+
+export function smallMachineTable(): Table {
+  const sizes = (...figures: readonly string[]): string[] => figures.map((figure) => `${shown(recorded("edge", figure))} MiB`);
+  const loaded = `${shown(recorded("edge", "schedules"))} schedules`;
+  const rows = [
+    ["Empty and idle", ...sizes("own memory while empty and idle", "data directory while empty")],
+    [loaded, ...sizes("own memory while they fire, highest", "data directory with the schedules")],
+  ];
+  return [["Node", "Memory", "Data"], rows];
 }

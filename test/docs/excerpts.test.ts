@@ -17,3 +17,8 @@ test("every excerpt on the Node.js page is in the example application", () => {
       excerpt,
     );
 });
+
+test("the excerpt on the page about small machines is in the example gateway", () => {
+  const [excerpt = assert.fail()] = blocksOf(pageAt("docs/edge.md"), "js");
+  assert.ok(withoutLayout(pageAt("docs/examples/gateway/gateway.js").text).includes(withoutLayout(excerpt)));
+});
