@@ -20,8 +20,6 @@ import { Jobs } from "./pages/jobs.tsx";
 import { Node } from "./pages/node.tsx";
 import type * as OnDemand from "./pages/on-demand.tsx";
 import { Overview } from "./pages/overview.tsx";
-import { Queues } from "./pages/queues.tsx";
-import { Wall } from "./pages/wall.tsx";
 import { AccountMenu } from "./access/account-menu.tsx";
 import { Notices, ActionDialogs, SecretNotice } from "./actions/buttons.tsx";
 import { Head } from "./ui/page-layout.tsx";
@@ -59,7 +57,7 @@ const pages: readonly Page[] = [
   { path: ["executions", "*"], show: Execution },
   { path: ["failures"], show: Failures, title: "Failures" },
   { path: ["types"], show: JobTypes, title: "Types" },
-  { path: ["queues"], show: Queues, title: "Queues" },
+  { path: ["queues"], show: onDemand("Queues"), title: "Queues" },
   { path: ["forecast"], show: onDemand("Forecast"), title: "Forecast" },
   { path: ["alerts"], show: onDemand("Alerts"), title: "Alerts" },
   { path: ["inbox"], show: onDemand("Inbox"), title: "Inbox" },
@@ -67,7 +65,7 @@ const pages: readonly Page[] = [
   { path: ["nodes"], show: Cluster },
   { path: ["nodes", "*"], show: Node },
   { path: ["cluster"], show: Cluster, title: "Cluster" },
-  { path: ["wall"], show: Wall },
+  { path: ["wall"], show: onDemand("Wall") },
   { path: ["people"], show: onDemand("People"), title: "Users", isOfAccount: true },
   { path: ["secrets"], show: onDemand("Secrets"), title: "Secrets", isOfAccount: true, permission: "secrets:write" },
   { path: ["audit"], show: onDemand("Audit"), title: "Audit", isOfAccount: true, permission: "audit:read" },
