@@ -430,6 +430,7 @@ export const cluster = Type.Object({
   bodies_lost: Type.Optional(Type.Object({ jobs: count, from: instant, to: instant }, {
     description: "Only after a forced removal: the finished jobs whose payloads and results no other reachable member has",
   })),
+  runs_lost: Type.Optional(Type.Integer({ description: "Only after a removal: about how many runs' history the other members lack" })),
 });
 
 export const signedIn = Type.Object({

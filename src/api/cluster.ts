@@ -130,9 +130,9 @@ function memberRoutes(backend: Backend, system: System, removals: ForcedRemovals
         const id = param("member_id");
         const remove = (): Promise<void> => backend.cluster.change({ kind: "remove", id, force: query.force ?? false });
         const revoke = query.revoke === true ? (): Promise<void> => revoked(backend, id, system, origin, remove) : undefined;
-        if (query.force !== true && revoke === undefined) await removals.awaitHistory(id);
-        const lost = await (query.force === true ? removals.remove(id, revoke) : (revoke ?? remove)());
-        return seen(backend, system, (cluster) => memberOf(cluster, id) === undefined, lost ? { bodies_lost: presentSpan(lost) } : {});
+        const lost = await (query.force === true ? removals.remove(id, revoke) : (revoke?.() ?? removals.removeAfterHistory(id, remove)));
+        const losses = { ...(lost?.bodies && { bodies_lost: presentSpan(lost.bodies) }), ...(lost?.runs && { runs_lost: lost.runs }) };
+        return seen(backend, system, (cluster) => memberOf(cluster, id) === undefined, losses);
       },
     }),
     route({

@@ -22,7 +22,7 @@ async function copyingFrom(id: string) {
     if (asked.kind !== "bodies") return answered;
     const isNeeded = copy.missing > 0;
     const members = [
-      { id: "n1", missing: copy.isSilent ? undefined : copy.missing, missingRecords: copy.records, isNeeded: false },
+      { id: "n1", missing: undefined, ...(!copy.isSilent && { missing: copy.missing, missingRecords: copy.records }), isNeeded: false },
       { id, missing: 0, isNeeded, ...(isNeeded && { sole: { jobs: copy.missing, fromMs: 0, toMs: DAY_MS } }) },
     ];
     return { ...answered, answer: { kind: "bodies", holders: { members, scarce: undefined, lost: undefined, givenUp: undefined } } };
@@ -107,5 +107,17 @@ test("any removal waits while the others copy history that only this member has"
     await pass(2);
     await answer;
     assert.deepEqual(backend.membership, [{ kind: "remove", id: "n2", force: isForced }]);
+  }
+});
+
+test("a silent member still lacks the history that it last lacked, and the answer names the loss", async () => {
+  for (const isForced of [true, false]) {
+    const { backend, copy, pass, begin } = await copyingFrom("n2");
+    Object.assign(copy, { missing: 0, records: 8_000, isSilent: true });
+    const { answer } = await begin(isForced);
+    for (copy.isSilent of [true, false, true]) await pass(5);
+    assert.equal(backend.membership.length, 0);
+    await pass(STALL_SECONDS);
+    assert.equal((await answer).runs_lost, 8_000);
   }
 });

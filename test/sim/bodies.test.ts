@@ -161,7 +161,7 @@ function forcing(simulation: Simulation, node: SimNode, answers: number[]): (id:
       }),
   };
   const removals = new ForcedRemovals(cluster, system, () => undefined);
-  return (id) => void removals.remove(id).then((lost) => answers.push(lost?.jobs ?? 0));
+  return (id) => void removals.remove(id).then((lost) => answers.push(lost.bodies?.jobs ?? 0));
 }
 
 /** Passes time in small steps, between which promises settle. */

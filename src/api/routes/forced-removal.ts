@@ -5,7 +5,17 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import { CopyProgress, hasSoleHistory, isBeingCopied, spanText, type HoldersView, type JobSpan } from "../../jobs/health/holders-view.ts";
+import {
+  CopyProgress,
+  hasSoleHistory,
+  isBeingCopied,
+  recordsText,
+  soleRecords,
+  spanText,
+  withLastAnswers,
+  type HoldersView,
+  type JobSpan,
+} from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Warn } from "../access/audited-actions.ts";
@@ -18,6 +28,9 @@ export type RemovalCluster = {
   member(id: string): Promise<{ readonly healthy: boolean } | undefined>;
   remove(id: string): Promise<void>;
 };
+
+/** What only the removed member had: the bodies of jobs, and the records of runs. */
+export type RemovalLoss = { readonly bodies?: JobSpan | undefined; readonly runs?: number | undefined };
 
 /** What an election can cause, or the same removal on another member. */
 const TRANSIENT: ReadonlySet<string> = new Set(["no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "change_pending"]);
@@ -37,7 +50,7 @@ export class ForcedRemovals {
   private readonly cluster: RemovalCluster;
   private readonly system: System;
   private readonly warn: Warn;
-  private readonly waits = new Map<string, Promise<JobSpan | undefined>>();
+  private readonly waits = new Map<string, Promise<RemovalLoss>>();
   private readonly closing = new AbortController();
 
   constructor(cluster: RemovalCluster, system: System, warn: Warn) {
@@ -46,8 +59,8 @@ export class ForcedRemovals {
     this.warn = warn;
   }
 
-  /** Returns the jobs whose bodies are lost. `revoke` removes the member in its own way, without a wait. */
-  async remove(id: string, revoke?: () => Promise<void>): Promise<JobSpan | undefined> {
+  /** `revoke` removes the member in its own way, without a wait. */
+  async remove(id: string, revoke?: () => Promise<void>): Promise<RemovalLoss> {
     const holders = await this.cluster.holders();
     const isCopying = this.waits.has(id) || isBeingCopied(holders, id);
     if (revoke !== undefined || !isCopying || (await this.cluster.member(id))?.healthy !== true) {
@@ -59,17 +72,19 @@ export class ForcedRemovals {
     return wait;
   }
 
-  /** Before a removal without force, which is refused for the sake of bodies, but not of history. */
-  async awaitHistory(id: string): Promise<void> {
-    if ((await this.cluster.member(id))?.healthy !== true) return;
-    await this.whileGaining(await this.cluster.holders(), ({ members }) => hasSoleHistory(members, id));
+  /** A removal without force, which is refused for the sake of bodies, but not of history. */
+  async removeAfterHistory(id: string, remove: () => Promise<void>): Promise<RemovalLoss> {
+    if ((await this.cluster.member(id))?.healthy !== true) return remove().then(() => ({}));
+    const holders = await this.whileGaining(await this.cluster.holders(), ({ members }) => hasSoleHistory(members, id));
+    await remove();
+    return { runs: this.reportLostRuns(holders, id) };
   }
 
   close(): void {
     this.closing.abort();
   }
 
-  private async removeAfterCopy(id: string, first: HoldersView): Promise<JobSpan | undefined> {
+  private async removeAfterCopy(id: string, first: HoldersView): Promise<RemovalLoss> {
     this.warn({ member: id }, "this member will be removed once the others have copied the bodies of its finished jobs");
     const holders = await this.whileGaining(first, (view) => isBeingCopied(view, id));
     // A follower that removes itself can be cut off before the leader's answer arrives.
@@ -88,16 +103,25 @@ export class ForcedRemovals {
       if (progress.hasGained(holders.members)) gainedAtMs = this.system.monotonicMs();
       if (this.system.monotonicMs() - gainedAtMs >= limits.removalStallMs) break;
       await this.pause();
-      holders = await this.persist(() => this.cluster.holders());
+      const latest = await this.persist(() => this.cluster.holders());
+      holders = { ...latest, members: withLastAnswers(latest.members, holders.members) };
     }
     return holders;
   }
 
-  private reportLoss({ members, lost }: HoldersView, id: string): JobSpan | undefined {
+  private reportLoss(holders: HoldersView, id: string): RemovalLoss {
+    const { members, lost } = holders;
     const member = members.find((each) => each.id === id);
     const loss = member === undefined ? lost : member.sole;
     if (loss !== undefined) this.warn({ member: id }, `without this member, the payloads and results of ${spanText(loss)} are lost`);
-    return loss;
+    return { bodies: loss, runs: this.reportLostRuns(holders, id) };
+  }
+
+  private reportLostRuns({ members }: HoldersView, id: string): number | undefined {
+    const runs = soleRecords(members, id);
+    if (runs === undefined) this.warn({ member: id }, "no other member said what history it has, so keep this member's disk for now");
+    else if (runs > 0) this.warn({ member: id }, `without this member, ${recordsText(runs)} is lost`);
+    return runs === 0 ? undefined : runs;
   }
 
   /** Gives up well before a copy counts as stalled, so that an outage doesn't pass for a stall. */

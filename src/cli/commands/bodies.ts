@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { formatCount } from "../../base/values.ts";
 import type { Client } from "../../client/index.ts";
-import { CopyProgress, hasSoleHistory, recordsText, spanText } from "../../jobs/health/holders-view.ts";
+import { CopyProgress, hasAnswered, hasSoleHistory, recordsText, spanText, withLastAnswers } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { BodyHolders, BodySpan } from "../../protocol/bodies.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -59,7 +59,7 @@ export async function untilSpared(client: Client, id: string, context: Pick<Cont
   let isSpared = false;
   const mustWait = (members: Holders): boolean => {
     isSpared = !isNeeded(members, id);
-    return !isSpared || hasSoleHistory(members, id);
+    return !isSpared || isHistoryCopied(members, id);
   };
   if ((await waitWhile(mustWait, client, context)) || isSpared) return;
   const next = "`pawl cluster bodies` shows who lacks them; with --force, those that only it has are lost";
@@ -72,10 +72,15 @@ export async function untilSpared(client: Client, id: string, context: Pick<Cont
  */
 export async function whileCopying(client: Client, id: string, context: Pick<Context, "io">): Promise<void> {
   const isCopied = (members: Holders): boolean =>
-    hasSoleHistory(members, id) || (isNeeded(members, id) && members.some((member) => member.id !== id && (member.missing ?? 0) > 0));
+    isHistoryCopied(members, id) || (isNeeded(members, id) && members.some((member) => member.id !== id && (member.missing ?? 0) > 0));
   await waitWhile(isCopied, client, context).catch((error: unknown) => {
     if (!(error instanceof PawlError)) throw error;
   });
+}
+
+/** A member that has never answered may be down, and the server knows whether to wait for it. */
+function isHistoryCopied(members: Holders, id: string): boolean {
+  return hasSoleHistory(members.filter(hasAnswered), id);
 }
 
 function isNeeded(members: Holders, id: string): boolean {
@@ -85,10 +90,12 @@ function isNeeded(members: Holders, id: string): boolean {
 /** Returns false if the members stop gaining first. */
 async function waitWhile(holds: (members: Holders) => boolean, client: Client, { io }: Pick<Context, "io">): Promise<boolean> {
   const progress = new CopyProgress();
+  let members: Holders = [];
   for (let stalledMs = 0; stalledMs < limits.memberWaitMs; stalledMs += limits.holdingsAskMs) {
     // Earlier releases have no such route, and keep all bodies in the state.
     const holders = await client.cluster.bodies().catch(ignoreErrors("not_found"));
-    const members = (holders?.members ?? []).map((member) => ({ ...member, missingRecords: member.missing_runs }));
+    const answers = (holders?.members ?? []).map((member) => ({ ...member, missingRecords: member.missing_runs }));
+    members = withLastAnswers(answers, members);
     if (!holds(members)) return true;
     if (stalledMs === 0) io.stderr.write("waiting for the other members to copy the bodies of finished jobs\n");
     if (progress.hasGained(members)) stalledMs = 0;

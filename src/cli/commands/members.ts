@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Cluster, ClusterMember } from "../../client/index.ts";
+import { recordsText } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { readClusterNotes } from "../devfile.ts";
@@ -107,13 +108,14 @@ async function change(wanted: Wanted, options: GlobalOptions & Waits, context: C
   const client = context.connect(options);
   const { out } = context;
   let cluster = await wanted.ask(client);
-  const lost = cluster.bodies_lost;
+  const { bodies_lost: lost, runs_lost: runs } = cluster;
   if (lost && !options.json) out.line(`lost the payloads and results of ${inWords(lost)}; see \`pawl cluster bodies\``);
+  if (runs && !options.json) out.line(`lost ${recordsText(runs)}; see \`pawl cluster bodies\``);
   if (options.wait && !wanted.holds(cluster)) {
     if (wanted.meanwhile !== undefined && !options.json) out.line(wanted.meanwhile);
     cluster = await until(wanted, client, context);
   }
-  if (options.json) return out.json({ ...cluster, ...(lost && { bodies_lost: lost }) });
+  if (options.json) return out.json({ ...cluster, ...(lost && { bodies_lost: lost }), ...(runs && { runs_lost: runs }) });
   if (wanted.holds(cluster)) out.line(wanted.done(cluster));
   else out.line("accepted; check its progress with `pawl cluster status`");
 }

@@ -53,12 +53,28 @@ export function isBeingCopied({ members }: HoldersView, id: string): boolean {
 
 type Lacks = { readonly id: string; readonly missing: number | null | undefined; readonly missingRecords?: number | undefined };
 
-/** Whether all the others that answered lack more of the history than this member. */
+/** Whether all the others lack more of the history than this member, or none of them has said what it lacks. */
 export function hasSoleHistory(members: readonly Lacks[], id: string): boolean {
-  const answered = members.filter(({ missing }) => typeof missing === "number");
-  const source = answered.find((member) => member.id === id);
-  if (source === undefined || answered.length === 1) return false;
-  return answered.every((other) => other === source || (other.missingRecords ?? 0) > (source.missingRecords ?? 0));
+  return members.length > 1 && members.some((member) => member.id === id) && soleRecords(members, id) !== 0;
+}
+
+/** How many more records than this member the best of the others lacks. Undefined if none of them has answered. */
+export function soleRecords(members: readonly Lacks[], id: string): number | undefined {
+  const lacked = members.filter((other) => other.id !== id && hasAnswered(other)).map(({ missingRecords = 0 }) => missingRecords);
+  const own = members.find((member) => member.id === id)?.missingRecords ?? 0;
+  return lacked.length === 0 ? undefined : Math.max(0, Math.min(...lacked) - own);
+}
+
+export function hasAnswered({ missing }: Lacks): boolean {
+  return typeof missing === "number";
+}
+
+/** A silent member still lacks what it last lacked. */
+export function withLastAnswers<T extends Lacks>(members: readonly T[], before: readonly T[]): T[] {
+  return members.map((member) => {
+    const last = hasAnswered(member) ? undefined : before.find(({ id }) => id === member.id);
+    return last === undefined ? member : { ...member, missing: last.missing, missingRecords: last.missingRecords };
+  });
 }
 
 /** Follows each member apart, so that one that falls silent doesn't hide the progress of the others. */

@@ -974,6 +974,7 @@ class _ClusterRequired(TypedDict):
 class _ClusterOptional(TypedDict, total=False):
     state_version: int
     bodies_lost: ClusterBodiesResponseScarce
+    runs_lost: int
 
 
 class Cluster(_ClusterRequired, _ClusterOptional):
