@@ -13,6 +13,8 @@ const MILLION = 1e6;
 const NODES = 3;
 /** Size of a stored definition without its payload: id, schedule and framing. Assumed to be incompressible. */
 const DEFINITION_BYTES = 100;
+/** A recurring run with a result keeps a row in the database. This is its compressed size for `{ sent: 3 }`, among 1,200 runs. */
+const RESULT_ROW_BYTES = 18;
 
 export type Workload = {
   /** How many jobs exist at once, both recurring and one-off. */
@@ -31,6 +33,8 @@ export type Needs = {
   readonly clusters: number;
   readonly memoryMib: number;
   readonly diskMib: number;
+  /** The finished jobs and results of recurring runs that the database keeps. Every backup and every join copies them. */
+  readonly keptRows: number;
   readonly latenessMs: number;
   /** How long it takes to work through the largest burst of runs, or 0 if the workload has no bursts. */
   readonly peakSeconds: number;
@@ -65,6 +69,7 @@ export function estimateNeeds(workload: Workload, records: Records = readRecord)
     clusters,
     memoryMib: estimateMemory(share, read, aged),
     diskMib: estimateDisk(share, read, aged.at(-1) as AgedSize),
+    keptRows: (share.runsPerDay + share.oneShotsPerDay) * share.retentionDays,
     latenessMs: estimateLateness(share, read),
     peakSeconds: share.peak / drained,
     restartSeconds: interpolate(restarts, share.jobs) / 1000,
@@ -149,7 +154,7 @@ function estimateDisk(workload: Workload, read: Read, aged: AgedSize): number {
   ];
   const log = interpolate(logs, perSecond(workload));
   const jobsMib = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);
-  const runMib = read("history", "at rest") / MIB;
+  const runMib = (read("history", "at rest") + RESULT_ROW_BYTES) / MIB;
   return log + jobsMib + retentionDays * (runsPerDay * runMib + (oneShotsPerDay * finishedJobBytes(payloadBytes, read, aged)) / MIB);
 }
 
@@ -191,6 +196,7 @@ const columns: readonly (readonly [head: string, cell: (needs: Needs) => string]
   ["Machines", ({ clusters }) => (clusters === 1 ? String(NODES) : `${clusters * NODES}, in ${clusters} clusters`)],
   ["Memory per node", ({ memoryMib }) => sizeText(memoryMib)],
   ["Disk per node", ({ diskMib }) => sizeText(diskMib)],
+  ["Rows kept", ({ keptRows }) => keptRows.toLocaleString("en", { notation: "compact", compactDisplay: "long" })],
   ["Lateness p95", ({ latenessMs, peakSeconds }) => (peakSeconds === 0 ? `${shown(latenessMs)} ms` : `${roughly(latenessMs / 1_000)} s`)],
   ["Peak clears in", ({ peakSeconds }) => (peakSeconds === 0 ? "no peak" : `${roughly(Math.max(1, peakSeconds))} s`)],
   ["Node restart", ({ restartSeconds }) => `${roughly(restartSeconds)} s`],
