@@ -24,6 +24,12 @@ export const retentionLimits = {
   filterPageRows: 1_024,
   filterStepMs: 10,
 
+  /** For each database: the verified indexes of its tables that lookups keep in memory, and those that pages keep. */
+  lookupIndexesMaxBytes: 64 * MIB,
+  pageIndexesMaxBytes: 6 * MIB,
+  /** This much of a database's newest tables is verified before LevelDB opens it. */
+  verifiedAtOpenBytes: 64 * MIB,
+
   keepMinMs: 1_000,
   keepMaxMs: 3_650 * 86_400_000,
   /** Apply reads these two. A caller needs time to fetch a result, and a `keep` is rounded up by at most one such part of it. */

@@ -6,7 +6,7 @@
 // (D3) `done` is never called before the call that was given it has returned.
 
 import type { FreeSpace } from "../base/freespace.ts";
-import type { Table } from "./disk/tables.ts";
+import type { Table } from "./disk/table-format.ts";
 
 export type KvOp =
   /** `isNew`: whoever writes it knows that the key has no value yet. */

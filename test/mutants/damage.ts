@@ -1,9 +1,11 @@
-// Mutants for damage to bodies and history (H48).
+// Mutants for damage to bodies and history (H48), and to the tables of a database (H60).
 
 import { mutant, type Mutant } from "./mutant.ts";
 
 const storageTest = "test/storage/damage.test.ts";
 const plays = "test/sim/repair.test.ts";
+const tablesTest = "test/storage/table-checks.test.ts";
+const tableChecks = "src/storage/disk/table-checks.ts";
 const intake = "src/cluster/bodies/intake.ts";
 
 export const damage: readonly Mutant[] = [
@@ -67,5 +69,25 @@ export const damage: readonly Mutant[] = [
     file: "src/jobs/lost-runs.ts",
     find: "return ordinal !== 0 && [",
     put: "return ordinal < 0 && [",
+  }),
+  mutant("H60a", "a miss is believed because its table was once intact", tablesTest, {
+    file: tableChecks,
+    find: "!isFound || holders.length > 1",
+    put: "holders.length > 1",
+  }),
+  mutant("H60a", "a row is believed although a newer table may have its key", tablesTest, {
+    file: tableChecks,
+    find: "!isFound || holders.length > 1",
+    put: "!isFound",
+  }),
+  mutant("H60b", "a page doesn't verify the blocks that it came from", tablesTest, {
+    file: tableChecks,
+    find: "this.verifyAll(this.covering(span), span)",
+    put: "this.verifyAll([], span)",
+  }),
+  mutant("H60c", "LevelDB opens tables that nobody has verified", tablesTest, {
+    file: tableChecks,
+    find: "<= limits.verifiedAtOpenBytes",
+    put: "<= 0",
   }),
 ];

@@ -65,6 +65,7 @@ export const timelines: readonly string[] = [
   ...lettered("H57", "e"),
   ...lettered("H58", "c"),
   ...lettered("H59", "h"),
+  ...lettered("H60", "c"),
   ...lettered("H53", "f"),
 ];
 

@@ -188,11 +188,9 @@ test("leveldisk: a table that can't be read fails a page, instead of leaving row
       await kv.close();
       kv = await disk.open("state", options);
     }
-    await kv.close();
     const newest = join(path, "state", readdirSync(join(path, "state")).filter((name) => name.endsWith(".ldb")).sort().at(-1) as string);
-    writeFileSync(newest, new Uint8Array(statSync(newest).size));
-    kv = await disk.open("state", options);
-    for (const range of [{ limit: 2 }, { limit: 9, maxBytes: 1 }, { limit: 9, maxBytes: 1, lt: "e", reverse: true }]) {
+    writeFileSync(newest, new Uint8Array(statSync(newest).size), { flag: "r+" });
+    for (const range of [{ limit: 2 }, { limit: 9, maxBytes: 1 }, { limit: 9, maxBytes: 1, lt: "c", reverse: true }]) {
       await assert.rejects(kv.page(range), /is damaged/, JSON.stringify(range));
     }
     await assert.rejects(kv.getMany(["a"]), /is damaged/);

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { PLACED_FORMAT } from "../../src/jobs/endedrow.ts";
 import type { KvOp } from "../../src/storage/disk.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
-import { findOldVersions, tablesIn } from "../../src/storage/disk/tables.ts";
+import { findOldVersions } from "../../src/storage/disk/tables.ts";
 import { openState } from "../../src/storage/state.ts";
 import { purgeState } from "../../src/storage/purge.ts";
 import { filesWith } from "../support/stored-text.ts";
@@ -62,9 +62,4 @@ test("H53d, H53e: a wipe compacts finished jobs only where a definition was repl
   const unread = new Set(Array.from({ length: 3_000 }, (_, job) => outline(job).toString("hex")));
   await findOldVersions(path, tables, { from: keyOf(0), to: keyOf(2_999) }, (value) => unread.delete(Buffer.from(value).toString("hex")));
   assert.equal(unread.size, 0);
-});
-
-test("a table whose keys can't be told apart may have any key", () => {
-  const listing = "--- level 0 ---\n--- level 1 ---\n 7:90['a' @ 1 : 1 .. 'b' @ 1 : 1 .. 'z' @ 2 : 1]\n";
-  assert.deepEqual(tablesIn(listing), [{ level: 1, number: 7, bytes: 90, from: "", to: "\u00ff" }]);
 });

@@ -17,6 +17,7 @@
 // (L9) A chained batch also keeps its copy of the values until V8 collects it, so a single value is written without one.
 // (L10) A retired database is closed and read from its write-ahead file (writeahead.ts). Anything but `get` opens it again.
 // (L11) An iterator skips what it can't read, and classic-level reports that only at its end. So every iterator is brought to its end.
+// (L12) LevelDB doesn't verify the checksums of its tables, so every read goes through table-checks.ts.
 
 import { ClassicLevel } from "classic-level";
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
@@ -28,7 +29,7 @@ import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { DirectorySync } from "./directorysync.ts";
 import { PosixFiles } from "./posixfiles.ts";
-import { tablesIn } from "./tables.ts";
+import { TableChecks } from "./table-checks.ts";
 import { WriteAheadIndex } from "./writeahead.ts";
 import type { Put, WriteAheadReader } from "./writeahead.ts";
 import type { Disk, Files, Kv, KvOp, KvOptions, KvRange, KvTables, Soon } from "../disk.ts";
@@ -68,6 +69,8 @@ export class LevelDisk implements Disk {
   async open(name: string, options: KvOptions): Promise<Kv> {
     const path = join(this.root, name);
     mkdirSync(path, { recursive: true, mode: 0o700 });
+    const checks = new TableChecks(path, this.soon, Math.min(limits.lookupIndexesMaxBytes, this.writeBufferMaxBytes));
+    await checks.beforeOpen().catch((error: unknown) => Promise.reject(readError(path, error)));
     const level: Level = new ClassicLevel(path, {
       keyEncoding: "utf8",
       valueEncoding: "view",
@@ -82,7 +85,7 @@ export class LevelDisk implements Disk {
     } catch (error) {
       throw openError(path, error);
     }
-    const kv = new LevelKv(path, level, this.soon, () => this.opened.delete(name));
+    const kv = new LevelKv(path, level, checks, this.soon, () => this.opened.delete(name));
     this.opened.set(name, kv);
     return kv;
   }
@@ -132,8 +135,11 @@ class LevelKv implements Kv {
   private readonly directory: DirectorySync;
   private readonly writeAhead = new WriteAheadIndex();
   private retired: WriteAheadReader | undefined;
+  private readonly checks: TableChecks;
 
-  constructor(path: string, level: Level, soon: Soon, closed: () => void) {
+  constructor(path: string, level: Level, checks: TableChecks, soon: Soon, closed: () => void) {
+    this.checks = checks;
+    checks.opened();
     this.soon = soon;
     this.closed = closed;
     this.path = path;
@@ -143,7 +149,9 @@ class LevelKv implements Kv {
 
   get(key: string): Uint8Array | undefined {
     try {
+      const holders = this.checks.beforeGet(key);
       const value = this.retired === undefined ? this.level.getSync(key) : this.retired.get(key);
+      this.checks.afterGet(key, holders, value !== undefined);
       return value === undefined ? undefined : plain(value);
     } catch (error) {
       throw readError(this.path, error);
@@ -157,6 +165,7 @@ class LevelKv implements Kv {
       try {
         // (L11)
         const [row] = await iterator.nextv(2);
+        this.checks.afterGet(key, this.checks.beforeGet(key), row !== undefined);
         return row && plain(row[1]);
       } catch (error) {
         throw readError(this.path, error);
@@ -194,13 +203,19 @@ class LevelKv implements Kv {
   retire(): Promise<void> {
     return this.locked(async () => {
       this.retired = this.writeAhead.reader(this.path);
-      if (this.retired !== undefined) await this.level.close();
+      if (this.retired !== undefined) await this.closeLevel();
     });
+  }
+
+  private closeLevel(): Promise<void> {
+    this.checks.closed();
+    return this.level.close();
   }
 
   /** LevelDB turns the write-ahead file into a table and removes it. Until then `get` reads the file, which is open. */
   private async reopen(): Promise<void> {
     await this.level.open().catch((error: unknown) => Promise.reject(openError(this.path, error)));
+    this.checks.opened();
     await syncDirectory(this.path);
     await this.closeRetired();
   }
@@ -212,7 +227,7 @@ class LevelKv implements Kv {
   }
 
   tables(): KvTables {
-    return { folder: this.path, tables: tablesIn(this.level.getProperty("leveldb.sstables")) };
+    return { folder: this.path, tables: this.checks.tables() };
   }
 
   /** (L7) */
@@ -229,7 +244,7 @@ class LevelKv implements Kv {
   async close(): Promise<void> {
     this.isClosing = true;
     await this.reclaimed;
-    await this.inTurn(() => this.level.close());
+    await this.inTurn(() => this.closeLevel());
     await this.closeRetired();
     this.closed();
   }
@@ -252,11 +267,12 @@ class LevelKv implements Kv {
     const highWaterMarkBytes = Math.min(limits.storageSliceBytes, maxBytes);
     const iterator = this.level.iterator({ ...bounds, limit: ADDON_ONLY + limit, reverse: reverse ?? false, highWaterMarkBytes });
     try {
+      await this.checks.beforePage(range);
       const rows: [string, Uint8Array][] = [];
       let bytes = 0;
       while (rows.length < limit && bytes < maxBytes) {
         const part = await iterator.nextv(Math.min(ROWS_AT_ONCE, limit - rows.length));
-        if (part.length === 0) return rows;
+        if (part.length === 0) return await this.checks.afterPage(range, undefined).then(() => rows);
         for (const [key, value] of part) {
           rows.push([key, plain(value)]);
           bytes += key.length + value.length;
@@ -265,6 +281,7 @@ class LevelKv implements Kv {
       // (L8, L11)
       if (rows.length < limit) iterator.seek(reverse === true ? "\0" : BEHIND_ALL_KEYS);
       await iterator.nextv(1);
+      await this.checks.afterPage(range, rows.at(-1)?.[0]);
       return rows;
     } catch (error) {
       throw readError(this.path, error);
@@ -342,6 +359,7 @@ function openError(path: string, error: unknown): PawlError {
 }
 
 function readError(path: string, error: unknown): PawlError {
+  if (error instanceof PawlError) return error;
   const damaged = (error as { code?: unknown }).code === "LEVEL_CORRUPTION";
   const advice = damaged ? "is damaged; run `pawl resync` to rebuild this node" : "cannot be read";
   return new PawlError(damaged ? "quarantined" : "io", `${path} ${advice}: ${messageOf(error)}`, { cause: error });

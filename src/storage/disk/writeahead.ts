@@ -100,7 +100,7 @@ function paddingAt(offset: number): number {
   return left < FRAGMENT_HEAD_BYTES ? left : 0;
 }
 
-function endOfBatch(offset: number, bytes: number): number {
+export function endOfBatch(offset: number, bytes: number): number {
   let end = offset;
   for (let left = bytes; left > 0;) {
     end += paddingAt(end);
@@ -111,14 +111,15 @@ function endOfBatch(offset: number, bytes: number): number {
   return end;
 }
 
-/** Joins the fragments of each batch in place. `offset` is where `bytes` start in the file. */
-function batchesIn(bytes: Buffer, offset: number): Buffer[] {
+/** Joins the fragments of each complete batch in place. `offset` is where `bytes` start in the file. */
+export function batchesIn(bytes: Buffer, offset: number): Buffer[] {
   const batches: Buffer[] = [];
   let [start, end] = [0, 0];
   for (let at = paddingAt(offset); at + FRAGMENT_HEAD_BYTES <= bytes.length; at += paddingAt(offset + at)) {
     const type = bytes[at + TYPE_AT];
     const from = at + FRAGMENT_HEAD_BYTES;
-    at = Math.min(bytes.length, from + bytes.readUInt16LE(at + LENGTH_AT));
+    at = from + bytes.readUInt16LE(at + LENGTH_AT);
+    if (at > bytes.length) break;
     bytes.copyWithin(end, from, at);
     end += at - from;
     if (type !== WHOLE && type !== LAST) continue;

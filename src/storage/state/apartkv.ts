@@ -56,6 +56,8 @@ export class ApartKv implements Kv {
   }
 
   private async readPage(range: KvRange): Promise<[string, Uint8Array][]> {
+    // Reading verifies the blocks, and a scrub, which begins here, must reach them all.
+    if (range.gt === "") await this.kv.page({ lt: BEHIND_OWN, limit: FILES_MAX });
     const rows = await this.kv.page(behindOwn(range));
     const places: (Place | undefined)[] = [];
     const { maxBytes = Number.POSITIVE_INFINITY } = range;

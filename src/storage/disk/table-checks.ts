@@ -1,0 +1,168 @@
+// Verifies the checksums of the table blocks that a read depends on, which classic-level never asks LevelDB to do (H60). A row's seal
+// shows that the row is whole. Only these checks show that no row was overlooked.
+// - Before a read, blocks are verified once, because LevelDB aborts the process on some damage, and gives the rest new checksums when it
+//   compacts.
+// - After a read that could have overlooked a row, they are verified again.
+
+import { closeSync, openSync } from "node:fs";
+import { Kept } from "../../base/kept.ts";
+import { limits } from "../../limits.ts";
+import type { KvRange, Soon } from "../disk.ts";
+import { quarantined } from "../quarantine.ts";
+import { Manifest } from "./manifest.ts";
+import { pathOf, type KeySpan, type Table } from "./table-format.ts";
+import { bloomHash, TableIndex } from "./table-index.ts";
+
+/** A page rarely reaches beyond a level's second table. */
+const TABLES_AHEAD = 2;
+/** No key has this byte, since it isn't UTF-8. */
+const BEHIND_ALL_KEYS = "\u00ff";
+const ALL_KEYS: KeySpan = { from: "", to: BEHIND_ALL_KEYS };
+
+export class TableChecks {
+  private readonly folder: string;
+  private readonly soon: Soon;
+  private manifest: Manifest | undefined;
+  /** The tables that an earlier process wrote, and that this one hasn't verified yet. */
+  private readonly unverified = new Set<number>();
+  private readonly lookupIndexes: Kept<number, TableIndex>;
+  /** Pages have a small cache of their own, so that the scrub doesn't fill the other. */
+  private readonly pageIndexes: Kept<number, TableIndex>;
+
+  constructor(folder: string, soon: Soon, cacheBytes: number) {
+    this.folder = folder;
+    this.soon = soon;
+    this.lookupIndexes = new Kept(cacheBytes, (index) => index.bytes);
+    this.pageIndexes = new Kept(Math.min(cacheBytes, limits.pageIndexesMaxBytes), (index) => index.bytes);
+  }
+
+  /** Verifies the newest tables, which LevelDB compacts first. Those are all of a small database. */
+  async beforeOpen(): Promise<void> {
+    const tables = tablesAtRest(this.folder);
+    for (const { number } of tables) this.unverified.add(number);
+    let bytes = 0;
+    await this.verifyOnce(tables.filter((table) => (bytes += table.bytes) <= limits.verifiedAtOpenBytes));
+  }
+
+  opened(): void {
+    this.manifest = new Manifest(this.folder);
+  }
+
+  closed(): void {
+    this.manifest?.close();
+    this.manifest = undefined;
+  }
+
+  tables(): Table[] {
+    return this.manifest?.tables() ?? [];
+  }
+
+  /** Returns the tables that may have a version of the key. */
+  beforeGet(key: string): Table[] {
+    const span = spanOf(key);
+    const hash = bloomHash(span.from);
+    return this.covering(span).filter((table) => {
+      const index = this.indexOf(table, this.lookupIndexes);
+      const at = index?.find(span.from) ?? 0;
+      if (index?.mayHave(at, hash) !== true) return false;
+      if (!index.wasVerified(at)) this.withFile(table, (file) => index.verifyBlocks(file, at, at));
+      return true;
+    });
+  }
+
+  /** A row that was found can be outdated only if several tables have its key. */
+  afterGet(key: string, holders: readonly Table[], isFound: boolean): void {
+    if (!isFound || holders.length > 1) for (const table of holders) this.verify(table, spanOf(key));
+  }
+
+  async beforePage(range: KvRange): Promise<void> {
+    if (this.unverified.size === 0) return;
+    await this.verifyOnce(this.covering(spanOfPage(range), range.reverse === true ? -TABLES_AHEAD : TABLES_AHEAD));
+  }
+
+  /** `last` is the page's last key, unless it reached the end of its range. Its iterator must still be open, which keeps the files. */
+  afterPage(range: KvRange, last: string | undefined): Promise<void> {
+    const span = spanOfPage(range, last);
+    return this.verifyAll(this.covering(span), span);
+  }
+
+  private covering(span: KeySpan, perLevel?: number): Table[] {
+    return span.from > span.to ? [] : (this.manifest?.covering(span, perLevel) ?? []);
+  }
+
+  private async verifyOnce(tables: readonly Table[]): Promise<void> {
+    const unverified = tables.filter(({ number }) => this.unverified.has(number));
+    await this.verifyAll(unverified, ALL_KEYS);
+    for (const { number } of unverified) this.unverified.delete(number);
+  }
+
+  private async verifyAll(tables: readonly Table[], span: KeySpan): Promise<void> {
+    let bytes = 0;
+    for (const table of tables) {
+      for (; bytes > limits.storageSliceBytes; bytes = 0) await new Promise<void>(this.soon);
+      bytes += this.verify(table, span);
+    }
+  }
+
+  private verify(table: Table, { from, to }: KeySpan): number {
+    const index = this.indexOf(table, this.pageIndexes);
+    if (index === undefined) return 0;
+    const bytes = this.withFile(table, (file) => {
+      index.verifyTail(file);
+      return index.verifyBlocks(file, index.find(from), index.find(`${to}\0`));
+    });
+    return bytes ?? 0;
+  }
+
+  private indexOf(table: Table, cache: Kept<number, TableIndex>): TableIndex | undefined {
+    const cached = this.lookupIndexes.get(table.number) ?? this.pageIndexes.get(table.number);
+    if (cached !== undefined) return cached;
+    const index = this.withFile(table, (file) => new TableIndex(file, table.bytes));
+    if (index !== undefined) cache.add(table.number, index);
+    return index;
+  }
+
+  /** Returns undefined if the file is gone. LevelDB itself reports a missing table that it still needs. */
+  private withFile<T>(table: Table, use: (file: number) => T): T | undefined {
+    const path = pathOf(this.folder, table);
+    let file: number | undefined;
+    try {
+      file = openSync(path, "r");
+      return use(file);
+    } catch (error) {
+      if (error instanceof RangeError) throw quarantined(`${path} is damaged`, error.message);
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      this.manifest?.forgetRemoved();
+      return undefined;
+    } finally {
+      if (file !== undefined) closeSync(file);
+    }
+  }
+}
+
+/** A manifest that is missing or damaged is left to LevelDB, which does check that file. */
+export function tablesAtRest(folder: string): Table[] {
+  let manifest: Manifest | undefined;
+  try {
+    manifest = new Manifest(folder);
+    return manifest.tables();
+  } catch {
+    return [];
+  } finally {
+    manifest?.close();
+  }
+}
+
+function spanOf(key: string): KeySpan {
+  const from = bytesOf(key);
+  return { from, to: from };
+}
+
+function spanOfPage({ gt, gte, lt, reverse }: KvRange, last?: string): KeySpan {
+  const [from = "", to] = reverse === true ? [last ?? gte ?? gt, lt] : [gte ?? gt, last ?? lt];
+  return { from: bytesOf(from), to: to === undefined ? BEHIND_ALL_KEYS : bytesOf(to) };
+}
+
+function bytesOf(key: string): string {
+  return Buffer.byteLength(key) === key.length ? key : Buffer.from(key).toString("latin1");
+}
