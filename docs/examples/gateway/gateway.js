@@ -33,7 +33,7 @@ export async function startGateway() {
   await declareSchedules();
 
   async function store(reading) {
-    if (typeof reading?.id !== "string") throw new TypeError("a reading needs an id");
+    if (typeof reading?.id !== "string" || reading.id === "") throw new TypeError("a reading needs an id");
     const job = {
       job_id: `reading-${reading.id}`,
       job_type: "http",

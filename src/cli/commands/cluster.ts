@@ -35,6 +35,8 @@ export function addCluster(program: Command, context: Context): void {
     const answer = await context.connect(options).cluster.lowerClock();
     if (options.json) return context.out.json(answer);
     context.out.line("the clock was set back; next runs that were based on the wrong time are recalculated");
+    const late = "one-off jobs and sleeps keep their times, so delays that began while the clock was ahead now end late";
+    context.io.stderr.write(`warning: ${late}; find them with \`pawl job ls\`, and reschedule or wake them\n`);
   });
   const rotate = "replace the key that protects secrets, and log out all users; every member must be reachable";
   cluster.command("rotate-key").description(rotate).action(async (_: unknown, command: Command) => {
