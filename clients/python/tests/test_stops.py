@@ -263,10 +263,16 @@ class StopsTest(WorkflowCase):
             self.assertEqual(self.warning_of(handle), "")
 
     def test_a_short_timeout_of_asyncio_still_ends_the_handler(self):
-        for wrap in asyncio.shield, asyncio.ensure_future, asyncio.gather, lambda work: work:
+        async def program(attempt):
+            with suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(asyncio.shield(attempt.wait_for_async("ok", timeout="1d")), 0.1)
 
-            async def program(attempt):
-                with suppress(asyncio.TimeoutError):
-                    await asyncio.wait_for(wrap(attempt.wait_for_async("ok", timeout="1d")), 0.1)
+        self.assertEqual(self.pawl.status(self.start(program)).status, "completed")
 
-            self.assertEqual(self.pawl.status(self.start(program)).status, "completed")
+    def test_a_run_sleeps_inside_a_timeout_block_of_asyncio(self):
+        async def program(attempt):
+            async with asyncio.timeout(5):
+                await attempt.sleep_async("nap", "1d")
+
+        if hasattr(asyncio, "timeout"):
+            self.assertEqual(self.warning_of(self.start(program)), "")

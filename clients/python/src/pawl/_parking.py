@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Collection, Container, Iterable, Iterator
 from contextlib import suppress
 from enum import IntEnum
-from functools import cached_property
 from types import FrameType
 from typing import Any
 
@@ -68,8 +67,6 @@ class Parking:
         if future in self._outcomes:
             return Activity.PARKED
         if isinstance(future, asyncio.Task):
-            if id(future) in self._timed_ids:
-                return Activity.BUSY
             if (activity := self._of_task(future, path)) is not Activity.BUSY:
                 self._waiting.add(future)
             return activity
@@ -109,14 +106,11 @@ class Parking:
 
     def _has_timer_for(self, futures: Collection[object]) -> bool:
         """Whether a timer may end one of these before the attempt's timeout."""
-        return not hasattr(asyncio.get_running_loop(), "_scheduled") or not self._timed_ids.isdisjoint(map(id, futures))
-
-    @cached_property
-    def _timed_ids(self) -> set[int]:
         loop = asyncio.get_running_loop()
-        timers = getattr(loop, "_scheduled", ())
+        if (timers := getattr(loop, "_scheduled", None)) is None:
+            return True
         soon = (each for each in timers if not each.cancelled() and each.when() < loop.time() + self._seconds_left)
-        return {id(one) for each in soon for one in (*each._args, *_referents_of(each._callback))}
+        return any(_refers(each._callback, futures, each._args) for each in soon)
 
 
 def callbacks_of(future: object) -> list[Any]:
@@ -129,8 +123,8 @@ def closure_of(function: Any) -> dict[str, Any]:
     return {}
 
 
-def _refers(callback: object, targets: Iterable[object]) -> bool:
-    return not set(map(id, targets)).isdisjoint(map(id, _referents_of(callback)))
+def _refers(callback: object, targets: Iterable[object], arguments: Iterable[object] = ()) -> bool:
+    return not set(map(id, targets)).isdisjoint(map(id, [*arguments, *_referents_of(callback)]))
 
 
 def _referents_of(callback: object) -> Iterator[object]:
