@@ -62,7 +62,7 @@ export class Deadlines {
       const stopMs = this.state.pods.isBound(live.sequence[slot] as number) ? limits.podStopMs : 0;
       const overrunMs = this.mayOverrun(slot, spec) ? limits.overrunGraceMs - limits.timeoutGraceMs : 0;
       const isNewLeader = monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs + overrunMs;
-      const skippedMs = this.steps.skippedMs(live.startedAtMs[slot] as number);
+      const skippedMs = this.steps.extensionMs(slot, live.startedAtMs[slot] as number, live.timerAtMs[slot] as number);
       if (!this.areEnforced || isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs + skippedMs) {
         this.werePassed = true;
         continue;

@@ -203,6 +203,20 @@ test("H7: a step of the clock doesn't shorten a deadline that a workflow has mov
   assert.equal(secondsUntilTimeout(leader, (second) => (second === 5 ? 48 * HOUR : 0)), 200);
 });
 
+test("H7: a step of the clock doesn't extend a deadline that a workflow moves afterward", () => {
+  // The first deadline still holds if the new one is earlier.
+  for (const [renewedSeconds, expected] of [[200, 200], [10, 30 + limits.timeoutGraceMs / SECOND]] as const) {
+    const leader = runningAttempt();
+    const { machine } = leader;
+    machine.clockMs += 48 * HOUR;
+    leader.apply(leader.plan());
+    const slot = machine.state.live.pool.nextUsed(0);
+    machine.state.live.timerAtMs[slot] = machine.clockMs + renewedSeconds * SECOND;
+    machine.state.armLive(slot);
+    assert.equal(secondsUntilTimeout(leader, (second) => (second === 5 ? HOUR : 0)), expected);
+  }
+});
+
 /** Runs a job that is late; gives what was fired and what was recorded as missed. */
 function catchUp(of: ReturnType<typeof spec>, lateMs: number): { fired: number[]; missed: [number, number, number][] } {
   const leader = new Leader();
