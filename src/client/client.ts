@@ -219,10 +219,10 @@ function jobCalls(caller: Caller, json: Json, system: System) {
 function signalCalls(json: Json) {
   return {
     /** Sends a signal to a one-off workflow. If there is no such job, `start` creates it. */
-    signal(jobId: string, body: SentSignal & { start?: NewJob | undefined }, options?: ChangeOptions) {
+    signal(jobId: string, body: SentSignal & { start?: NewJob | undefined }, options?: ChangeOptions & DelayOptions) {
       const path = `${API}/jobs/${encodeURIComponent(jobId)}/signal`;
-      const { idempotencyKey } = options ?? {};
-      return json<Changed<"signalled" | "submitted">>({ method: "POST", path, body, change: true, idempotencyKey });
+      const [headers, idempotencyKey] = [clockHeaders(options?.countedFromMs), options?.idempotencyKey];
+      return json<Changed<"signalled" | "submitted">>({ method: "POST", path, body, headers, change: true, idempotencyKey });
     },
   };
 }

@@ -41,6 +41,12 @@ await assertDelay(name, 14);
 await jobs.update(name, later(15), { countedFromMs });
 await assertDelay(name, 15);
 assert.equal((await jobs.why(name)).code, "not_due");
+await jobs.signal(
+  `${name}-started`,
+  { topic: "go", start: { job_type: "valve", schedule_time: later(16).schedule_time.toISOString() } },
+  { countedFromMs },
+);
+await assertDelay(`${name}-started`, 16);
 
 const cron = await jobs.submit({ job_type: "noop", schedule: { cron: "* * * * *" } });
 assert.ok(Math.abs(Date.parse(cron.next_run ?? "") - nowMs) < 2 * MINUTE, `announced for ${cron.next_run}`);

@@ -34,6 +34,19 @@ class ClientTest(unittest.TestCase):
         self.assertIsNone(explicit.headers["Pawl-Clock"])
         self.assertRegex(mixed.headers["Pawl-Clock"], r"^\d+; lines=101$")
 
+    def test_remembers_a_delay_for_as_long_as_its_job_is_kept(self):
+        server, kept = scripted(self, SUBMITTED), pawl.job("noop", at=timedelta(minutes=1))
+        for _ in range(17_000):
+            pawl.job("noop")
+        self.client(server.url).jobs.submit(kept)
+        self.assertIsNotNone(server.requests[0].headers["Pawl-Clock"])
+        self.assertLess(len(pawl._delays._readings), 5_000)
+
+    def test_sends_its_clock_with_the_job_that_a_signal_starts(self):
+        server = scripted(self, SUBMITTED)
+        self.client(server.url).jobs.signal("a", topic="paid", start=pawl.job("noop"))
+        self.assertIsNotNone(server.requests[0].headers["Pawl-Clock"])
+
     def test_fails_over_with_one_key_and_stays_on_one_connection(self):
         broken, good = scripted(self, HANG_UP), scripted(self, SUBMITTED)
         client = self.client(closed_port(self), broken.url, good.url)

@@ -125,7 +125,7 @@ const version = { description: "The version of the definition, for If-Match", sc
 const clock =
   "The reading of your clock from which you counted schedule_time, in milliseconds since 1970. A single node that distrusts its " +
   "machine's clock then counts from its own time. If only some lines of a batch are meant, add a digit for each line: `; lines=101`";
-const TIMED = /^(?:POST .*\/v1\/jobs(?:\/batch)?|PUT .*\/jobs\/\{job_id\})$/;
+const TIMED = /^(?:POST .*\/v1\/jobs(?:\/batch|\/\{job_id\}\/signal)?|PUT .*\/jobs\/\{job_id\})$/;
 
 function withHeaders(operation: Json, route: Route | undefined): Json {
   if (route === undefined) return operation;

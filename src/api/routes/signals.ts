@@ -11,6 +11,7 @@ import type { System } from "../../system.ts";
 import { placed } from "../access/new-jobs.ts";
 import type { Backend } from "../backend.ts";
 import { changes } from "../endpoint.ts";
+import { toNodeTime } from "../job-input/caller-clock.ts";
 import { specInMode } from "../job-input/if-exists.ts";
 import { opaque } from "../json.ts";
 import { read } from "../reading.ts";
@@ -43,9 +44,10 @@ export function signalRoutes(backend: Backend, system: System): readonly Route[]
       query: input({ hold: Type.Optional(Type.Boolean({ description: "Puts the job on hold, or with false, releases it" })) }),
       opaqueFields,
       answers,
-      handle: ({ param, body, query, origin, caller }) => {
+      handle: ({ param, body, query, origin, caller, header }) => {
         const jobId = param("job_id");
-        const start = body.start && specInMode(placed({ ...body.start, job_id: jobId }, caller), STARTS, backend, system.wallMs(), jobId);
+        const job = body.start && toNodeTime(backend, header)(body.start);
+        const start = job && specInMode(placed({ ...job, job_id: jobId }, caller), STARTS, backend, system.wallMs(), jobId);
         if (start !== undefined && (start.schedule.kind !== "at" || start.class.everyNode === true || !JOB_ID.test(jobId))) {
           throw new PawlError("unprocessable", "start: expected a one-off job with a valid id", { field: "start" });
         }

@@ -3,16 +3,17 @@ wrong still keeps a delay. A job must stay plain JSON, so its time is recognized
 
 from __future__ import annotations
 
-from collections import OrderedDict
+import sys
 from collections.abc import Sequence
 from datetime import datetime
 
-REMEMBERED_MAX = 16_384
+SWEEP_MIN = 4_096
 # Readings that are further apart have a step of the clock between them.
 SPREAD_MAX_MS = 3_600_000
 
 # Each entry keeps its text alive, so that no other object gets the same id.
-_readings: OrderedDict[int, tuple[str, int]] = OrderedDict()
+_readings: dict[int, tuple[str, int]] = {}
+_sweep_at = SWEEP_MIN
 
 
 class TimedBody(bytes):
@@ -23,14 +24,27 @@ class TimedBody(bytes):
 
 def counted_from(now: datetime, time: str) -> str:
     _readings[id(time)] = (time, int(now.timestamp()) * 1000 + now.microsecond // 1000)
-    if len(_readings) > REMEMBERED_MAX:
-        _readings.popitem(last=False)
+    if len(_readings) > _sweep_at:
+        _forget_unused()
     return time
 
 
+def _forget_unused() -> None:
+    """A string can't have a weak reference, so this counts its references. A Python that doesn't count them keeps only the newest."""
+    global _sweep_at
+    unused = (object(), 0)
+    for key, entry in list(_readings.copy().items())[: -SWEEP_MIN // 2]:
+        if not hasattr(sys, "getrefcount") or sys.getrefcount(entry[0]) <= sys.getrefcount(unused[0]):
+            _readings.pop(key, None)
+    _sweep_at = max(SWEEP_MIN, 2 * len(_readings))
+
+
 def reading_of(job: object) -> int | None:
-    entry = _readings.get(id(job.get("schedule_time"))) if isinstance(job, dict) else None
-    return None if entry is None else entry[1]
+    """Also takes a signal, whose job is its `start`."""
+    if not isinstance(job, dict):
+        return None
+    entry = _readings.get(id(job.get("schedule_time")))
+    return reading_of(job.get("start")) if entry is None else entry[1]
 
 
 def with_clock(body: bytes, readings: Sequence[int | None]) -> bytes:
