@@ -20,3 +20,12 @@ test("job add sends its clock for now and for delays, and announces the run by t
   }
   assert.deepEqual(sent, [String(NOW_MS), String(NOW_MS), undefined]);
 });
+
+test("a command that asks for the node's time doesn't wait twice for a node that is down", async (t) => {
+  const down = { status: 503, body: { code: "unavailable", detail: "starting" } };
+  const { env, asked } = await fakeServer(t, { "GET /api/v1/auth/me": down, "GET /api/v1/executions": down });
+  const plain = await ranWith(["execution", "ls"], { env });
+  asked.length = 0;
+  assert.deepEqual(await ranWith(["execution", "ls", "--from", "1h"], { env }), plain);
+  assert.deepEqual(new Set(asked.map(({ url }) => url)), new Set(["/api/v1/auth/me"]));
+});

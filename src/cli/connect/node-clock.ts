@@ -1,6 +1,7 @@
 // The time by which the node schedules. It is this machine's, unless a single node distrusts its machine's clock and sends its own.
 
 import { CLOCK_HEADER, parseClockHeader } from "../../base/clock-header.ts";
+import { PawlError } from "../../base/errors.ts";
 import type { Client, Transport } from "../../client/index.ts";
 import type { System } from "../../system.ts";
 
@@ -27,9 +28,11 @@ export class NodeClock {
     return this.system.wallMs() + this.aheadMs;
   }
 
-  /** For a command that needs the time before its first request. That request reports any failure. */
+  /** For a command that needs the time before its first request. That request reports any refusal. */
   async ask(client: Client): Promise<number> {
-    await client.auth.me().catch(() => undefined);
+    await client.auth.me().catch((error: unknown) => {
+      if (error instanceof PawlError && error.code === "unavailable") throw error;
+    });
     return this.nowMs();
   }
 }
