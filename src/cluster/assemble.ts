@@ -143,7 +143,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     freeSpace: () => disk.freeSpace(),
     membership: () => raft.membership().membership,
     alarm: (message) => events.alarm(message),
-    measured: (free, forecast) => options.healthSources?.measured(outlookOf(state, free, forecast)),
+    measured: (free, forecast) => options.healthSources?.measured(outlookOf(state, free, forecast, raft.circle().ids.size === 1)),
   });
   await space.watch();
   const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;

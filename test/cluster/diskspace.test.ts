@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskSpace } from "../../src/cluster/upkeep/diskspace.ts";
+import { DiskSpace, outlookOf } from "../../src/cluster/upkeep/diskspace.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
 import { freeSpaceIn } from "../../src/base/freespace.ts";
@@ -104,4 +104,9 @@ test("inodes have a reserve as bytes do, and the messages say which of both is s
 test("free blocks are counted in the file system's own unit, not in its best size for a write", () => {
   const mount = { bavail: 10, bsize: 2 ** 20, files: 0, ffree: 0 };
   assert.deepEqual([freeSpaceIn({ ...mount, frsize: 4_096 }).bytes, freeSpaceIn(mount).bytes], [40_960, 10 * 2 ** 20]);
+});
+
+test("under a hold at version 6, only a sole member is judged by the size of its disk", () => {
+  const free = { bytes: 1, inodes: 1, sizeBytes: 2 };
+  assert.deepEqual([true, false].map((isAlone) => outlookOf({ version: 6 }, free, undefined, isAlone).sizeBytes), [2, undefined]);
 });

@@ -123,9 +123,12 @@ export class DiskSpace {
   }
 }
 
-/** What a member tells the others of its disk. */
-export function outlookOf(state: { readonly version: number }, { sizeBytes, ...free }: FreeSpace, forecast?: DiskForecast): DiskOutlook {
-  return { ...free, ...(supports(state, "diskForecasts") && { forecast }), ...(supports(state, "diskSizes") && { sizeBytes }) };
+/** What a member tells the others of its disk. A sole member tells only itself, so it needs no state version for the size. */
+export function outlookOf(
+  state: { readonly version: number }, { sizeBytes, ...free }: FreeSpace, forecast: DiskForecast | undefined, isAlone: boolean,
+): DiskOutlook {
+  const hasSize = isAlone || supports(state, "diskSizes");
+  return { ...free, ...(supports(state, "diskForecasts") && { forecast }), ...(hasSize && { sizeBytes }) };
 }
 
 function full(why: string): PawlError {
