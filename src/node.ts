@@ -36,6 +36,7 @@ import { readAuthorities } from "./config/authorities.ts";
 import { exposures, exposureSamples } from "./config/exposure.ts";
 import { claimIdentity, makeDataDir } from "./config/identity.ts";
 import type { Claim } from "./config/identity.ts";
+import { advisedFor } from "./config/damage-advice.ts";
 import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, writeStandstill } from "./config/standstill.ts";
 import { checkLimits } from "./limitchecks.ts";
@@ -107,7 +108,7 @@ export async function startNode(config: Config, options: NodeOptions): Promise<R
     return await startHeld(config, options, hold);
   } catch (error) {
     await hold.release();
-    throw error;
+    throw advisedFor(config, error);
   }
 }
 
@@ -172,7 +173,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     };
     const ends = { stop: () => end("in_order"), discard: () => end("at_once"), abandon: () => executors.forEach((each) => each.close?.()) };
     const probes = { isAnswering: () => link.isAnswering, isLogStuck: () => logOutput.isStuck, isBusy: () => runner.isBusy };
-    return { apiAddress, ...local, failed: link.failed, ...probes, ...ends };
+    return { apiAddress, ...local, failed: link.failed.then((error) => advisedFor(config, error)), ...probes, ...ends };
   } catch (error) {
     for (const watch of watches) watch.stop();
     await runner.close();

@@ -14,16 +14,20 @@ import type { DiskUse, Heir } from "./cluster/recovery/heir.ts";
 import { beginBlank } from "./cluster/recovery/offlineblank.ts";
 import { clearRestore, inspectBackup, restoreBackup } from "./cluster/recovery/offlinerestore.ts";
 import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
+import { discardRebuilt, rebuild, rebuiltIn, swapRebuilt } from "./storage/copies/rebuild.ts";
 import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
 import { claimRejoining, claimRestored, isClaimed, makeDataDir, noteJoinedCluster } from "./config/identity.ts";
 import type { Contact } from "./config/identity.ts";
+import { ACCEPT_DAMAGE, advised, isDamage } from "./config/damage-advice.ts";
+import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
 import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
 import { setAside, takeOut } from "./storage/copies/aside.ts";
 import { BackupFile } from "./storage/copies/backup.ts";
 import type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
+import { ROWS_DIFFER } from "./storage/copies/row-ledger.ts";
 import { holdDirectory } from "./storage/disk/hold.ts";
 import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import type { System } from "./system.ts";
@@ -45,6 +49,7 @@ export type CarryOptions = {
   readonly clusterKey?: string | undefined;
   /** Moves the directory's data aside instead of refusing it. */
   readonly replace?: boolean | undefined;
+  readonly acceptDamage?: boolean | undefined;
 };
 
 /** `hasKey` says whether the node has the backup's cluster key. `aside` is the folder with the replaced data. */
@@ -117,23 +122,78 @@ function mustBeEmpty(dataDir: string): void {
   throw new PawlError("exists", `${dataDir} is not empty (it contains ${stray}); add --replace to move its data aside`);
 }
 
-/** Makes of this node the only voter of a new cluster, if `decide` says so to what is left of the old one. */
-export async function recover(
-  config: Config, options: CarryOptions, system: System, decide: (remains: Remains) => boolean,
-): Promise<boolean> {
+/** `aside` is where the old databases go, if they are rebuilt. */
+export type RecoveryCheck = { readonly rowsDiffer: boolean; readonly aside?: string };
+type Decide = (remains: Remains, check: RecoveryCheck) => boolean;
+
+/**
+ * Makes of this node the only voter of a new cluster, if `decide` says so to what is left of the old one. Damaged databases are rebuilt.
+ * A node with other members needs `acceptDamage` even for that, since they may have better data.
+ */
+export async function recover(config: Config, options: CarryOptions, system: System, decide: Decide): Promise<boolean> {
   const { dataDir } = config.node;
   if (!isClaimed(dataDir)) throw new PawlError("config", `${dataDir} contains no node data; use the data directory of a surviving member`);
   return onDirectory(config, system, async (use) => {
-    checkStandstill(dataDir);
-    const remains = await Remains.open(use, heirOf(config, options, system));
-    const isWanted = decide(remains);
-    if (isWanted) {
-      noteJoinedCluster(dataDir, undefined);
-      await remains.force();
+    const [begun, heir] = [readStandstill(dataDir), heirOf(config, options, system)];
+    if (begun?.by === "recover" && begun.aside !== undefined) {
+      await swapRebuilt(dataDir, begun.aside);
+      clearStandstill(dataDir);
     }
-    await remains.close();
-    return isWanted;
+    if (begun?.by !== "damage") checkStandstill(dataDir);
+    discardRebuilt(dataDir);
+    try {
+      if (options.acceptDamage !== true) return await recoverInPlace(config, use, heir, decide);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      const next = "If no other member has good data, add --accept-damage to rebuild this node's";
+      if (!isSoleMember(config)) throw new PawlError(error.code, `${error.message}. ${next}`, { cause: error });
+      await use.disk.close();
+    }
+    return recoverRebuilt(dataDir, use, heir, stamped("damaged", system), decide);
   });
+}
+
+async function recoverInPlace(config: Config, use: DiskUse, heir: Heir, decide: Decide): Promise<boolean> {
+  checkStandstill(config.node.dataDir);
+  const remains = await Remains.open(use, heir);
+  const rowsDiffer = await remains.rowsDiffer().catch((error: unknown) => {
+    if (!isDamage(error) || isSoleMember(config)) throw error;
+    return true;
+  });
+  return forceIf(decide(remains, { rowsDiffer }), remains, config.node.dataDir);
+}
+
+async function recoverRebuilt(dataDir: string, use: DiskUse, heir: Heir, aside: string, decide: Decide): Promise<boolean> {
+  const disk = new LevelDisk(rebuiltIn(dataDir), use.soon);
+  const beyondRepair = (error: unknown): never => {
+    throw advised(error, "this data can't be rebuilt, so restore a backup with `pawl restore --replace`");
+  };
+  let isForced = false;
+  try {
+    const rowsDiffer = await rebuild(dataDir, use.disk.databases(), disk).catch(beyondRepair);
+    const remains = await Remains.open({ ...use, disk }, heir).catch(beyondRepair);
+    if (rowsDiffer && heir.acceptDamage !== true) {
+      throw new PawlError("quarantined", `${ROWS_DIFFER}. Nothing was changed. Restore a backup, or add ${ACCEPT_DAMAGE}`);
+    }
+    isForced = await forceIf(decide(remains, { rowsDiffer, aside }), remains, dataDir);
+  } finally {
+    await disk.close();
+    if (!isForced) discardRebuilt(dataDir);
+  }
+  if (!isForced) return false;
+  writeStandstill(dataDir, { atMs: heir.atMs, reason: "a recovery was started here and didn't finish", by: "recover", aside });
+  await swapRebuilt(dataDir, aside);
+  clearStandstill(dataDir);
+  return true;
+}
+
+async function forceIf(isWanted: boolean, remains: Remains, dataDir: string): Promise<boolean> {
+  if (isWanted) {
+    noteJoinedCluster(dataDir, undefined);
+    await remains.force();
+  }
+  await remains.close();
+  return isWanted;
 }
 
 export type Demotion = { readonly term: number; readonly members: readonly Contact[] };
@@ -191,10 +251,10 @@ async function onDirectory<T>(config: Config, system: System, run: (use: DiskUse
   }
 }
 
-function heirOf({ node, peer, api, cluster }: Config, { tokenFloor, catchUp, paused }: CarryOptions, system: System): Heir {
+function heirOf({ node, peer, api, cluster }: Config, { tokenFloor, catchUp, paused, acceptDamage }: CarryOptions, system: System): Heir {
   const own = cluster.members.find(({ id }) => id === node.id);
   const self = { id: node.id, peer: formatAddress(own?.peer ?? peer), api: own?.api ?? formatAddress(api) };
   const letter = (): string => Math.floor(system.random() * 36).toString(36);
   const clusterId = RESTORED_PREFIX + Array.from({ length: CLUSTER_ID_CHARS - RESTORED_PREFIX.length }, letter).join("");
-  return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused, heldVersion: cluster.heldVersion };
+  return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused, acceptDamage, heldVersion: cluster.heldVersion };
 }

@@ -11,8 +11,8 @@ export type Standstill = {
   readonly atMs: number;
   readonly reason: string;
   /** What was begun and is to be done again; "damage" when a node found its data damaged, "loss" when it has none. */
-  readonly by: "damage" | "loss" | "restore" | "resync";
-  /** Folder into which a resync or a restore moves the old data. */
+  readonly by: "damage" | "loss" | "restore" | "resync" | "recover";
+  /** Folder into which a resync, restore or recovery moves the old data. */
   readonly aside?: string | undefined;
   /** A restore has finished moving it. */
   readonly isMoved?: true;
@@ -47,7 +47,7 @@ function parsed(text: string): Standstill | undefined {
   try {
     const value: Partial<Record<keyof Standstill, unknown>> | null = JSON.parse(text);
     const { atMs, reason, by, aside, isMoved } = value ?? {};
-    const isKnown = by === "damage" || by === "loss" || by === "restore" || by === "resync";
+    const isKnown = by === "damage" || by === "loss" || by === "restore" || by === "resync" || by === "recover";
     if (typeof atMs !== "number" || typeof reason !== "string" || !isKnown) return undefined;
     return { atMs, reason, by, aside: typeof aside === "string" ? aside : undefined, ...(isMoved === true && { isMoved }) };
   } catch (error) {
@@ -69,6 +69,7 @@ const nextSteps: Readonly<Record<Standstill["by"], string>> = {
   loss: 'see "Replace lost volumes" in docs/docker.md',
   restore: "run `pawl restore` again",
   resync: "run `pawl resync` again",
+  recover: "run `pawl recover --force-new-cluster --yes` again",
 };
 
 /** Throws PawlError("quarantined") when no node may be started on the directory. */

@@ -25,4 +25,7 @@ export const storeLimits = {
   headerMaxBytes: 4096,
   /** For this many members, a backup's result remembers their last backup. */
   writersMax: 16,
+  /** Checking a backup's rows takes scratch space from about a million rows on, and leaves this much of that disk free. */
+  verifyBucketRows: 4096,
+  verifyFreeBytes: 512 * 1024 * 1024,
 } as const;

@@ -1,9 +1,11 @@
-// Mutants for scheduled backups (H32).
+// Mutants for scheduled backups (H32), and for the checks of every copy (H10).
 
 import { mutant, type Mutant } from "./mutant.ts";
 
 const unit = "test/jobs/backups.test.ts";
 const sim = "test/sim/backups.test.ts";
+const sums = "test/storage/copy-sums.test.ts";
+const offline = "test/cli/damaged-rows.test.ts";
 
 export const backups: readonly Mutant[] = [
   mutant("H32a", "an operator of all namespaces may change the backup job", unit, {
@@ -70,5 +72,35 @@ export const backups: readonly Mutant[] = [
     file: "src/jobs/versions.ts",
     find: 'version: 4, field: "a backup schedule"',
     put: 'version: 3, field: "a backup schedule"',
+  }),
+  mutant("H10g", "a sender doesn't sum its rows", sums, {
+    file: "src/storage/copies/statecopy.ts",
+    find: " || !this.ledger.matches()",
+    put: "",
+  }),
+  mutant("H10g", "a sender believes a row that it reads again", sums, {
+    file: "src/storage/copies/statecopy.ts",
+    find: "this.doubted.size > 0 || ",
+    put: "",
+  }),
+  mutant("H10c", "a copy sends rows that lie ahead of its reading", sums, {
+    file: "src/storage/copies/statecopy.ts",
+    find: "      // What lies ahead",
+    put: '      if (this.isReading) this.dirty.set(key, "put" in op ? sealIn(op.value) : undefined);\n      // What lies ahead',
+  }),
+  mutant("H10g", "a receiver doesn't sum its rows", sums, {
+    file: "src/storage/copies/statestage.ts",
+    find: "if (ledger.matches()) return",
+    put: "if (ledger) return",
+  }),
+  mutant("H10g", "a verifier counts a repeated row twice", sums, {
+    file: "src/storage/copies/backup-rows.ts",
+    find: "met[slot] === -1 && ",
+    put: "",
+  }),
+  mutant("H10g", "a recovery gives rows up unasked", offline, {
+    file: "src/offline.ts",
+    find: "if (rowsDiffer && heir.acceptDamage !== true)",
+    put: "if (false)",
   }),
 ];

@@ -16,7 +16,7 @@ export const timelines: readonly string[] = [
   ...lettered("H7", "g"),
   ...lettered("H8", "f"),
   ...lettered("H9", "d"),
-  ...lettered("H10", "f"),
+  ...lettered("H10", "g"),
   ...lettered("H11", "d"),
   ...lettered("H12", "b"),
   ...lettered("H13", "e"),

@@ -325,7 +325,7 @@ export const storage: readonly Mutant[] = [
   }),
   mutant("H10c", "a copy doesn't reread keys written behind it", storageStatecopy, {
     file: "src/storage/copies/statecopy.ts",
-    find: "this.isScanned || this.isReading || compareUtf8(key, this.after) <= 0",
+    find: "this.isScanned || compareUtf8(key, this.after) <= 0",
     put: "this.isScanned || (this.isReading && compareUtf8(key, this.after) > 0)",
   }),
   mutant("H10c", "a copy goes on reading while too much waits to be read again", storageStatecopy, {

@@ -102,7 +102,7 @@ test("a node that finds damage to its state while it runs ends, and does not sta
   a.start();
   await until("a ends again", 30_000, () => a.process?.isRunning === false);
   assert.equal((await a.process?.ended)?.code, 74);
-  assert.match(a.process?.stderr ?? "", /refusing to start on .* \(blocked since .*\): .*; run `pawl resync`/);
+  assert.match(a.process?.stderr ?? "", /refusing to start on .* \(blocked since .*\): [^`]*; run `pawl recover [^`]*`[^`]*$/);
 });
 
 test("a backup of a running cluster begins another one elsewhere, which does not run the past", async (t) => {

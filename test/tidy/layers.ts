@@ -84,7 +84,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   "jobs/families": ["apply", "tables"],
   "jobs/tables": [],
   "storage/backups": ["copies"],
-  "storage/copies": ["state", "history"],
+  "storage/copies": ["state", "history", "disk", "log"],
   "storage/state": ["history", "filter"],
   "storage/filter": [],
   "storage/bodies": ["history"],

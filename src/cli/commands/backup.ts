@@ -6,6 +6,7 @@ import { hasScheme } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { shellQuote } from "../../base/values.ts";
+import { ACCEPT_DAMAGE } from "../../config/damage-advice.ts";
 import type { BackupSummary } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { addS3Options, type S3Flags } from "../flags/s3.ts";
@@ -44,7 +45,7 @@ async function save(file: string | undefined, options: BackupOptions, context: C
     if (io.stdout.isTTY === true) throw new PawlError("config", "can't write a backup to a terminal; use pawl backup - > FILE");
     if (options.json !== true) warnIfOutputIsPublic(io);
     const source = await download(options, context);
-    const summary = await passBackup(source, (bytes) => written(io.stdout, bytes), () => undefined);
+    const summary = await passBackup(source, (bytes) => written(io.stdout, bytes));
     // Standard output is the backup.
     return tell("the backup", summary, options, { ...context, out: output({ ...io, stdout: io.stderr }) });
   }
@@ -110,11 +111,18 @@ function written(sink: Sink, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => void sink.write(bytes, (error) => (error ? reject(error) : resolve())));
 }
 
-function tell(file: string, { header, end, fileBytes }: BackupSummary, { json }: GlobalOptions, { out }: Context): void {
+function tell(file: string, summary: BackupSummary, { json }: GlobalOptions, { out }: Context): void {
+  const { header, end, fileBytes, rowsDiffer, unchecked } = summary;
+  if (rowsDiffer) {
+    const what = `${file} isn't intact: the node that took it had missing, extra or stale rows`;
+    throw new PawlError("quarantined", `${what}. Use another backup, or restore this one with ${ACCEPT_DAMAGE}`);
+  }
   const { cluster, clusterId, version } = header;
   const taken = new Date(header.takenAtMs).toISOString();
   const facts = { file, bytes: fileBytes, cluster, cluster_id: clusterId, index: end.index, taken_at: taken, version };
-  if (json) return out.json({ ...facts, ...(header.withoutBodies && { bodies: false }) });
+  if (json) return out.json({ ...facts, ...(header.withoutBodies && { bodies: false }), ...(unchecked && { rows_checked: false }) });
   const at = `${out.time(taken)}${header.withoutBodies ? ", without the bodies of finished jobs" : ""}`;
-  out.line(`${file} is intact: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
+  const verdict = unchecked === undefined ? "is intact" : "has the right checksums";
+  out.line(`${file} ${verdict}: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
+  if (unchecked !== undefined) out.line(`The sum of its rows wasn't checked: ${unchecked}. Set TMPDIR to another folder.`);
 }

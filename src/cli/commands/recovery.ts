@@ -5,7 +5,8 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { tokenText } from "../../base/token.ts";
 import type { Config } from "../../config/config.ts";
-import type { Outlook, Remains, RestoreReport } from "../../offline.ts";
+import { ACCEPT_DAMAGE, PRICE_OF_DAMAGE } from "../../config/damage-advice.ts";
+import type { Outlook, RecoveryCheck, Remains, RestoreReport } from "../../offline.ts";
 import type { Context } from "../context.ts";
 import { addDirectory, configOf, floorOf, floorOption } from "../directory.ts";
 import type { DirectoryOptions } from "../directory.ts";
@@ -13,13 +14,14 @@ import { addS3Options, type S3Flags } from "../flags/s3.ts";
 import { counted } from "../output.ts";
 import { progress } from "../progress.ts";
 
-type CarryOptions = DirectoryOptions & { readonly tokenFloor?: string };
+type CarryOptions = DirectoryOptions & { readonly tokenFloor?: string; readonly acceptDamage?: boolean };
 type RestoreOptions = CarryOptions & S3Flags & {
   readonly catchUp?: boolean; readonly paused?: boolean; readonly clusterKey?: string; readonly replace?: boolean;
 };
 type RecoverOptions = CarryOptions & { readonly forceNewCluster?: boolean; readonly yes?: boolean; readonly dryRun?: boolean };
 
 const SHARD = 0;
+const acceptOption = ["--accept-damage", `go on even if rows are missing or stale; ${PRICE_OF_DAMAGE}`] as const;
 
 export function addRecovery(program: Command, context: Context): void {
   addS3Options(addDirectory(program.command("restore")))
@@ -29,13 +31,15 @@ export function addRecovery(program: Command, context: Context): void {
     .option("--catch-up", "treat runs due since the backup as missed during downtime, even if they may have run")
     .option("--paused", "start no runs until `pawl cluster resume`, so you can inspect a copy while the original is running")
     .option("--cluster-key <file>", "the original cluster's cluster.key; without it, you must set all secrets again")
+    .option(...acceptOption)
     .option(...floorOption)
     .action((file: string, _: unknown, command: Command) => restore(file, command.optsWithGlobals<RestoreOptions>(), context));
   addDirectory(program.command("recover"))
-    .description("rebuild the cluster from one node, after the majority is permanently lost")
+    .description("rebuild the cluster from one node, after the majority is lost or a sole member is damaged")
     .requiredOption("--force-new-cluster", "make this node the only voter of a new cluster")
     .option("--dry-run", "only show what this node has, and what would happen")
     .option("--yes", "go ahead; without this flag, nothing changes")
+    .option(...acceptOption)
     .option(...floorOption)
     .action((_: unknown, command: Command) => recover(command.optsWithGlobals<RecoverOptions>(), context));
 }
@@ -46,11 +50,12 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const offline = await import("../../offline.ts");
   const { withBackup } = await import("../operations/stored-backups.ts");
   const shown = progress(io, "restoring");
-  const { paused, clusterKey, replace, catchUp = false } = options;
-  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey, replace };
+  const { paused, clusterKey, replace, acceptDamage, catchUp = false } = options;
+  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey, replace, acceptDamage };
   const done = await withBackup(file, { ...options, httpCaFile: config.http.caFile }, io, async (source, location) => {
     return { ...(await offline.restore(config, source, carry, io.system, shown.at)), location };
   }).finally(shown.end);
+  if (done.backup.rowsDiffer) warnOfRows("Restore another backup, or this one with --replace and", options, context);
   if (options.json) return out.json(restoredJson(config, done));
   const { header, end } = done.backup;
   const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
@@ -69,12 +74,22 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   tellNext(config, context);
 }
 
+/** Earlier releases didn't look at the rows, so this is no refusal. */
+function warnOfRows(retry: string, { acceptDamage }: CarryOptions, { io }: Context): void {
+  const effect = acceptDamage === true ? PRICE_OF_DAMAGE : `the node will stop soon after it starts. ${retry} ${ACCEPT_DAMAGE}`;
+  io.stderr.write(`warning: rows are missing, extra or stale, so ${effect}\n`);
+}
+
+function checkJson({ rowsDiffer, aside }: Partial<RecoveryCheck>): object {
+  return { ...(rowsDiffer && { rows_match: false }), ...(aside !== undefined && { kept_in: aside }) };
+}
+
 function restoredJson({ node }: Config, done: RestoreReport & { readonly location: string }): unknown {
   const { backup, outlook, location, secrets, hasKey, aside } = done;
   const { header, end } = backup;
   const from = { cluster: header.cluster, cluster_id: header.clusterId, index: end.index, taken_at: iso(header.takenAtMs) };
   const more = { file: location, secrets, has_cluster_key: hasKey, kept_in: aside ?? null, ...(header.withoutBodies && { bodies: false }) };
-  return { node_id: node.id, data_dir: node.dataDir, ...from, ...outlookJson(outlook), ...more };
+  return { node_id: node.id, data_dir: node.dataDir, ...from, ...outlookJson(outlook), ...more, ...checkJson(backup) };
 }
 
 function outlookJson(outlook: Outlook): Readonly<Record<string, unknown>> {
@@ -109,11 +124,16 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   const config = configOf(options, context);
   const { io, out } = context;
   const offline = await import("../../offline.ts");
-  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false };
+  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false, acceptDamage: options.acceptDamage };
   const isWanted = options.yes === true && options.dryRun !== true;
-  const isDone = await offline.recover(config, carry, io.system, (remains) => {
-    if (options.json) out.json({ ...remainsJson(config, remains), done: isWanted });
+  const isDone = await offline.recover(config, carry, io.system, (remains, check) => {
+    if (options.json) out.json({ ...remainsJson(config, remains), ...checkJson(check), done: isWanted });
     else tellRemains(config, remains, context);
+    if (check.rowsDiffer) warnOfRows("Choose another node or a backup, or add", options, context);
+    if (check.aside !== undefined && !options.json) {
+      out.line(`database: ${isWanted ? "rebuilt" : "can be rebuilt"}, ${check.rowsDiffer ? "with what is left" : "with every row"}`);
+      if (isWanted) out.line(`old data: in ${config.node.dataDir}/${check.aside}; delete it when you no longer need it`);
+    }
     return isWanted;
   });
   if (options.dryRun === true) return options.json ? undefined : out.line("nothing was changed");

@@ -65,7 +65,7 @@ function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: C
   const named = serverVariable(env);
   const server = options.server ?? (named && (others.length === 0 || !isOwnApi(named, config)) ? named : others.join(","));
   if (server === "") {
-    const next = "specify another member with --server, or restore a backup with `pawl restore`";
+    const next = "specify another member with --server, rebuild its database with `pawl recover`, or restore a backup with `pawl restore`";
     throw new PawlError("config", `${config.node.id} is the only member in its settings: ${next}`);
   }
   const hasToken = options.tokenFile !== undefined || env["PAWL_TOKEN"] || env["PAWL_TOKEN_FILE"];

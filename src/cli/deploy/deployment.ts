@@ -170,7 +170,8 @@ export class Deployment {
     // An older node backs up whatever it has applied. This read makes it catch up first.
     await client.nodes.list();
     if (existsSync(file)) renameSync(file, file.replace(/(?=\.pawl$)/, `-${statSync(file).mtime.toISOString().replaceAll(/[:.]/g, "-")}`));
-    await saveBackup(file, await client.cluster.backup(), () => undefined);
+    const { rowsDiffer } = await saveBackup(file, await client.cluster.backup(), () => undefined);
+    if (rowsDiffer) throw new PawlError("quarantined", `${file} isn't intact, because the leader's rows are damaged; resync that member`);
   }
 
   private accessOf(id: string | undefined): NodeAccess {

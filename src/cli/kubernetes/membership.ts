@@ -47,7 +47,7 @@ export async function prepareVolume(member: MemberPod, config: Config, parts: Po
   const ids = memberIds(release.name, spec?.replicas ?? 0);
   if (!ids.includes(id)) throw new PawlError("not_ready", DRAIN_REASON);
   const standstill = readStandstill(dataDir);
-  if (standstill?.by === "restore") checkStandstill(dataDir);
+  if (standstill?.by === "restore" || standstill?.by === "recover") checkStandstill(dataDir);
 
   const hasData = isClaimed(dataDir) || existsSync(join(dataDir, FOUNDER_FILE));
   if (hasData) await noteFounded(member);

@@ -32,6 +32,8 @@ export type Heir = {
   readonly paused?: boolean | undefined;
   /** Its backup left out the bodies of finished jobs, so nobody is to wait for them. */
   readonly lacksBodies?: boolean;
+  /** Takes rows as they are, even if they differ from their checkpoint. */
+  readonly acceptDamage?: boolean | undefined;
   readonly heldVersion?: number | undefined;
 };
 

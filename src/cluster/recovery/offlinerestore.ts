@@ -46,10 +46,14 @@ export async function restoreBackup(
   if (log.position().number !== 0) throw new PawlError("exists", "a log already exists; restore into an empty data directory");
   const stage = await StateStage.open(disk, RESTORED_STATE);
   const bodies = new BodyStore(disk.files);
-  const backup = await layBackup(file, stage, progress, bodies);
+  let backup = await layBackup(file, stage, progress, bodies);
   const state = blankState(capacity);
   // The scalars come first: they say whether this node has room for the rows.
-  const verified = await stage.load([state.jobs.rows, state.live.rows], (found) => state.restoreScalars(found.scalars, found.appliedIndex));
+  const tables = [state.jobs.rows, state.live.rows];
+  const verified = await stage.load(tables, (found) => state.restoreScalars(found.scalars, found.appliedIndex), () => {
+    backup = { ...backup, rowsDiffer: true };
+    return heir.acceptDamage === true;
+  });
   allAtOnce(state.checkRows());
   checkClock(heir.atMs, Math.max(state.clockMs, backup.header.takenAtMs));
   const term = verified.appliedTerm + 1;

@@ -9,6 +9,7 @@ import { difference, intersection, sizeOf, type Ranges } from "../../base/ranges
 import { limits } from "../../limits.ts";
 import { decodeMembership } from "../../raft/membership.ts";
 import type { Entry } from "../../raft/types.ts";
+import { ledgerOf } from "../../storage/copies/row-ledger.ts";
 import { beginning, checkClock } from "./heir.ts";
 import type { DiskUse, Heir } from "./heir.ts";
 import { Tally, applyAll, outlookOf } from "./outlook.ts";
@@ -64,6 +65,12 @@ export class Remains {
     if (state.clusterId === "") throw new PawlError("conflict", "nothing to recover: no cluster was ever formed on this data");
     checkClock(heir.atMs, state.clockMs);
     return new Remains(stored, heir, holes);
+  }
+
+  /** Reads every row. Throws PawlError("quarantined") if one is damaged. */
+  async rowsDiffer(): Promise<boolean> {
+    const ledger = await ledgerOf(this.stored.store.kv);
+    return !ledger.isEmpty && !ledger.matches();
   }
 
   /** Makes this node the only voter of another cluster, which goes on from the end of the log (K1). */

@@ -73,7 +73,7 @@ export async function addBackupTo(store: BackupStore, source: BackupStream): Pro
 async function upload(store: BackupStore, name: string, pieces: AsyncIterable<Uint8Array>): Promise<BackupSummary> {
   const file = await store.create(name);
   try {
-    const summary = await passBackup(pieces, (bytes) => file.write(bytes));
+    const summary = await passBackup(pieces, (bytes) => file.write(bytes), "bytes");
     await file.finish();
     return summary;
   } catch (error) {
@@ -84,7 +84,7 @@ async function upload(store: BackupStore, name: string, pieces: AsyncIterable<Ui
 }
 
 async function readBack(store: BackupStore, name: string, sent: BackupSummary): Promise<void> {
-  const read = await verifyBackup(sourceIn(store, name)).catch(ignoreUnusable);
+  const read = await verifyBackup(sourceIn(store, name), undefined, "bytes").catch(ignoreUnusable);
   if (read?.fileBytes === sent.fileBytes && read.end.index === sent.end.index && read.header.clusterId === sent.header.clusterId) return;
   await Promise.allSettled([store.remove(name)]);
   throw new PawlError("io", `${store.locationOf(name)} was damaged or missing when Pawl read it back; check the storage`);

@@ -6,7 +6,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } 
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 
-const DATA = /^(?:log-\d+|history|bodies|state-\d+)(?:\.removed)?$/;
+const DATA = /^(?:log-\d+|history|bodies|rebuilt|state-\d+)(?:\.removed)?$/;
 const ASIDE = /^damaged-/;
 
 /** Moves the data into the folder `aside`, the only one of its kind that is kept; deletes it where `aside` is undefined. */
@@ -37,7 +37,7 @@ export async function setAside(dataDir: string, aside: string): Promise<void> {
   await sync([kept, dataDir]);
 }
 
-async function sync(paths: readonly string[]): Promise<void> {
+export async function sync(paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     const handle = await open(path, "r");
     await handle.sync().finally(() => handle.close());

@@ -26,6 +26,7 @@ import { unknownFormat } from "../quarantine.ts";
 import type { FileHandle } from "node:fs/promises";
 import type { Chunk, CopyEnd } from "../state/copychunk.ts";
 import type { StateStage } from "./statestage.ts";
+import { BackupRows, type RowVerdict } from "./backup-rows.ts";
 import { isBodies } from "./bodycopy.ts";
 import type { BodyStore } from "../bodies.ts";
 
@@ -39,7 +40,7 @@ export type BackupHeader = {
   /** It was asked to leave out the bodies of finished jobs (bodycopy.ts). */
   readonly withoutBodies?: boolean | undefined;
 };
-export type BackupSummary = {
+export type BackupSummary = RowVerdict & {
   readonly header: BackupHeader;
   readonly end: CopyEnd;
   readonly chunks: number;
@@ -109,19 +110,24 @@ export async function* backupBytes(header: BackupHeader, source: ChunkSource): A
   return { header, end, chunks, fileBytes: fileBytes + last.length };
 }
 
+/** A member checks only the bytes of its own backup, since it has summed the rows as it copied them. */
+type Depth = "rows" | "bytes";
+
 /** Reads all of a backup and checks it (V2). `progress` is told the bytes read so far. Throws PawlError("quarantined"). */
-export async function verifyBackup(source: BackupSource, progress: (bytes: number) => void = () => undefined): Promise<BackupSummary> {
-  return summaryOf(readBackup(source, progress));
+export async function verifyBackup(
+  source: BackupSource, progress: (bytes: number) => void = () => undefined, depth: Depth = "rows",
+): Promise<BackupSummary> {
+  return summaryOf(readBackup(source, progress), depth);
 }
 
 /** The same for a backup that only passes by; `name` says which one. */
 export function verifyPassing(name: string, pieces: AsyncIterable<Uint8Array>, progress: (bytes: number) => void): Promise<BackupSummary> {
-  return summaryOf(readChunks(name, new PassingBytes(pieces), progress));
+  return summaryOf(readChunks(name, new PassingBytes(pieces), progress), "rows");
 }
 
 /** Hands each piece of a backup on and checks it as it passes: when this ends without an error, all of it went through whole. */
 export function passBackup(
-  source: AsyncIterable<Uint8Array>, write: (bytes: Uint8Array) => Promise<void>, progress: (bytes: number) => void = () => undefined,
+  source: AsyncIterable<Uint8Array>, write: (bytes: Uint8Array) => Promise<void>, depth: Depth = "rows",
 ): Promise<BackupSummary> {
   async function* passing(): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const piece of source) {
@@ -129,7 +135,7 @@ export function passBackup(
       yield piece;
     }
   }
-  return verifyPassing("in transit", passing(), progress);
+  return summaryOf(readChunks("in transit", new PassingBytes(passing()), () => undefined), depth);
 }
 
 /** Reads only as far as the header. `whole` yields the backup from its first byte. The caller must end `pieces`. */
@@ -171,8 +177,17 @@ class Summaries {
   }
 }
 
-async function summaryOf(reading: AsyncGenerator<Chunk, BackupSummary, undefined>): Promise<BackupSummary> {
-  for (let step = await reading.next(); ; step = await reading.next()) if (step.done === true) return step.value;
+async function summaryOf(reading: AsyncGenerator<Chunk, BackupSummary, undefined>, depth: Depth): Promise<BackupSummary> {
+  const rows = depth === "rows" ? new BackupRows() : undefined;
+  try {
+    for (let step = await reading.next(); ; step = await reading.next()) {
+      if (step.done === true) return { ...step.value, ...rows?.verdict() };
+      rows?.note(step.value.ops);
+    }
+  } finally {
+    rows?.close();
+    await reading.return(undefined as never);
+  }
 }
 
 /** Lays a backup down, going on where an earlier try ended. What is laid down counts only if this ends without an error. */

@@ -10,10 +10,13 @@
 // (Y3) No iterator and no LevelDB snapshot lives from one page to the next, and nothing is held back meanwhile: neither checkpoints nor
 //      the log know of the copy.
 // (Y4) Every value's seal is checked here, so that damage is named where it is and never sent on.
+// (Y5) There is no last chunk unless the rows are those of the checkpoint. Their sum follows the checkpoints, as the scrub's does.
 
 import { PawlError, assert } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
-import { checkValue } from "../state/checkpointformat.ts";
+import { quarantined, sealIn } from "../quarantine.ts";
+import { COLD, ROWS_DIFFER, RowLedger } from "./row-ledger.ts";
+import { STORE, checkValue } from "../state/checkpointformat.ts";
 import { compareUtf8 } from "../key-order.ts";
 import { opBytes } from "../state/copychunk.ts";
 import { BESIDE } from "../state/installmark.ts";
@@ -26,7 +29,11 @@ export class StateCopy implements Follower {
   bytes = 0;
   private readonly store: StateStore;
   private readonly id: string;
-  private readonly dirty = new Set<string>();
+  /** With the seal that was written, or none for a deletion. */
+  private readonly dirty = new Map<string, number | undefined>();
+  /** Keys that were read again and had another seal. Only a batch that was in flight can explain that. */
+  private readonly doubted = new Set<string>();
+  private readonly ledger = new RowLedger();
   /** All keys up to here were read. */
   private after = "";
   private isReading = false;
@@ -81,13 +88,23 @@ export class StateCopy implements Follower {
     for (const op of ops) {
       const key = "put" in op ? op.put : op.del;
       if (key.startsWith(BESIDE)) continue;
-      if (this.isScanned || this.isReading || compareUtf8(key, this.after) <= 0) this.dirty.add(key);
+      // What lies ahead must not be sent early: if it were deleted before the reading came there, the copy would keep it.
+      if (this.isScanned || compareUtf8(key, this.after) <= 0) this.changed(key, "put" in op ? sealIn(op.value) : undefined);
     }
     this.checkpoints++;
     this.wake();
     if (this.dirty.size <= limits.copyDirtyKeysMax && this.checkpoints <= limits.copyCheckpointsMax) return;
     this.refusal = new PawlError("overloaded", "the state changed faster than it could be copied; try again under lighter load");
     this.leave();
+  }
+
+  private changed(key: string, seal: number | undefined): void {
+    this.dirty.set(key, seal);
+    this.doubted.delete(key);
+    if (!key.startsWith(COLD)) return;
+    const replaced = this.store.cold.replaced.get(key);
+    if (replaced !== undefined) this.ledger.coldSum.remove(replaced);
+    if (seal !== undefined) this.ledger.coldSum.add(seal);
   }
 
   private mustGoOn(): void {
@@ -104,6 +121,7 @@ export class StateCopy implements Follower {
     for (const [key, value] of rows) {
       this.after = key;
       if (!key.startsWith(BESIDE)) bytes += this.take(key, value, ops);
+      if (key.startsWith(COLD)) this.ledger.coldSum.add(sealIn(value));
     }
     this.isScanned = rows.length === 0;
     this.readBytes += bytes;
@@ -115,10 +133,12 @@ export class StateCopy implements Follower {
   private async readAgain(room: number, ops: KvOp[]): Promise<number> {
     let bytes = 0;
     let gets = 0;
-    for (const key of this.dirty) {
+    for (const [key, seal] of this.dirty) {
       if (bytes >= room || gets++ === limits.copyGetsPerTurnMax) break;
       this.dirty.delete(key);
-      bytes += this.take(key, this.store.kv.get(key), ops);
+      const value = this.store.kv.get(key);
+      if ((value && sealIn(value)) !== seal) this.doubted.add(key);
+      bytes += this.take(key, value, ops);
     }
     if (gets > limits.copyGetsPerTurnMax) await new Promise<void>(this.store.soon);
     return bytes;
@@ -126,6 +146,7 @@ export class StateCopy implements Follower {
 
   private take(key: string, value: Uint8Array | undefined, ops: KvOp[]): number {
     if (value !== undefined) checkValue(key, value);
+    if (!key.startsWith(COLD)) this.ledger.note(key, value);
     const op: KvOp = value === undefined ? { del: key } : { put: key, value };
     ops.push(op);
     return opBytes(op);
@@ -136,6 +157,7 @@ export class StateCopy implements Follower {
     const { checkpointed } = this.store;
     assert(checkpointed !== undefined, "a copy begins with a checkpoint");
     const { number, appliedIndex, appliedTerm, membership } = checkpointed;
+    if (this.doubted.size > 0 || !this.ledger.matches()) throw quarantined(STORE, ROWS_DIFFER);
     this.state = "whole";
     this.leave();
     const bytes = this.bytes + ops.reduce((sum, op) => sum + opBytes(op), 0);

@@ -2,15 +2,15 @@
 // used. The copy is statecopy.ts's, the step that puts it to use is the log's (install.ts has the order of both).
 // (Z1) One chunk is one synced batch, with its record and with how far the copy is: after a crash the next chunk is the one that is due.
 // (Z2) Chunks come in order and of one copy. Chunk 0 of another copy begins from nothing; any other chunk that is not due is refused.
-// (Z3) Before the state is used it is loaded as at a start, every cold row's seal is checked, and every chunk's record must be there.
+// (Z3) Before the state is used it is loaded as at a start, its rows' seals and sum are checked, and every chunk's record must be there.
 // (Z4) It is no state before complete(): opening it is refused (installmark.ts), and the log does not name it.
 
 import { PawlError, assert } from "../../base/errors.ts";
-import { limits } from "../../limits.ts";
-import { STORE, checkValue } from "../state/checkpointformat.ts";
+import { STORE } from "../state/checkpointformat.ts";
 import { checkChunks, decodeStage, encodeChunkRecord, encodeInstall, encodeStage, markKeys } from "../state/installmark.ts";
 import { quarantined } from "../quarantine.ts";
-import { load, rowsOf } from "../state/restore.ts";
+import { ROWS_DIFFER, ledgerOf } from "./row-ledger.ts";
+import { load } from "../state/restore.ts";
 import { openState, stateName } from "../state.ts";
 import type { Chunk, CopyEnd } from "../state/copychunk.ts";
 import type { Disk, Kv, KvOp } from "../disk.ts";
@@ -20,7 +20,8 @@ import type { TableShape } from "../state/checkpointformat.ts";
 import type { LogPosition } from "../log.ts";
 import type { LoadedTable, Restored } from "../state/restore.ts";
 
-const COLD_ROWS_PER_PAGE = 1024;
+/** Is told that the rows differ from their checkpoint, and returns whether to accept them. Otherwise the first scrub stops the node. */
+type OnMismatch = () => boolean;
 
 export class StateStage {
   readonly number: number;
@@ -81,10 +82,10 @@ export class StateStage {
   }
 
   /** As verify(), and fills the tables, which must be empty. `before` sees the state before any row is laid, and may throw. */
-  load(tables: readonly LoadedTable[], before?: (found: Restored) => void): Promise<Restored> {
+  load(tables: readonly LoadedTable[], before?: (found: Restored) => void, onMismatch?: OnMismatch): Promise<Restored> {
     return this.alone(async () => {
       try {
-        return await this.checked(tables, before);
+        return await this.checked(tables, before, onMismatch);
       } catch (error) {
         if (!(error instanceof PawlError) || error.code !== "quarantined") throw error;
         throw new PawlError("invalid", `copy ${this.copy} is unusable; start a new one: ${error.message}`, { cause: error });
@@ -92,7 +93,7 @@ export class StateStage {
     });
   }
 
-  private async checked(tables: readonly LoadedTable[], before?: (found: Restored) => void): Promise<Restored> {
+  private async checked(tables: readonly LoadedTable[], before?: (found: Restored) => void, onMismatch?: OnMismatch): Promise<Restored> {
     const { kv, record } = this.whole();
     await checkChunks(kv, record.next);
     const loaded = await load(kv, tables, before);
@@ -100,8 +101,10 @@ export class StateStage {
     if (loaded === undefined || !isWhatWasSent(loaded, record.end)) {
       throw quarantined(STORE, `the copied data is not checkpoint ${checkpoint} at index ${index}, as the last chunk claims`);
     }
-    const range = { gte: "x/", lt: "x0", limit: COLD_ROWS_PER_PAGE, maxBytes: limits.storageSliceBytes };
-    for await (const [key, value] of rowsOf(kv, range)) checkValue(key, value);
+    const ledger = await ledgerOf(kv);
+    if (ledger.matches()) return loaded;
+    if (onMismatch === undefined) throw new PawlError("quarantined", ROWS_DIFFER);
+    if (onMismatch()) await written(kv, ledger.acceptance());
     return loaded;
   }
 
@@ -176,6 +179,6 @@ function recordIn(kv: Kv): StageRecord | undefined {
   }
 }
 
-function written(kv: Kv, ops: readonly KvOp[]): Promise<void> {
+export function written(kv: Kv, ops: readonly KvOp[]): Promise<void> {
   return new Promise((resolve, reject) => kv.write(ops, (error) => (error === undefined ? resolve() : reject(error))));
 }

@@ -1,0 +1,117 @@
+// Copies the rows of damaged databases into new ones. It reads their tables itself, and never opens them: LevelDB would compact, which
+// gives damage valid checksums, and its iterators skip good rows behind a bad key or index. Filters and indexes aren't copied, so damage
+// to them loses nothing. Whether a row was lost shows when the copy is checked.
+
+import { copyFileSync, cpSync, existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import { orElse } from "../../base/values.ts";
+import { limits } from "../../limits.ts";
+import type { Disk, KvOp } from "../disk.ts";
+import { masked } from "../disk/crc32c.ts";
+import { Manifest } from "../disk/manifest.ts";
+import * as format from "../disk/table-format.ts";
+import { isLogSegment } from "../log/logsegments.ts";
+import { unsealed } from "../quarantine.ts";
+import { checkValue, STORE } from "../state/checkpointformat.ts";
+import { APART } from "../state/coldrows.ts";
+import { sync } from "./aside.ts";
+import { written } from "./statestage.ts";
+
+const CRC32C_POLYNOMIAL = 0x82f63b78;
+
+/** Copies the database `name` from the folder `from` to the folder `to`, which is that of `disk`. */
+export async function salvage(name: string, from: string, to: string, disk: Disk): Promise<void> {
+  const [old, fresh, isLog] = [join(from, name), join(to, name), isLogSegment(name)];
+  const kv = await disk.open(name, {
+    writeBufferBytes: limits.stateWriteBufferBytes,
+    openFilesMax: limits.stateOpenFilesMax,
+    compression: !isLog,
+  });
+  for (const table of tablesOf(old).reverse()) {
+    const path = format.pathOf(old, table);
+    const { ops, isWhole } = rowsOf(existsSync(path) ? readFileSync(path) : Buffer.alloc(0), table);
+    // No sum would show that the log has lost its end.
+    if (isLog && !isWhole) throw new PawlError("quarantined", `${path} has lost entries of the log`);
+    await written(kv, isLog ? ops : ops.filter(isSound));
+  }
+  await kv.writeOut();
+  await kv.close();
+  await copyFiles(old, fresh);
+}
+
+function tablesOf(folder: string): format.Table[] {
+  // A crash can leave a database that was only begun.
+  if (!readdirSync(folder).some((name) => name === "CURRENT" || name.endsWith(".ldb"))) return [];
+  let manifest: Manifest | undefined;
+  try {
+    manifest = new Manifest(folder);
+    return manifest.tables();
+  } catch (error) {
+    throw new PawlError("quarantined", `the list of tables in ${folder} can't be read (${messageOf(error)})`, { cause: error });
+  } finally {
+    manifest?.close();
+  }
+}
+
+/** LevelDB replays write-ahead files with higher numbers than its own. Their rows win, since the copy has had fewer writes. */
+async function copyFiles(old: string, fresh: string): Promise<void> {
+  const numberOf = (name: string): number => Number(/\d+/.exec(name)?.[0] ?? 0);
+  const last = readdirSync(fresh).reduce((most, name) => Math.max(most, numberOf(name)), 0);
+  for (const name of readdirSync(old).filter((each) => /^\d+\.log$/.test(each))) {
+    copyFileSync(join(old, name), join(fresh, `${String(last + numberOf(name)).padStart(6, "0")}.log`));
+  }
+  if (existsSync(join(old, "values"))) cpSync(join(old, "values"), join(fresh, "values"), { recursive: true });
+  await sync([...readdirSync(fresh, { recursive: true, encoding: "utf8" }).map((name) => join(fresh, name)), fresh]);
+}
+
+/** The newest version of each key. A damaged block gives what can still be parsed of it. */
+function rowsOf(file: Buffer, table: format.Table): { readonly ops: KvOp[]; readonly isWhole: boolean } {
+  const ops: KvOp[] = [];
+  let [last, isWhole] = ["", true];
+  const visit: format.Visit = (stored, value) => {
+    if (stored === last) return;
+    last = stored;
+    const key = Buffer.from(stored, "latin1").toString();
+    // Every value has a seal, so only a deletion is empty.
+    ops.push(value.length === 0 ? { del: key } : { put: key, value });
+  };
+  const indexed = orElse(() => indexedBlocks(file), undefined);
+  for (const block of indexed ?? scannedBlocks(file)) {
+    try {
+      format.eachRow(format.contentOf(file.subarray(block.offset, format.endOf(block))), visit);
+      format.verified(file, 0, block, "data");
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      isWhole = false;
+    }
+    if (indexed === undefined && last === table.to) break;
+  }
+  return { ops, isWhole: isWhole && last === table.to };
+}
+
+function indexedBlocks(file: Buffer): format.BlockHandle[] {
+  const { index } = format.parseFooter(file.subarray(-format.FOOTER_BYTES), file.length);
+  const blocks: format.BlockHandle[] = [];
+  format.eachRow(format.contentOf(format.verified(file, 0, index, "index")), (_, value) => blocks.push(new format.Cursor(value).block()));
+  return blocks;
+}
+
+/** Without an index, a block ends where the next four bytes are its checksum. */
+function* scannedBlocks(file: Buffer): Generator<format.BlockHandle, void> {
+  for (let [offset, at, crc] = [0, 0, -1]; at + format.TRAILER_BYTES <= file.length; at++) {
+    const byte = file[at] as number;
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? CRC32C_POLYNOMIAL : 0);
+    if (byte > 1 || file.readUInt32LE(at + 1) !== masked(~crc >>> 0)) continue;
+    yield { offset, bytes: at - offset };
+    offset = at + format.TRAILER_BYTES;
+    [at, crc] = [offset - 1, -1];
+  }
+}
+
+/** The seal of a value that is kept apart is in its file. */
+function isSound(op: KvOp): boolean {
+  if (!("put" in op) || op.put.startsWith(APART)) return true;
+  return orElse(() => (op.put.startsWith("c/") ? checkValue(op.put, op.value) : unsealed(STORE, op.put, op.value), true), false);
+}

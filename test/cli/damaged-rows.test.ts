@@ -1,0 +1,120 @@
+// `backup verify`, `restore` and `recover` on rows that differ from their checkpoint, and on damaged tables (H10g).
+
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { claimIdentity } from "../../src/config/identity.ts";
+import { readStandstill, writeStandstill } from "../../src/config/standstill.ts";
+import { limits } from "../../src/limits.ts";
+import { BackupFile, writeBackup } from "../../src/storage/copies/backup.ts";
+import { StateCopy } from "../../src/storage/copies/statecopy.ts";
+import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
+import { sealed } from "../../src/storage/quarantine.ts";
+import type { Chunk } from "../../src/storage/state/copychunk.ts";
+import { StateScrub } from "../../src/storage/state/scrub.ts";
+import { Kept } from "../cluster/kept.ts";
+import { hourly, spec } from "../jobs/machine.ts";
+import { atOnce } from "../storage/bench.ts";
+import { flipBit, regionOf, type BlockKind } from "../support/table-damage.ts";
+import { folder, NOW_MS, ranWith } from "./helpers.ts";
+
+const ROWS = 2_000;
+const RECOVER = "recover --force-new-cluster --yes";
+
+async function opened<T>(dataDir: string, use: (kept: Kept) => Promise<T>): Promise<T> {
+  const disk = new LevelDisk(dataDir, atOnce);
+  const kept = await Kept.open(disk, { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax }, NOW_MS - 60_000);
+  return use(kept).finally(() => disk.close());
+}
+
+/** Its rows are in a table, but the last change of two of them is only in the write-ahead file. */
+async function soleNode(t: TestContext): Promise<string> {
+  const dataDir = join(folder(t), "data");
+  writeFileSync(`${dataDir}.toml`, '[node]\nid = "a"\ndata_dir = "data"\n[cluster]\nname = "test"\n');
+  claimIdentity(dataDir, "test", "a");
+  await opened(dataDir, (kept) => {
+    for (let at = 0; at <= ROWS; at++) kept.stored.cold.put(`zz/${at}`, Uint8Array.of(at));
+    return kept.found((delivery) => spec(hourly, { delivery }));
+  });
+  await opened(dataDir, (kept) => {
+    kept.stored.cold.del("zz/0");
+    kept.stored.cold.put("zz/1", Uint8Array.of(7));
+    return kept.checkpoint();
+  });
+  return dataDir;
+}
+
+function damage(dataDir: string, database: string, kind: BlockKind): void {
+  const path = join(dataDir, database, readdirSync(join(dataDir, database)).find((name) => name.endsWith(".ldb")) ?? "");
+  const { start, end } = regionOf(path, kind);
+  for (let at = 0; at < 8; at++) flipBit(path, 8 * (at + Math.max(start, end - 1000)));
+  writeStandstill(dataDir, { atMs: NOW_MS, reason: "a table is damaged", by: "damage" });
+}
+
+async function expect(dataDir: string, line: string, wanted: number, text: RegExp): Promise<void> {
+  const { code, stdout, stderr } = await ranWith([...line.split(" "), "--config", `${dataDir}.toml`]);
+  assert.match(stdout + stderr, text);
+  assert.equal(code, wanted, stderr);
+}
+
+function rowsAfterScrub(dataDir: string): Promise<number> {
+  assert.deepEqual([readStandstill(dataDir), existsSync(join(dataDir, "rebuilt"))], [undefined, false]);
+  return opened(dataDir, async ({ stored }) => {
+    for (const scrub = new StateScrub(stored.store); !(await scrub.step(1e6)););
+    return (await stored.cold.page({ gte: "zz/", limit: 2 * ROWS })).length;
+  });
+}
+
+test("recover loses nothing to damage outside the data blocks, and needs no option", async (t) => {
+  for (const kind of ["filter", "metaindex", "index", "footer"] as const) {
+    const dataDir = await soleNode(t);
+    for (const database of ["state-1", "log-1"]) damage(dataDir, database, kind);
+    await expect(dataDir, RECOVER, 0, /database: rebuilt, with every row/);
+    assert.equal(await rowsAfterScrub(dataDir), ROWS);
+  }
+});
+
+test("recover gives rows up only with the option, and never entries of the log", async (t) => {
+  const dataDir = await soleNode(t);
+  damage(dataDir, "state-1", "data");
+  await expect(dataDir, RECOVER, 74, /Nothing was changed.*--accept-damage/);
+  await expect(dataDir, `${RECOVER} --accept-damage --dry-run`, 0, /can be rebuilt/);
+  assert.deepEqual([readStandstill(dataDir)?.by, existsSync(join(dataDir, "rebuilt"))], ["damage", false]);
+  await expect(dataDir, `${RECOVER} --accept-damage`, 0, /finished jobs may run again, and you must repeat any erasures/);
+  const rows = await rowsAfterScrub(dataDir);
+  assert.ok(rows < ROWS && rows > ROWS - 300, `${rows}`);
+  damage(dataDir, "log-1", "data");
+  await expect(dataDir, `${RECOVER} --accept-damage`, 74, /has lost entries of the log; .*restore a backup/);
+});
+
+test("recover finishes a swap that a crash interrupted", async (t) => {
+  const dataDir = await soleNode(t);
+  mkdirSync(join(dataDir, "rebuilt"));
+  renameSync(join(dataDir, "state-1"), join(dataDir, "rebuilt", "state-1"));
+  writeStandstill(dataDir, { atMs: NOW_MS, reason: "cut", by: "recover", aside: "damaged-1" });
+  await expect(dataDir, RECOVER, 0, /recovered/);
+  assert.equal(await rowsAfterScrub(dataDir), ROWS);
+});
+
+test("a backup with a stale row isn't intact; it restores with a warning, and passes the scrub once accepted", async (t) => {
+  const dataDir = await soleNode(t);
+  const path = `${dataDir}.pawl`;
+  await opened(dataDir, async ({ stored }) => {
+    const [copy, file] = [new StateCopy(stored.store, "a"), await BackupFile.create(path)];
+    const stale = { put: "x/zz/1", value: sealed("x/zz/1", Uint8Array.of(1)) };
+    const next = async (): Promise<Chunk | undefined> => {
+      const chunk = await copy.next();
+      return chunk && { ...chunk, ops: chunk.ops.map((op) => ("put" in op && op.put === stale.put ? stale : op)) };
+    };
+    await writeBackup(file, { cluster: "test", clusterId: "old", version: "0.6.0", takenAtMs: NOW_MS }, { next });
+    await file.finish();
+  });
+  const { code, stderr } = await ranWith(["backup", "verify", path]);
+  assert.deepEqual([code, /isn't intact/.test(stderr)], [74, true], stderr);
+  await expect(dataDir, `restore ${path} --replace`, 0, /warning: .* the node will stop .*--accept-damage/);
+  await assert.rejects(rowsAfterScrub(dataDir), /the cold rows differ/);
+  await expect(dataDir, RECOVER, 0, /warning: .* the node will stop/);
+  await expect(dataDir, `restore ${path} --accept-damage --json --data-dir ${dataDir}2`, 0, /"rows_match": ?false/);
+  assert.equal(await rowsAfterScrub(`${dataDir}2`), ROWS);
+});
