@@ -1,6 +1,7 @@
 // The workloads on which two builds' costs are compared.
 
 import { setTimeout as wait } from "node:timers/promises";
+import { DAY_MS } from "../../src/base/duration.ts";
 import { load } from "../bulkload.ts";
 import { dueAfterLoading, reached } from "../burst.ts";
 import type { BenchCluster, BenchNode } from "../cluster.ts";
@@ -59,6 +60,25 @@ const burst: CostRow = {
   },
 };
 
+function bulk(about: string, isArchived: boolean): CostRow {
+  return {
+    about,
+    jobs: 100_000,
+    async prepare(contenders, { jobs, before }) {
+      const finish = async ({ cluster, leader }: Contender): Promise<void> => {
+        await load(cluster, cluster.nodes, { kind: "burst", count: jobs, from: 2 * before });
+        await reached(cluster, leader, COMPLETED, before + jobs);
+        if (isArchived) await reached(cluster, leader, "pawl_jobs_unarchived", 0);
+      };
+      await Promise.all(contenders.map(finish));
+    },
+    async round({ cluster }, { jobs, before }) {
+      const loading = { kind: "burst", count: jobs, from: 2 * before + jobs, atMs: Date.now() + DAY_MS } as const;
+      return { count: jobs, perSecond: (await load(cluster, cluster.nodes, loading)).perSecond };
+    },
+  };
+}
+
 const recurring: CostRow = {
   about: "no-ops that recur every second",
   jobs: 50_000,
@@ -79,6 +99,8 @@ export const costRows: Readonly<Record<string, CostRow>> = {
   "30kb": orders("320 records", 600, orderLoads["30kb"]),
   retries: orders("10 records, failing twice", 4_000, orderLoads.retries),
   burst,
+  bulk: bulk("submitting in bulk, right after as many jobs have finished", false),
+  "bulk-archived": bulk("submitting in bulk, once as many jobs have been archived", true),
   fleet: orders("10 records, 200 jobs a second on 100 workers", 2_000, { ...orderLoads["1kb"], perSecond: 200 }, FLEET),
   recurring,
   lone: orders("10 records, one job at a time", 1_500, { ...orderLoads["1kb"], underWay: 1 }, { ...ORDER_WORKERS, workers: 1 }),
