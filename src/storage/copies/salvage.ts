@@ -8,7 +8,7 @@ import { PawlError, messageOf } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { Disk, KvOp } from "../disk.ts";
-import { masked } from "../disk/crc32c.ts";
+import { correctBit, masked, shifted } from "../disk/crc32c.ts";
 import { Manifest } from "../disk/manifest.ts";
 import * as format from "../disk/table-format.ts";
 import { isLogSegment } from "../log/logsegments.ts";
@@ -17,8 +17,6 @@ import { checkValue, STORE } from "../state/checkpointformat.ts";
 import { APART } from "../state/coldrows.ts";
 import { sync } from "./aside.ts";
 import { written } from "./statestage.ts";
-
-const CRC32C_POLYNOMIAL = 0x82f63b78;
 
 /** Copies the database `name` from the folder `from` to the folder `to`, which is that of `disk`. */
 export async function salvage(name: string, from: string, to: string, disk: Disk): Promise<void> {
@@ -65,7 +63,7 @@ async function copyFiles(old: string, fresh: string): Promise<void> {
   await sync([...readdirSync(fresh, { recursive: true, encoding: "utf8" }).map((name) => join(fresh, name)), fresh]);
 }
 
-/** The newest version of each key. A damaged block gives what can still be parsed of it. */
+/** The newest version of each key. A block with more than one bad bit gives what can still be parsed of it. */
 function rowsOf(file: Buffer, table: format.Table): { readonly ops: KvOp[]; readonly isWhole: boolean } {
   const ops: KvOp[] = [];
   let [last, isWhole] = ["", true];
@@ -79,7 +77,9 @@ function rowsOf(file: Buffer, table: format.Table): { readonly ops: KvOp[]; read
   const indexed = orElse(() => indexedBlocks(file), undefined);
   for (const block of indexed ?? scannedBlocks(file)) {
     try {
-      format.eachRow(format.contentOf(file.subarray(block.offset, format.endOf(block))), visit);
+      const stored = file.subarray(block.offset, format.endOf(block));
+      correctBit(stored);
+      format.eachRow(format.contentOf(stored), visit);
       format.verified(file, 0, block, "data");
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
@@ -102,7 +102,7 @@ function* scannedBlocks(file: Buffer): Generator<format.BlockHandle, void> {
   for (let [offset, at, crc] = [0, 0, -1]; at + format.TRAILER_BYTES <= file.length; at++) {
     const byte = file[at] as number;
     crc ^= byte;
-    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? CRC32C_POLYNOMIAL : 0);
+    for (let bit = 0; bit < 8; bit++) crc = shifted(crc);
     if (byte > 1 || file.readUInt32LE(at + 1) !== masked(~crc >>> 0)) continue;
     yield { offset, bytes: at - offset };
     offset = at + format.TRAILER_BYTES;
