@@ -38,8 +38,8 @@ export const bulk: readonly Mutant[] = [
   }),
   mutant("H2e", "a batch uses the id of a job that has run", jobsBulk, {
     file: "src/jobs/apply/applybulk.ts",
-    find: 'const jobId = found !== 0 || state.endedJobs > 0 ? bulk.jobId(i) : "";',
-    put: 'const jobId = found !== 0 ? bulk.jobId(i) : "";',
+    find: 'const text = found !== 0 || state.endedJobs > 0 ? bulk.jobId(i) : "";',
+    put: 'const text = found !== 0 ? bulk.jobId(i) : "";',
   }),
   mutant("H51a", "another checkpoint's filter is used", "test/storage/key-filter.test.ts", {
     file: "src/storage/filter/key-filter.ts",

@@ -10,7 +10,7 @@ import { Bulk, mayReplace } from "../bulk.ts";
 import { splitText, untimedIn, parseClass } from "../../definition/stored.ts";
 import { BLOCK_JOBS, definitionOf, addBlock, addDefinition } from "../tables/definitionrows.ts";
 import type { Origin } from "../tables/definitionrows.ts";
-import { forgetEnded, makeRoom, findEnded } from "../tables/endedrows.ts";
+import { forgetEnded, makeRoom, findEnded, storedEnded } from "../tables/endedrows.ts";
 import type { Interned } from "../tables/interned.ts";
 import { fillRow, isTaken, quotaProblem, roomFor, tableIsFull, identityProblem, typeProblem } from "./newjob.ts";
 import { limitRuns } from "../tables/runcounts.ts";
@@ -102,8 +102,9 @@ class Maker {
     this.asked = i;
     const dueMs = bulk.dueMs(i);
     const found = jobs.ids.find(idHash, this.isAsked);
-    // The text of an id is made only for what needs it.
-    const jobId = found !== 0 || state.endedJobs > 0 ? bulk.jobId(i) : "";
+    // The text of an id is made only for what needs it. A new id is looked up once, and is "" from then on.
+    const text = found !== 0 || state.endedJobs > 0 ? bulk.jobId(i) : "";
+    const jobId = found !== 0 || (text !== "" && storedEnded(state, text) !== undefined) ? text : "";
     const when = this.whenOf(i);
     const taken = jobId === "" ? undefined : isTaken(state, found, jobId);
     if (taken) return bulk.mode === undefined ? taken : this.keep(i, found, jobId);

@@ -10,6 +10,7 @@ export type FilterSizes = { readonly filterShardKeys: number; readonly filterMax
 export type FilterRange = { from: string; readonly to: string; shard: Shard | undefined };
 
 const recordKinds = { unknown: 0, shard: 1, changes: 2 } as const;
+const HIGH_UNIT = /[\ud800-\uffff]/;
 const LAYER_SHARE_MIN = 1 / 16;
 
 export class FilterRanges {
@@ -61,10 +62,13 @@ export class FilterRanges {
   }
 
   private indexOf(key: string): number {
+    // The built-in comparison is much quicker, and differs only if both keys have a unit this high.
+    const isPlain = !HIGH_UNIT.test(key);
     let low = 0;
     for (let high = this.list.length - 1; low < high;) {
       const middle = (low + high + 1) >>> 1;
-      if (compareUtf8((this.list[middle] as FilterRange).from, key) <= 0) low = middle;
+      const { from } = this.list[middle] as FilterRange;
+      if (isPlain ? from <= key : compareUtf8(from, key) <= 0) low = middle;
       else high = middle - 1;
     }
     return low;

@@ -9,6 +9,8 @@ const LAYER_BITS_PER_KEY = 20;
 const PROBES = 12;
 const LAYER_SHARE = 1 / 4;
 const LAYERS_MAX = 4;
+/** A shard with more layers is about to be replaced. Until then it grows in large steps, because a lookup asks every layer. */
+const BURST_LAYER_SHARE = 3;
 const REMOVED_SHARE_MAX = 1 / 5;
 
 /** The two halves of a 64-bit hash. */
@@ -68,7 +70,8 @@ export class Shard {
 
   /** Returns how many bytes the shard grew by. */
   add(hash: KeyHash, layerKeysMin: number): number {
-    const grownBytes = this.room > 0 ? 0 : this.addLayer(Math.ceil(Math.max(layerKeysMin, this.keys * LAYER_SHARE)), LAYER_BITS_PER_KEY);
+    const share = this.layers.length > LAYERS_MAX ? BURST_LAYER_SHARE : LAYER_SHARE;
+    const grownBytes = this.room > 0 ? 0 : this.addLayer(Math.ceil(Math.max(layerKeysMin, this.keys * share)), LAYER_BITS_PER_KEY);
     const layer = this.layers.at(-1) as Uint8Array;
     for (let probe = 0; probe < PROBES; probe++) {
       const bit = bitOf(layer, hash, probe);
