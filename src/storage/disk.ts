@@ -27,8 +27,11 @@ export type KvTables = { readonly folder: string; readonly tables: readonly Tabl
 
 /** A sorted store of text keys (ordered by their UTF-8 bytes) and byte values. */
 export interface Kv {
-  /** While a write is in flight, its keys may read as before or as after it. The result is the caller's own. */
-  get(key: string): Uint8Array | undefined;
+  /**
+   * While a write is in flight, its keys may read as before or as after it. The result is the caller's own. With `reverify`, the
+   * checksums that the answer depends on are verified now, even if they were before.
+   */
+  get(key: string, reverify?: boolean): Uint8Array | undefined;
   /** Reads beside the loop, as `page` does. */
   getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]>;
   /** Reads one closed page: of before a write in flight, which then ends after it, or of after it. */

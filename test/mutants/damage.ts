@@ -72,13 +72,13 @@ export const damage: readonly Mutant[] = [
   }),
   mutant("H60a", "a miss is believed because its table was once intact", tablesTest, {
     file: tableChecks,
-    find: "!isFound || holders.length > 1",
-    put: "holders.length > 1",
+    find: "if (reverify) this",
+    put: "if (reverify && at < 0) this",
   }),
-  mutant("H60a", "a row is believed although a newer table may have its key", tablesTest, {
+  mutant("H60a", "a lookup doesn't verify its data block", tablesTest, {
     file: tableChecks,
-    find: "!isFound || holders.length > 1",
-    put: "!isFound",
+    find: "!index.wasVerified(at)",
+    put: "at < 0",
   }),
   mutant("H60b", "a page doesn't verify the blocks that it came from", tablesTest, {
     file: tableChecks,

@@ -7,7 +7,7 @@ import { basename, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Kv, KvOp } from "../../src/storage/disk.ts";
-import { crc32c } from "../../src/storage/disk/crc32c.ts";
+import { correctBit, crc32c, masked } from "../../src/storage/disk/crc32c.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
 import { pathOf } from "../../src/storage/disk/table-format.ts";
 import { sealed, unsealed } from "../../src/storage/quarantine.ts";
@@ -46,7 +46,7 @@ function rows(version: string, some: readonly string[] = keys): KvOp[] {
 }
 
 function textAt(kv: Kv, key: string): string | undefined {
-  const value = kv.get(key);
+  const value = kv.get(key, true);
   return value && Buffer.from(unsealed("state", key, value)).toString();
 }
 
@@ -68,6 +68,16 @@ function zeroFilter(path: string): void {
 
 test("the checksum has the published values", () => {
   assert.deepEqual([Buffer.from("123456789"), Buffer.alloc(32), Buffer.alloc(32, 255)].map(crc32c), [0xe3069283, 0x8a9136aa, 0x62a8ab43]);
+});
+
+test("any one flipped bit is corrected, also in the checksum", () => {
+  const block = Buffer.from("the content of a block....");
+  block.writeUInt32LE(masked(crc32c(block.subarray(0, -4))), block.length - 4);
+  for (let bit = 0; bit < 8 * block.length; bit++) {
+    const damaged = Buffer.from(block.map((byte, at) => (at === bit >>> 3 ? byte ^ (1 << (bit & 7)) : byte)));
+    correctBit(damaged);
+    assert.deepEqual(damaged, block, `bit ${bit}`);
+  }
 });
 
 for (const kind of blockKinds) {
@@ -112,7 +122,16 @@ test("H60a: a filter that goes bad after its rows were read neither denies them 
     const early = keys.toSorted().slice(0, 50);
     for (const key of early) assert.equal(textAt(kv, key), `${key} new`);
     zeroFilter(paths[0] as string);
-    for (const key of early) assert.throws(() => kv.get(key), isNamed, key);
+    for (const key of early) assert.throws(() => kv.get(key, true), isNamed, key);
+  }
+});
+
+test("H60a: any lookup verifies a block that hasn't been verified yet", async (t) => {
+  for (const kind of blockKinds) {
+    const { kv, paths } = await databaseOf(t, rows("only", ["order-1"]));
+    const [path = ""] = paths;
+    flipBit(path, 8 * regionOf(path, kind).start);
+    assert.throws(() => kv.get("order-1"), isNamed, kind);
   }
 });
 

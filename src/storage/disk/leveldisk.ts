@@ -147,11 +147,10 @@ class LevelKv implements Kv {
     this.directory = new DirectorySync(changedNs(path));
   }
 
-  get(key: string): Uint8Array | undefined {
+  get(key: string, reverify = false): Uint8Array | undefined {
     try {
-      const holders = this.checks.beforeGet(key);
+      this.checks.verifyKey(key, reverify);
       const value = this.retired === undefined ? this.level.getSync(key) : this.retired.get(key);
-      this.checks.afterGet(key, holders, value !== undefined);
       return value === undefined ? undefined : plain(value);
     } catch (error) {
       throw readError(this.path, error);
@@ -165,7 +164,7 @@ class LevelKv implements Kv {
       try {
         // (L11)
         const [row] = await iterator.nextv(2);
-        this.checks.afterGet(key, this.checks.beforeGet(key), row !== undefined);
+        this.checks.verifyKey(key, false);
         return row && plain(row[1]);
       } catch (error) {
         throw readError(this.path, error);

@@ -1,8 +1,7 @@
 // Verifies the checksums of the table blocks that a read depends on, which classic-level never asks LevelDB to do (H60). A row's seal
 // shows that the row is whole. Only these checks show that no row was overlooked.
-// - Before a read, blocks are verified once, because LevelDB aborts the process on some damage, and gives the rest new checksums when it
-//   compacts.
-// - After a read that could have overlooked a row, they are verified again.
+// Where possible, they come before the read, because LevelDB aborts the process on some damage, and gives the rest new checksums when it
+// compacts.
 
 import { closeSync, openSync } from "node:fs";
 import { Kept } from "../../base/kept.ts";
@@ -57,22 +56,18 @@ export class TableChecks {
     return this.manifest?.tables() ?? [];
   }
 
-  /** Returns the tables that may have a version of the key. */
-  beforeGet(key: string): Table[] {
+  /** Verifies the key's block in each table that may have a version of it. */
+  verifyKey(key: string, reverify: boolean): void {
     const span = spanOf(key);
-    const hash = bloomHash(span.from);
-    return this.covering(span).filter((table) => {
+    const tables = this.covering(span);
+    const hash = tables.length === 0 ? 0 : bloomHash(span.from);
+    for (const table of tables) {
       const index = this.indexOf(table, this.lookupIndexes);
       const at = index?.find(span.from) ?? 0;
-      if (index?.mayHave(at, hash) !== true) return false;
-      if (!index.wasVerified(at)) this.withFile(table, (file) => index.verifyBlocks(file, at, at));
-      return true;
-    });
-  }
-
-  /** A row that was found can be outdated only if several tables have its key. */
-  afterGet(key: string, holders: readonly Table[], isFound: boolean): void {
-    if (!isFound || holders.length > 1) for (const table of holders) this.verify(table, spanOf(key));
+      if (index?.mayHave(at, hash) !== true) continue;
+      if (reverify) this.verify(table, span);
+      else if (!index.wasVerified(at)) this.withFile(table, (file) => index.verifyBlocks(file, at, at));
+    }
   }
 
   async beforePage(range: KvRange): Promise<void> {

@@ -41,8 +41,8 @@ export class ApartKv implements Kv {
     return new ApartKv(kv, prefix, new ValueFiles(disk.files, `${name}/values/`, rows, sizes), soon);
   }
 
-  get(key: string): Uint8Array | undefined {
-    const row = this.kv.get(key);
+  get(key: string, reverify?: boolean): Uint8Array | undefined {
+    const row = this.kv.get(key, reverify);
     return row === undefined || !key.startsWith(this.prefix) ? row : this.values.read(key, row);
   }
 

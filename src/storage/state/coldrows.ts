@@ -105,7 +105,9 @@ export class ColdRows {
   }
 
   private lookUp(key: string): Uint8Array | undefined {
-    return this.filterOf(key)?.mayHave(key) === false ? undefined : this.kv.get(PREFIX + key);
+    const filter = this.filterOf(key);
+    // These rows keep ids and idempotency keys taken (H60).
+    return filter?.mayHave(key) === false ? undefined : this.kv.get(PREFIX + key, filter !== undefined);
   }
 
   private filterOf(key: string): KeyFilter | undefined {
