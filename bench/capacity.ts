@@ -141,7 +141,7 @@ function estimateMemory(workload: Workload, read: Read, aged: readonly AgedSize[
   // Even a light load takes more than an idle node does. `edge` has the lightest that was measured.
   const leastMib = read("edge", "own memory while they fire, highest");
   const filterBytes = workload.oneShotsPerDay * workload.retentionDays * read("aged-growth", "10,000,000 jobs: filter of ids, per job");
-  const filterMib = Math.min(filterBytes, limits.filterMaxBytes) / MIB;
+  const filterMib = filterBytes / MIB;
   return filterMib + Math.max(leastMib, interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib, buffersMib));
 }
 

@@ -19,6 +19,11 @@ export function usableMemoryBytes(): number {
   return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
 }
 
+/** Zero where it is unknown. */
+export function openFileLimit(): number {
+  return procNumber("limits", /^Max open files +(\d+)/m) || 0;
+}
+
 export function isSmallMachine(): boolean {
   return usableMemoryBytes() < SMALL_BYTES;
 }

@@ -32,6 +32,7 @@ import { keepSweepingKeys } from "./upkeep/keysweep.ts";
 import { hasInheritedTypes, keepOffer } from "./upkeep/resources.ts";
 import { coreMetrics } from "./figures/metrics.ts";
 import { logSizesFor } from "../storage/log/logsegments.ts";
+import { machineSizes } from "../storage/machine-sizes.ts";
 import { usualPace } from "./time/pace.ts";
 import type { Answering, Order } from "./leading/proposals.ts";
 import { packReplies } from "./call-replies.ts";
@@ -159,7 +160,7 @@ export class Host {
       transport,
       capacity: { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax, jobRoom: options.jobRoom },
       logBounds: { keepBytes: options.logKeepBytes, maxBytes: options.logKeepBytes * limits.logKeepForSlowTimes },
-      pace: { ...usualPace, ...logSizesFor(options.logMemoryBytes) },
+      pace: { ...usualPace, ...logSizesFor(options.logMemoryBytes), filterMaxBytes: machineSizes().filterMaxBytes },
       retentionDays: options.retentionDays,
       heldVersion: options.heldVersion,
       timings: this.parts.timings,

@@ -17,7 +17,7 @@ export const retentionLimits = {
   prefetchLists: 42,
   prefetchRowsAtOnce: 64,
 
-  /** For each filter: that of finished jobs' ids, and that of idempotency keys. Keys that don't fit are looked up on disk. */
+  /** For the filter of ids and that of idempotency keys, or more on a large machine. Keys that don't fit are looked up on disk. */
   filterMaxBytes: 384 * MIB,
   filterShardKeys: 16_384,
   filterFileMinBytes: MIB / 2,
@@ -49,6 +49,10 @@ export const retentionLimits = {
   bodyFrameJobs: 128,
   /** How much the scrub of bodies and history reads before it notes where it is. */
   scrubNoteBytes: 16 * MIB,
+  /** A round of the scrub speeds up after this many steps, which take an hour. */
+  scrubLongRoundSteps: 14_400,
+  /** With more records missing, history is fetched at the pace of bodies. */
+  historyFetchHurryRecords: 1_000_000,
   bodyFetchBytes: MIB / 4,
   bodyFetchPaceMs: 2,
   bodyWorkPaceMs: 2,

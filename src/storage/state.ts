@@ -20,6 +20,7 @@ import { assert } from "../base/errors.ts";
 import { inTurns } from "../base/parts.ts";
 import type { HashSum } from "../jobs/tables/hashsum.ts";
 import { limits } from "../limits.ts";
+import { machineSizes } from "./machine-sizes.ts";
 import { encodeDelta, encodeHeader, encodePage, encodeSummary, keys } from "./state/checkpointformat.ts";
 import { ApartKv } from "./state/apartkv.ts";
 import { APART, ColdRows } from "./state/coldrows.ts";
@@ -41,7 +42,7 @@ const FILTER_PARTS_PER_TURN = 4;
 /** Compressed: pages and deltas are columns of small numbers, and what compaction need not write saves its one thread. */
 const stateOptions: KvOptions = {
   writeBufferBytes: limits.stateWriteBufferBytes,
-  openFilesMax: limits.stateOpenFilesMax,
+  openFilesMax: machineSizes().openFilesMax,
   compression: true,
 };
 
@@ -297,6 +298,12 @@ export class StateStore {
   private write(frozen: Frozen, seal: number, ops: readonly KvOp[], done: (error?: Error) => void): void {
     this.inFlight = true;
     for (const filter of this.cold.filters) filter.save(checkpointId(frozen.number, seal, this.cold.nextSum));
+    const syncs = this.cold.filters.flatMap((filter) => filter.sync() ?? []);
+    if (syncs.length === 0) this.writeBatch(frozen, seal, ops, done);
+    else void Promise.all(syncs).then(() => this.writeBatch(frozen, seal, ops, done));
+  }
+
+  private writeBatch(frozen: Frozen, seal: number, ops: readonly KvOp[], done: (error?: Error) => void): void {
     this.kv.write(ops, (error) => {
       if (error !== undefined) return done(error);
       const { number, appliedIndex, appliedTerm, position, membership, marks } = frozen;

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Scrubber } from "../../src/cluster/upkeep/scrubber.ts";
 import type { Scrub } from "../../src/cluster/upkeep/scrubber.ts";
+import { limits } from "../../src/limits.ts";
 import type { System } from "../../src/system.ts";
 
 const pace = { scrubFirstStepMs: 1, scrubStepMs: 10, scrubRestMs: 1000 };
@@ -63,6 +64,14 @@ test("stores are read in turn, quickly at first, and a round is followed by a re
   assert.deepEqual(read, ["state", "log", "state", "log", "state", "state"]);
   assert.deepEqual(clock.delays, [1, 1, 1, 1, 1, 1000, 10]);
   assert.equal(scrubber.rounds, 1);
+});
+
+test("a long round speeds up, and the next one begins slowly again", async () => {
+  const clock = new Clock();
+  const steps = limits.scrubLongRoundSteps + 2;
+  new Scrubber(clock.system, { ...pace, scrubFirstStepMs: 250, scrubStepMs: 250 }, [store("state", steps, [])], unexpected).start();
+  for (let ticks = 0; ticks <= steps; ticks++) await clock.tick();
+  assert.deepEqual(clock.delays.slice(-4), [250, limits.scrubFirstStepMs, 1000, 250]);
 });
 
 test("the first round takes a fiftieth of the time at most, however long a step lasts", async () => {

@@ -7,9 +7,13 @@ import { limits } from "../../src/limits.ts";
 import type { Files } from "../../src/storage/disk.ts";
 import { KeyFilter } from "../../src/storage/filter/key-filter.ts";
 import type { FilterSizes } from "../../src/storage/filter/ranges.ts";
+import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { compareUtf8 } from "../../src/storage/key-order.ts";
+import { StateStore } from "../../src/storage/state.ts";
+import { ColdRows } from "../../src/storage/state/coldrows.ts";
 import { seeds } from "../support/seeds.ts";
-import { randomOf } from "./bench.ts";
+import { atOnce, Crashable, finished, options, randomOf } from "./bench.ts";
+import { momentAt, Tables } from "./tables.ts";
 
 const TINY: FilterSizes = { filterShardKeys: 8, filterMaxBytes: 1e6, filterFileMinBytes: 6_000 };
 
@@ -157,4 +161,27 @@ test("H51b: what precedes a gap in the files isn't used", async () => {
   allAtOnce(table.write([]));
   table.files.set(name, shorter);
   assert.deepEqual([table.files.size, table.restart().mayHave("t/lost")], [2, true]);
+});
+
+test("a large filter survives a power cut, and a small one isn't synced", async () => {
+  const survives = async (seed: number, filterFileMinBytes: number): Promise<boolean> => {
+    const machine = new Crashable(seed);
+    const open = async (): Promise<{ store: StateStore; filter: KeyFilter }> => {
+      const kv = await machine.disk.open("state", options);
+      const filter = new KeyFilter("t/", machine.disk.files, "filters/", { ...limits, filterFileMinBytes });
+      return { filter, store: await StateStore.open(kv, [new Tables().jobs], atOnce, new ColdRows(kv, [filter])) };
+    };
+    const { store, filter } = await open();
+    await filter.step((range) => store.cold.storedKeys(range));
+    for (let index = 1; index <= seed; index++) {
+      store.cold.put(`t/${index}`, Uint8Array.of(1));
+      store.freeze(momentAt(index), noHistory);
+      await machine.finish(finished((done) => store.commit(done)));
+    }
+    machine.crash();
+    return (await open()).filter.isComplete;
+  };
+  const cuts = [1, 2, 3, 4, 5, 6, 7, 8];
+  assert.ok((await Promise.all(cuts.map((seed) => survives(seed, 100)))).every(Boolean));
+  assert.ok((await Promise.all(cuts.map((seed) => survives(seed, 1e6)))).includes(false));
 });

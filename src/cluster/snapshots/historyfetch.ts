@@ -84,6 +84,7 @@ export class HistoryFetch {
       if (upTo <= from || upTo > hole.to) throw new PawlError("invalid", "a history batch has an invalid range");
       this.io.history.fill({ rows: decodeBatch(bytes, from, upTo), upTo });
       this.goOn(nowMs);
+      if (this.io.history.missing > limits.historyFetchHurryRecords) this.dueAtMs = nowMs + limits.bodyFetchPaceMs;
     } catch (error) {
       if (!(error instanceof PawlError) || error.code !== "invalid") throw error;
       this.io.note(`${peer}: ${error.message}`);

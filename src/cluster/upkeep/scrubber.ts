@@ -2,7 +2,7 @@
 // is src/storage/state/scrub.ts.
 // (W1) A step reads a bounded number of bytes, and the next one comes a while later: a round takes hours, and delays nothing. The first
 //      round of a process is quicker: a start has not looked at cold rows and history, and what is damaged there should be known soon.
-//      It takes a fiftieth of the time at most, so that it is slower on a node that has much to do.
+//      It takes a fiftieth of the time at most, so that it is slower on a node that has much to do. A long round gets a twentieth.
 // (W2) Damage to the log or the state ends the node as if it had been found at a start. So does a disk that cannot be read.
 // (W3) Before a database is closed the step under way is waited for, and there is no next one.
 
@@ -17,6 +17,7 @@ export interface Scrub {
 
 /** Of the first round: so many times as long as a step took is waited before the next. */
 const FIRST_ROUND_REST = 49;
+const LONG_ROUND_REST = 19;
 
 type ScrubPace = Pick<Pace, "scrubFirstStepMs" | "scrubStepMs" | "scrubRestMs">;
 
@@ -29,6 +30,7 @@ export class Scrubber {
   private readonly failed: (error: unknown) => void;
   /** The stores that this round has left. They take turns, so that a node that restarts often still reaches them all. */
   private left: Scrub[] = [];
+  private steps = 0;
   private timer: Timer | undefined;
   private reading: Promise<void> = Promise.resolve();
   private stopped = false;
@@ -63,7 +65,10 @@ export class Scrubber {
     if (isRound) this.rounds++;
     const { scrubFirstStepMs, scrubStepMs, scrubRestMs } = this.pace;
     const tookMs = this.system.monotonicMs() - beganMs;
-    const stepMs = this.rounds === 0 ? Math.min(scrubStepMs, Math.max(scrubFirstStepMs, FIRST_ROUND_REST * tookMs)) : scrubStepMs;
+    this.steps = isRound ? 0 : this.steps + 1;
+    const isLong = this.steps > limits.scrubLongRoundSteps;
+    const [leastMs, rest] = isLong ? [limits.scrubFirstStepMs, LONG_ROUND_REST] : [scrubFirstStepMs, FIRST_ROUND_REST];
+    const stepMs = isLong || this.rounds === 0 ? Math.min(scrubStepMs, Math.max(leastMs, rest * tookMs)) : scrubStepMs;
     this.wait(isRound ? scrubRestMs : stepMs);
   }
 

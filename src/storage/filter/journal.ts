@@ -1,5 +1,5 @@
-// The files of a key filter: a chain of checksummed frames, each naming the checkpoint that it brings the filter to. Nothing is synced,
-// because a filter that doesn't reach the newest checkpoint is simply built again.
+// The files of a key filter: a chain of checksummed frames, each naming the checkpoint that it brings the filter to. A filter that
+// doesn't reach the newest checkpoint is simply built again, so only large ones are synced.
 
 import { ByteReader, ByteWriter, release } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
@@ -59,6 +59,11 @@ export class FilterJournal {
     out.patchU32(0, body.length);
     out.patchU32(4, this.lastChecksum);
     this.files.append(this.name, out.take());
+  }
+
+  /** A failure only costs a rebuild after a power cut. */
+  sync(): Promise<unknown> {
+    return new Promise((resolve) => this.files.sync([...this.olderFiles(), this.name], resolve)).catch(() => undefined);
   }
 
   /** Goes on in a new file. */

@@ -15,6 +15,8 @@ import { hashKey, Shard } from "./shard.ts";
 
 /** How large a file may get, as a multiple of the filter. */
 const FILE_GROWTH_MAX = 1.5;
+/** A filter is synced from this multiple of the smallest file. A smaller one is built again within seconds. */
+const SYNC_FROM = 2;
 const SWEEP_BYTES_PER_BYTE = 8;
 /** Above this share of the memory budget, no range gets a new shard, which would only push out another. */
 const BUDGET_SHARE_MAX = 0.9;
@@ -39,6 +41,7 @@ export class KeyFilter {
   /** The first key whose range the current file lacks. */
   private sweepFrom: string;
   private rebuild: Rebuild | undefined;
+  private syncing: Promise<unknown> | undefined;
 
   /** `prefix` ends with a slash. Until it is loaded or built, the filter allows for every key. */
   constructor(prefix: string, files: Files, folder: string, sizes: FilterSizes) {
@@ -106,6 +109,12 @@ export class KeyFilter {
     this.append(this.takeChanges());
   }
 
+  /** Follows `save`. If the checkpoint waits for the result, the filter survives a power cut. */
+  sync(): Promise<unknown> | undefined {
+    if (this.bytes < SYNC_FROM * this.sizes.filterFileMinBytes) return undefined;
+    return (this.syncing = this.journal.sync().finally(() => (this.syncing = undefined)));
+  }
+
   /** The checkpoint is durable. */
   written(): void {
     this.pending = [];
@@ -120,6 +129,8 @@ export class KeyFilter {
     const { filterShardKeys } = this.sizes;
     const range = this.ranges.find(rebuild.cursor);
     const page = await readKeys({ gte: rebuild.cursor, lt: range.to, limit: Math.min(filterShardKeys, limits.filterPageRows) });
+    // Finishing a range can remove the files that are being synced.
+    if (this.syncing !== undefined) await this.syncing;
     const count = rebuild.keys.push(...page);
     rebuild.cursor = page.length === 0 ? range.to : `${page.at(-1)}\0`;
     if (page.length === 0) {
