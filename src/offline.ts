@@ -25,6 +25,7 @@ import { checkStandstill, clearStandstill, readStandstill, writeStandstill } fro
 import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
 import { setAside, takeOut } from "./storage/copies/aside.ts";
+import { bodiesIn, refuseLost } from "./storage/copies/backup-objects.ts";
 import { BackupFile } from "./storage/copies/backup.ts";
 import type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
 import { ROWS_DIFFER } from "./storage/copies/row-ledger.ts";
@@ -38,6 +39,7 @@ export type { Remains } from "./cluster/recovery/remains.ts";
 export type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
 export { passBackup, verifyBackup, verifyPassing } from "./storage/copies/backup.ts";
 export { listBackups, matchesName, sourceIn, withStore, type BackupStore } from "./storage/backups/catalog.ts";
+export { lostObjects, refuseLost } from "./storage/copies/backup-objects.ts";
 export { latestOf } from "./storage/backups/latest.ts";
 
 export type CarryOptions = {
@@ -49,11 +51,15 @@ export type CarryOptions = {
   readonly clusterKey?: string | undefined;
   /** Moves the directory's data aside instead of refusing it. */
   readonly replace?: boolean | undefined;
+  /** Restores an incremental backup even if some of its shared objects are lost. */
+  readonly giveUpBodies?: boolean | undefined;
   readonly acceptDamage?: boolean | undefined;
 };
 
 /** `hasKey` says whether the node has the backup's cluster key. `aside` is the folder with the replaced data. */
-export type RestoreReport = RestoredBackup & { readonly secrets: number; readonly hasKey: boolean; readonly aside: string | undefined };
+export type RestoreReport = RestoredBackup & {
+  readonly secrets: number; readonly hasKey: boolean; readonly aside: string | undefined; readonly missingBodies: number;
+};
 
 const CLUSTER_ID_CHARS = 20;
 /** What may be in a directory that counts as empty: what an operator puts there before the first start. */
@@ -90,7 +96,8 @@ export async function restore(
     const begun = readStandstill(dataDir);
     const isAgain = begun?.by === "restore";
     if (!isAgain && options.replace !== true) mustBeEmpty(dataDir);
-    const { fingerprint, secrets } = await inspectBackup(use, file, system.wallMs(), progress);
+    const { fingerprint, secrets, lost } = await inspectBackup(use, file, system.wallMs(), progress);
+    if (options.giveUpBodies !== true) refuseLost(lost);
     const hasKey = (keys ?? clusterKeyFile(dataDir).read()).some((key) => fingerprintOf(key) === fingerprint);
     if (keys !== undefined && fingerprint !== "" && !hasKey) {
       const next = "use the key that the cluster had at the time, or leave out --cluster-key and set all secrets again";
@@ -105,13 +112,13 @@ export async function restore(
     writeStandstill(dataDir, { ...note, aside, isMoved: true });
     if (isAgain) await clearRestore(use.disk);
     if (keys !== undefined) clusterKeyFile(dataDir).write(keys);
-    const done = await restoreBackup(use, file, heirOf(config, options, system), progress).catch((error: unknown) => {
+    const done = await restoreBackup(use, file, heirOf(config, options, system), progress, lost).catch((error: unknown) => {
       if (!(error instanceof PawlError) || aside === undefined) throw error;
       throw new PawlError(error.code, `${error.message}. The old data is in ${dataDir}/${aside}; run the restore again`, { cause: error });
     });
     claimRestored(dataDir, config.cluster.name, id, config.cluster.join);
     clearStandstill(dataDir);
-    return { ...done, secrets, hasKey, aside };
+    return { ...done, secrets, hasKey, aside, missingBodies: bodiesIn(lost) };
   });
 }
 

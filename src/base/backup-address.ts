@@ -1,6 +1,7 @@
 // Parses the address of a backup store: a folder, or s3://BUCKET/PREFIX. The stores themselves are in storage/backups/.
 
 import { PawlError } from "./errors.ts";
+import type { Range, Ranges } from "./ranges.ts";
 
 export type S3Address = { readonly kind: "s3"; readonly bucket: string; readonly prefix: string };
 export type StoreAddress = { readonly kind: "folder"; readonly path: string } | S3Address;
@@ -16,8 +17,30 @@ export type S3Access = {
 /** A backup that is produced as it is read. It includes the log at least up to `index`. */
 export type BackupStream = AsyncIterable<Uint8Array> & { readonly index: number };
 
-/** `idleMs` is how long the reader may pause. */
-export type BackupOptions = { readonly idleMs?: number | undefined; readonly withoutBodies?: boolean | undefined };
+/** Within one process, the stamp changes whenever the bodies may have. */
+export type ClosedSegment = { readonly places: Ranges; readonly stamp: string };
+
+/** What an incremental backup keeps out of its file. `read` returns the frames of the range's first places. */
+export type ClosedBodies = {
+  readonly clusterId: string;
+  readonly index: number;
+  readonly segments: readonly ClosedSegment[];
+  read(range: Range): Promise<Uint8Array>;
+};
+
+/** Part of a backup's format. `name` is relative to its folder, and `readIndex` is the index of the last backup that read it back. */
+export type SharedObject = { readonly name: string; readonly places: Ranges; readonly bytes: number; readonly readIndex: number };
+
+export type BackupOptions = {
+  /** How long the reader may pause. */
+  readonly idleMs?: number | undefined;
+  readonly withoutBodies?: boolean | undefined;
+  /** Makes the backup incremental. It must store all the segments, and runs before the state is copied. */
+  readonly share?: ((bodies: ClosedBodies) => Promise<readonly SharedObject[]>) | undefined;
+};
+
+/** The options, as they cross to the core thread. */
+export type BackupRequest = Omit<BackupOptions, "share"> & { readonly isIncremental?: boolean };
 
 export function hasScheme(text: string): boolean {
   return /^[a-z][a-z\d+]+:\/\//i.test(text);

@@ -160,6 +160,8 @@ export const introducedIn = {
   diskSizes: 7,
   /** In full tables, a first child finds room at every depth. */
   childRoom: 7,
+  /** Scheduled backups can share the bodies of closed segments. */
+  incrementalBackups: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -483,7 +483,7 @@ export class Host {
     const { id } = message;
     if (this.backups === undefined) return this.parts.post({ kind: "backup_chunk", id, error: sendable(replaced()) });
     if (message.kind === "backup_begin") this.backups.begin(id, message);
-    else this.backups.next(id);
+    else this.backups.next(id, message.places);
   }
 
   private async endBackups(): Promise<void> {

@@ -15,7 +15,9 @@ import type { FromWorker, ToWorker } from "../worker/remote/messages.ts";
 import type { OutputErasure, OutputLeft, ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
 import type { LiveReport } from "../jobs/results.ts";
 import type { NodeSettings } from "../jobs/health/facts.ts";
-import type { BackupOptions } from "../base/backup-address.ts";
+import type { BackupRequest } from "../base/backup-address.ts";
+import type { Range } from "../base/ranges.ts";
+import type { CopyEnd } from "../storage/state/copychunk.ts";
 import type { ClockBase } from "./time/singlenode.ts";
 
 export type SentError = {
@@ -91,8 +93,8 @@ export type FaceToCore =
       readonly isAway?: boolean;
     }
   /** The first chunk of a new backup, and the next one; it ends with its last chunk or by "backup_end". */
-  | ({ readonly kind: "backup_begin"; readonly id: number } & BackupOptions)
-  | { readonly kind: "backup_next"; readonly id: number }
+  | ({ readonly kind: "backup_begin"; readonly id: number } & BackupRequest)
+  | { readonly kind: "backup_next"; readonly id: number; readonly places?: Range }
   | { readonly kind: "backup_end"; readonly id: number }
   | { readonly kind: "output_erased"; readonly left: OutputLeft }
   | { readonly kind: "hand_over" }
@@ -117,7 +119,10 @@ export type CoreToFace =
   /** The outcome of "membership", "transfer", "renew_key" and "beat": done unless there is an error. */
   | { readonly kind: "cluster_changed"; readonly id: number; readonly error?: SentError }
   /** No bytes: there are no more, or the backup has failed. */
-  | { readonly kind: "backup_chunk"; readonly id: number; readonly bytes?: Uint8Array | undefined; readonly error?: SentError }
+  | {
+    readonly kind: "backup_chunk"; readonly id: number; readonly bytes?: Uint8Array | undefined; readonly end?: CopyEnd | undefined;
+    readonly error?: SentError;
+  }
   | { readonly kind: "start"; readonly batch: StartBatch }
   | { readonly kind: "stop_attempts"; readonly batch: StopBatch }
   | { readonly kind: "workers"; readonly messages: readonly ToWorker[] }

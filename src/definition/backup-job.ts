@@ -11,6 +11,8 @@ export type BackupPayload = {
   readonly keep: number;
   /** Leaves out the bodies of finished jobs. */
   readonly bodies?: false;
+  /** Backups share the bodies of closed segments. Since state version 7. */
+  readonly incremental?: true;
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;
   readonly credentials?: { readonly $secret: typeof BACKUP_SECRET } | undefined;
@@ -29,6 +31,8 @@ export type BackupResult = {
   readonly bytes: number;
   readonly index: number;
   readonly deleted: number;
+  /** The objects that an incremental backup needs besides its file. */
+  readonly shared?: { readonly bytes: number; readonly uploadedBytes: number };
   /** The bucket still keeps the deleted backups as old versions. */
   readonly versioned?: true;
   /** The key may not list the backups, or earlier ones are gone. */
@@ -37,3 +41,7 @@ export type BackupResult = {
   readonly ambiguous?: true;
   readonly writers?: readonly WriterMark[];
 };
+
+export function uploadedBytesOf({ bytes = 0, shared }: Partial<BackupResult>): number {
+  return bytes + (shared?.uploadedBytes ?? 0);
+}

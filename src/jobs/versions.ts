@@ -21,7 +21,7 @@ import { isPrivateQueue } from "../definition/queues.ts";
 import { afterEndOf } from "../definition/afterend.ts";
 import { signalSizeProblem, type StepWrite } from "../definition/steps.ts";
 import type { StepQuota } from "./tables/groups.ts";
-import { SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
+import { BACKUP_JOB, SYSTEM_NAMESPACE, type BackupPayload } from "../definition/backup-job.ts";
 
 const NEWER_FILTERS = ["countedAs", "error", "alerts", "recurring", "deleted"] as const;
 
@@ -196,6 +196,11 @@ function stepNeeds(change: StepChange | undefined): Need[] {
   return need !== undefined && need.version > 4 ? [need] : [];
 }
 
+function backupNeeds({ jobId }: { readonly jobId?: string | undefined }, { payload }: { readonly payload?: unknown }): Need[] {
+  const isIncremental = jobId === BACKUP_JOB && (payload as BackupPayload | undefined)?.incremental === true;
+  return isIncremental ? [{ version: introducedIn.incrementalBackups, field: "incremental" }] : [];
+}
+
 const newPermissions = { "cluster:backup": 4, "queues:write": introducedIn.ownQueues, "jobs:erase": introducedIn.erasures };
 
 function grantNeeds(grants: readonly string[] = []): Need[] {
@@ -209,13 +214,13 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "replace" || (change.kind === "manage_step" && change.change?.kind === "replace")) {
     needs.push({ version: 4, field: "replacing a job in one step" });
   }
-  if (change.kind === "create" || change.kind === "replace") needs.push(...needsOf(change.spec));
+  if (change.kind === "create" || change.kind === "replace") needs.push(...needsOf(change.spec), ...backupNeeds(change, change.spec));
   if (change.kind === "manage_step") needs.push(...stepNeeds(change.change));
   if (change.kind === "manage_begin" && change.begin.release !== undefined) return change.begin.isOutdated ? outdatedCall : scheduleSet;
   if (change.kind === "manage_begin" && (change.begin.commit?.isDirty ?? change.begin.commit?.repository) !== undefined) {
     needs.push({ version: 4, field: "commit" });
   }
-  if (change.kind === "update") needs.push(...needsOf(change.patch));
+  if (change.kind === "update") needs.push(...needsOf(change.patch), ...backupNeeds(change, change.patch));
   if (change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") {
     needs.push({ version: 2, field: "job_id", value: change.kind });
   }

@@ -19,12 +19,18 @@ export const storeLimits = {
   s3XmlMaxBytes: 4 * 1024 * 1024,
   /** A page lists up to 1,000 files. */
   s3PagesMax: 100,
+  s3SharedPagesMax: 1_000,
   /** Some stores list a new file only after a moment. */
   listingAttemptsMax: 5,
   /** A backup's header ends well within this many bytes. */
   headerMaxBytes: 4096,
   /** For this many members, a backup's result remembers their last backup. */
   writersMax: 16,
+  /** An incremental backup has any further segments in its file, so that the list of objects fits into one frame. */
+  sharedObjectsMax: 40_000,
+  /** Each shared object is read back about once in this many backups. */
+  rereadBackups: 32,
+  objectAttemptsMax: 4,
   /** Checking a backup's rows takes scratch space from about a million rows on, and leaves this much of that disk free. */
   verifyBucketRows: 4096,
   verifyFreeBytes: 512 * 1024 * 1024,

@@ -14,12 +14,15 @@ import { BACKUP_SECRET, SYSTEM_NAMESPACE, type BackupPayload } from "../definiti
 import { lastResultAt } from "../jobs/backups.ts";
 import { withStore, type StoreOptions } from "../storage/backups/catalog.ts";
 import { UnverifiedError, takeBackup } from "../storage/backups/scheduled.ts";
+import type { KnownDigests } from "../storage/backups/sharing.ts";
 import { folderBytes } from "../storage/disk/folder-size.ts";
 import type { System } from "../system.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../worker/executor.ts";
 import { Guard } from "../worker/guard.ts";
 
 export type BackupHost = { readonly config: Pick<Config, "node" | "http" | "backup">; readonly system: System; backend(): Backend };
+
+const knownDigests = new WeakMap<BackupHost, KnownDigests>();
 
 export async function runBackup(host: BackupHost, context: RunContext): Promise<RunOutcome> {
   if (context.namespace !== SYSTEM_NAMESPACE) return failedWith("this job type is reserved for `pawl backup schedule`");
@@ -36,7 +39,9 @@ export async function runBackup(host: BackupHost, context: RunContext): Promise<
 
 async function write(host: BackupHost, context: RunContext, options: Partial<StoreOptions>): Promise<RunOutcome> {
   const [{ system, config }, backend, { payload, signal, output, timeoutMs }] = [host, host.backend(), context];
-  const { to, keep, bodies } = payload as BackupPayload;
+  const { to, keep, bodies, incremental } = payload as BackupPayload;
+  const digests: KnownDigests = knownDigests.get(host) ?? new Map();
+  knownDigests.set(host, digests);
   const { status } = (await read(backend, "itself", { kind: "backups" })).answer;
   const lastResult = status && lastResultAt(status.spec, status.last);
   const { result, warnings } = await withStore(to, { ...options, system, signal }, (store) =>
@@ -47,8 +52,9 @@ async function write(host: BackupHost, context: RunContext, options: Partial<Sto
       last: lastResult && status.last && { node: status.last.node, result: lastResult },
       system,
       signal,
+      incremental: incremental && { timeoutMs, digests },
       // On a slow link, one part can take longer than an API client may pause.
-      source: () => backend.backup("linearizable", { idleMs: timeoutMs, withoutBodies: bodies === false }),
+      source: (share) => backend.backup("linearizable", { idleMs: timeoutMs, withoutBodies: bodies === false, share }),
       log: (line) => output.write("log", `${line}\n`),
     }),
   );

@@ -27,9 +27,7 @@ import type { LoginState } from "../jobs/loginstate.ts";
 import type { EndedTokens } from "../jobs/pods.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { Answered, CertificateEnd, Change, ChangeOrigin, ChangeReply, Consistency, Query } from "../jobs/views.ts";
-import { backupBytes } from "../storage/copies/backup.ts";
-import { decodeChunk } from "../storage/state/copychunk.ts";
-import type { Chunk } from "../storage/state/copychunk.ts";
+import { backupStream, type SentChunk } from "./backup-stream.ts";
 import type { System } from "../system.ts";
 import { verdictsOf, type StoreVerdicts } from "../handler/step-batches.ts";
 import { actorOf, keyOf } from "../api/requester.ts";
@@ -55,7 +53,6 @@ type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (erro
 /** What is used of the worker thread. */
 export type CoreThread = Pick<Worker, "postMessage" | "terminate"> & Pick<EventEmitter, "on">;
 
-type SentChunk = { readonly bytes: Uint8Array | undefined };
 type Standing = { readonly ready: boolean; readonly reason: string; readonly leader?: string | undefined };
 
 export type BackendParts = {
@@ -172,7 +169,7 @@ export class CoreLink {
       case "cluster_changed":
         return settle(this.clusterChanges, message.id, true, message.error && received(message.error));
       case "backup_chunk":
-        return settle(this.chunks, message.id, { bytes: message.bytes }, message.error && received(message.error));
+        return settle(this.chunks, message.id, message, message.error && received(message.error));
       case "start":
         return this.runner?.start(message.batch);
       case "beat":
@@ -446,30 +443,13 @@ export class CoreLink {
     const clusterId = answer.kind === "cluster" ? answer.cluster.clusterId : "";
     if (clusterId === "") throw new PawlError("unavailable", "this node is not part of a cluster yet; try again when it is ready");
     const id = ++this.lastId;
-    const ask = async (kind: "backup_begin" | "backup_next"): Promise<Chunk | undefined> => {
-      if (this.ended) throw gone();
-      const { bytes } = await new Promise<SentChunk>((resolve, reject) => {
-        this.chunks.set(id, { resolve, reject });
-        this.post(kind === "backup_begin" ? { kind, id, ...options } : { kind, id });
-      });
-      return bytes && decodeChunk(bytes);
-    };
-    let first = await ask("backup_begin");
-    const next = (): Promise<Chunk | undefined> => {
-      const chunk = first;
-      first = undefined;
-      return chunk === undefined ? ask("backup_next") : Promise.resolve(chunk);
-    };
-    const pieces = backupBytes({ cluster, clusterId, version, takenAtMs: clockMs, withoutBodies: options.withoutBodies }, { next });
-    // Not a generator: one that was never begun would end without a word.
-    const reader: AsyncIterator<Uint8Array> = {
-      next: () => pieces.next(),
-      return: async () => {
-        this.post({ kind: "backup_end", id });
-        return { done: true, value: undefined };
-      },
-    };
-    return { index: appliedIndex, [Symbol.asyncIterator]: () => reader };
+    const ask = (message: FaceToCore): Promise<SentChunk> => new Promise((resolve, reject) => {
+      if (this.ended) return reject(gone());
+      this.chunks.set(id, { resolve, reject });
+      this.post(message);
+    });
+    const header = { cluster, clusterId, version, takenAtMs: clockMs, withoutBodies: options.withoutBodies };
+    return backupStream({ id, ask, end: () => this.post({ kind: "backup_end", id }) }, header, appliedIndex, options);
   }
 
   outputSources(self: string): OutputSources {

@@ -26,7 +26,9 @@ test(
     await page.press("Log in");
     await page.sees(/No backups are scheduled\. To start/);
 
-    await until("the schedule is set", 20_000, () => client.backups.schedule({ to, schedule: { cron: "@yearly" } }).catch(() => false));
+    await until("the schedule is set", 20_000, () =>
+      client.backups.schedule({ to, incremental: true, schedule: { cron: "@yearly" } }).catch(() => false),
+    );
     await page.sees(/No backup yet/);
     await page.press("Back up now");
     await page.sees(/create or mount it.*Failed/);
@@ -37,7 +39,7 @@ test(
     await page.press("Resume backups");
     await page.sees(/Back up now/);
     await page.press("Back up now");
-    await page.sees(/Up to date/);
+    await page.sees(/Up to date.*incremental.*Uploaded/);
     await page.open(`/jobs/${BACKUP_JOB}`);
     await page.sees(/Backs up the cluster.*Completed/);
   }),

@@ -6,6 +6,7 @@ const unit = "test/jobs/backups.test.ts";
 const sim = "test/sim/backups.test.ts";
 const sums = "test/storage/copy-sums.test.ts";
 const offline = "test/cli/damaged-rows.test.ts";
+const stores = "test/storage/stores.test.ts";
 
 export const backups: readonly Mutant[] = [
   mutant("H32a", "an operator of all namespaces may change the backup job", unit, {
@@ -102,5 +103,40 @@ export const backups: readonly Mutant[] = [
     file: "src/offline.ts",
     find: "if (rowsDiffer && heir.acceptDamage !== true)",
     put: "if (false)",
+  }),
+  mutant("H32e", "pruning ignores another attempt's marker", stores, {
+    file: "src/storage/backups/unshared.ts",
+    find: "> system.wallMs())) return false",
+    put: "< 0)) return false",
+  }),
+  mutant("H32e", "pruning takes an object that another backup names", stores, {
+    file: "src/storage/backups/unshared.ts",
+    find: "    if (named.has(name)) continue;\n    await remove",
+    put: "    await remove",
+  }),
+  mutant("H32f", "an attempt doesn't look whether its objects are still there", stores, {
+    file: "src/storage/backups/sharing.ts",
+    find: "if (!areListed)",
+    put: "if (false)",
+  }),
+  mutant("H32f", "an object is never read again", stores, {
+    file: "src/storage/backups/sharing.ts",
+    find: "byAge.slice(due)",
+    put: "byAge.slice(0)",
+  }),
+  mutant("H32g", "a segment's digest outlives an erasure", "test/process/incremental-backups.test.ts", {
+    file: "src/cluster/hosted-backups.ts",
+    find: "history.bodies.generationOf(segment.number), ",
+    put: "",
+  }),
+  mutant("H32g", "objects stay once backups are no longer incremental", stores, {
+    file: "src/storage/backups/unshared.ts",
+    find: "files.length === 0) return",
+    put: "marker === undefined) return",
+  }),
+  mutant("H14", "backups are incremental while a member is too old", unit, {
+    file: "src/jobs/versions.ts",
+    find: "return isIncremental ?",
+    put: "return false ?",
   }),
 ];

@@ -39,7 +39,7 @@ export const timelines: readonly string[] = [
   ...lettered("H29", "d"),
   ...lettered("H30", "i"),
   ...lettered("H31", "f"),
-  ...lettered("H32", "d"),
+  ...lettered("H32", "g"),
   ...lettered("H33", "e"),
   ...lettered("H34", "i"),
   ...lettered("H35", "h"),

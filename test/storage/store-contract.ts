@@ -12,6 +12,7 @@ import { realSystem } from "../../src/system.ts";
 import { ranWith, stillSystem, type Ran } from "../cli/helpers.ts";
 import { fakeBackup } from "../support/backups.ts";
 import { isMinio } from "../support/s3.ts";
+import { sharingContract } from "./sharing-contract.ts";
 
 type Fixture = { readonly store: BackupStore; readonly cancel: () => void; readonly pawl: (...argv: string[]) => Promise<Ran> };
 
@@ -34,6 +35,8 @@ export function take(store: BackupStore, shape: Parameters<typeof fakeBackup>[0]
 type Check = (fixture: Fixture) => Promise<void>;
 
 const contract: Readonly<Record<string, Check>> = {
+  ...sharingContract,
+
   "a backup of several parts comes back unchanged": async ({ store }) => {
     const { name, bytes, location } = await addBackupTo(store, fakeBackup({ index: 7, mib: 17 }));
     assert.ok((await bytesOf(store.read(name))).equals(await bytesOf(fakeBackup({ index: 7, mib: 17 }))));

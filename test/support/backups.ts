@@ -1,7 +1,7 @@
 // Makes backups of any size that pass verification. They contain no state, so they can't be restored.
 
 import { createHash } from "node:crypto";
-import type { BackupStream } from "../../src/base/backup-address.ts";
+import type { BackupStream, SharedObject } from "../../src/base/backup-address.ts";
 import { backupBytes } from "../../src/storage/copies/backup.ts";
 import { opBytes, type Chunk } from "../../src/storage/state/copychunk.ts";
 
@@ -12,6 +12,7 @@ type Shape = {
   readonly takenAtMs?: number;
   readonly mib?: number;
   readonly withoutBodies?: true;
+  readonly objects?: readonly SharedObject[] | undefined;
 };
 
 export function fakeBackup(shape: Shape): BackupStream {
@@ -25,6 +26,6 @@ export function fakeBackup(shape: Shape): BackupStream {
     ops: [put],
     end: number === ops - 1 ? end : undefined,
   }));
-  const header = { cluster, clusterId, version: "0.1.0", takenAtMs, ...(withoutBodies && { withoutBodies }) };
+  const header = { cluster, clusterId, version: "0.1.0", takenAtMs, objects: shape.objects, ...(withoutBodies && { withoutBodies }) };
   return Object.assign(backupBytes(header, { next: () => Promise.resolve(chunks.shift()) }), { index });
 }

@@ -7,7 +7,14 @@ import { parseEndpoint, parseStoreAddress } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { formatDuration, formatInstant } from "../../base/time.ts";
-import { BACKUP_JOB, BACKUP_SECRET, SYSTEM_NAMESPACE, type BackupPayload, type BackupResult } from "../../definition/backup-job.ts";
+import {
+  BACKUP_JOB,
+  BACKUP_SECRET,
+  SYSTEM_NAMESPACE,
+  uploadedBytesOf,
+  type BackupPayload,
+  type BackupResult,
+} from "../../definition/backup-job.ts";
 import { parseFields } from "../../definition/convert.ts";
 import { nodeInTag } from "../../definition/copies.ts";
 import type { ClassSpec, JobSpec, RuleSpec } from "../../definition/spec.ts";
@@ -83,7 +90,8 @@ function specFor(body: ScheduleRequest, nowMs: number): JobSpec {
 function payloadFor(body: ScheduleRequest): BackupPayload {
   const { to, keep = limits.backupKeepDefault, endpoint, region } = body;
   const address = parseStoreAddress(to);
-  const bodies = body.bodies === false && ({ bodies: false } as const);
+  if (body.incremental === true && body.bodies === false) throw refusal("incremental", "backups without bodies have nothing to share");
+  const bodies = body.bodies === false ? ({ bodies: false } as const) : body.incremental === true && ({ incremental: true } as const);
   if (address.kind === "s3") {
     if (endpoint !== undefined) parseEndpoint(endpoint);
     return { to, keep, ...bodies, endpoint, region, credentials: { $secret: BACKUP_SECRET } };
@@ -161,6 +169,7 @@ function present({ state, problem, error, spec, nextAtMs, last }: BackupStatus):
 }
 
 function presentLast({ atMs, node, result = "{}", warning }: LastBackup): Json {
-  const { location, bytes } = JSON.parse(result) as BackupResult;
-  return { started_at: formatInstant(atMs), node_id: node, location, bytes, warning };
+  const { location, bytes, shared } = JSON.parse(result) as BackupResult;
+  const sizes = shared && { shared_bytes: shared.bytes, uploaded_bytes: uploadedBytesOf({ bytes, shared }) };
+  return { started_at: formatInstant(atMs), node_id: node, location, bytes, ...sizes, warning };
 }

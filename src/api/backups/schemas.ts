@@ -19,6 +19,9 @@ export const newBackupSchedule = input({
   schedule: times,
   keep: optional(Type.Integer({ minimum: 1, maximum: limits.backupKeepMax, description: KEEP })),
   bodies: optional(Type.Boolean({ description: "With false, backups leave out the payloads and results of finished one-off jobs" })),
+  incremental: optional(
+    Type.Boolean({ description: "With true, backups share the bodies of finished jobs, and need the folder shared-bodies/ beside them" }),
+  ),
   node: optional(Type.String({ pattern: MEMBER_ID, description: "the member that takes the backups" })),
   timeout: optional(duration),
   endpoint: optional(Type.String({ maxLength: 512, description: "The URL of S3-compatible storage. Default: Amazon S3" })),
@@ -38,10 +41,21 @@ export const backupSchedule = Type.Object({
   schedule_text: optional(text),
   keep: optional(count),
   bodies: optional(Type.Boolean()),
+  incremental: optional(Type.Boolean()),
   node: optional(text),
   timeout: optional(text),
   endpoint: optional(text),
   region: optional(text),
   next_run: optional(instant),
-  last_backup: optional(Type.Object({ started_at: instant, node_id: text, location: text, bytes: count, warning: optional(text) })),
+  last_backup: optional(
+    Type.Object({
+      started_at: instant,
+      node_id: text,
+      location: text,
+      bytes: count,
+      shared_bytes: optional(count),
+      uploaded_bytes: optional(count),
+      warning: optional(text),
+    }),
+  ),
 });

@@ -15,7 +15,20 @@ import { counted, plain } from "../output.ts";
 import { inWords } from "../progress.ts";
 import { withTimes } from "../format/timestamps.ts";
 
-const settingFlags = ["to", "every", "cron", "tz", "keep", "bodies", "node", "timeout", "endpoint", "region", "s3Env"] as const;
+const settingFlags = [
+  "to",
+  "every",
+  "cron",
+  "tz",
+  "keep",
+  "bodies",
+  "incremental",
+  "node",
+  "timeout",
+  "endpoint",
+  "region",
+  "s3Env",
+] as const;
 
 type ScheduleFlags = GlobalOptions &
   S3Flags & { readonly [Name in (typeof settingFlags)[number]]?: string } & {
@@ -34,6 +47,8 @@ Examples:
   pawl backup schedule                 shows the schedule and the last backup`;
 const KEY_ADVICE = `Backups don't contain the cluster key, and a restore needs it to read your secrets.
 If you haven't yet, copy cluster.key from a member's data directory to a safe place away from the backups, such as a password manager.`;
+const SHARING_ADVICE = `These backups need the folder shared-bodies/ beside them, so exclude it from rules that expire or archive files.
+If a file in it is lost, every backup that shares it lacks those bodies. \`pawl restore --give-up-bodies\` restores the rest.`;
 
 export function addBackupSchedule(backup: Command, context: Context): void {
   const command = backup
@@ -44,6 +59,7 @@ export function addBackupSchedule(backup: Command, context: Context): void {
     .option("--cron <expression>", "when, like '0 3 * * *'")
     .option("--tz <zone>", "the time zone of --cron; UTC by default")
     .addOption(new Option("--bodies <yes|no>", "whether backups have the bodies of finished jobs; yes by default").choices(["yes", "no"]))
+    .addOption(new Option("--incremental <yes|no>", "whether backups share those bodies; no by default").choices(["yes", "no"]))
     .option("--keep <n>", `how many backups to keep; ${limits.backupKeepDefault} by default`)
     .option("--node <member>", "take backups only on this member; '' for any member, the default")
     .option("--timeout <duration>", "the time limit for each attempt; 1h by default");
@@ -76,6 +92,7 @@ async function schedule(flags: ScheduleFlags, context: Context): Promise<void> {
   if (saved.status === "off") throw new PawlError("not_found", `no backups are scheduled; to start: ${EXAMPLE}`);
   if (resumes) await client.jobs.resume(BACKUP_JOB);
   if (!flags.json && (isChanged || resumes)) out.line(`Scheduled: ${summary(saved)}.`);
+  if (!flags.json && flags.incremental === "yes") out.line(SHARING_ADVICE);
   const run = await firstOutcome((await client.backups.run()).execution_id, client, waitMs, context);
   if (run.status !== "completed") context.exit(hasFailed(run) ? exitCodes.refused : exitCodes.unavailable);
   if (flags.json) return out.json({ ...(await client.backups.get()), execution: run });
@@ -99,6 +116,7 @@ function merged(before: BackupSchedule, flags: ScheduleFlags, context: Context):
     schedule: timesOf(before, flags),
     keep: flags.keep === undefined ? before.keep : Number(flags.keep),
     ...((flags.bodies === undefined ? before.bodies === false : flags.bodies === "no") && { bodies: false }),
+    ...((flags.incremental === undefined ? before.incremental : flags.incremental === "yes") && { incremental: true }),
     node: node || undefined,
     timeout: flags.timeout === undefined ? before.timeout : isoOfTyped(flags.timeout, "--timeout"),
     ...(isS3 && storageOf(before, flags, context)),
@@ -159,10 +177,11 @@ async function firstOutcome(executionId: string, client: Client, waitMs: number,
 
 function report(run: Execution, { out, io }: Context): void {
   if (run.status === "completed") {
-    const { location, bytes, deleted, versioned, problem, ambiguous } = run.result as BackupResult;
+    const { location, bytes, deleted, versioned, problem, ambiguous, shared } = run.result as BackupResult;
     const pruned = deleted === 0 ? "" : ` Deleted ${counted(deleted, "older backup")}.`;
     const did = problem === "unverified" || ambiguous ? "Wrote" : "Wrote and verified";
     out.line(`${did} ${plain(location)} (${inWords(bytes)}) on ${plain(run.node_id)}.${pruned}`);
+    if (shared) out.line(`It shares ${inWords(shared.bytes)} of bodies, of which it uploaded ${inWords(shared.uploadedBytes)}.`);
     if (versioned) out.line("The bucket keeps deleted backups as old versions, until a lifecycle rule expires them.");
     if (run.warning !== undefined) io.stderr.write(`warning: ${plain(run.warning)}\n`);
   } else if (hasFailed(run)) {
@@ -185,11 +204,10 @@ async function advise({ to = "", node }: BackupSchedule, client: Client, { out }
   out.line(KEY_ADVICE);
 }
 
-function summary({ schedule_text: times = "", to, endpoint, keep, node, bodies }: BackupSchedule): string {
+function summary({ schedule_text: times = "", to, endpoint, keep, node, bodies, incremental }: BackupSchedule): string {
   const where = `${to}${endpoint === undefined ? "" : ` at ${endpoint}`}${node === undefined ? "" : ` on ${node}`}`;
-  return plain(
-    `${times.charAt(0).toLowerCase()}${times.slice(1)}, to ${where}, keeping ${keep}${bodies === false ? ", without bodies" : ""}`,
-  );
+  const kind = bodies === false ? ", without bodies" : incremental ? ", incremental" : "";
+  return plain(`${times.charAt(0).toLowerCase()}${times.slice(1)}, to ${where}, keeping ${keep}${kind}`);
 }
 
 function show(current: BackupSchedule, { json }: GlobalOptions, { out }: Context): void {
@@ -203,6 +221,7 @@ function show(current: BackupSchedule, { json }: GlobalOptions, { out }: Context
     schedule: summary(current),
     "last backup": last ? `${out.time(last.started_at)}, ${inWords(last.bytes)}, on ${last.node_id}` : "none",
     file: last?.location,
+    shared: last?.shared_bytes === undefined ? undefined : `${inWords(last.shared_bytes)} of bodies`,
     "next backup": next && out.time(next),
     history: `pawl job history ${BACKUP_JOB}`,
     [status === "paused" ? "to resume" : "to retry"]: problem && `pawl backup schedule ${status === "paused" ? "--resume" : "--now"}`,

@@ -7,7 +7,7 @@ import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { shellQuote } from "../../base/values.ts";
 import { ACCEPT_DAMAGE } from "../../config/damage-advice.ts";
-import type { BackupSummary } from "../../offline.ts";
+import type { BackupSource, BackupSummary } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { addS3Options, type S3Flags } from "../flags/s3.ts";
 import { output, plain } from "../output.ts";
@@ -99,12 +99,21 @@ async function scheduledStore(options: BackupOptions, context: Context): Promise
 }
 
 async function verify(file: string, options: BackupOptions, context: Context): Promise<void> {
-  const { verifyBackup, verifyPassing } = await import("../../offline.ts");
+  const { lostObjects, refuseLost, verifyBackup, verifyPassing } = await import("../../offline.ts");
   const { withBackup } = await import("../operations/stored-backups.ts");
   const { io } = context;
   const { at, end } = progress(io, "verifying");
-  if (file === "-") return tell("the backup", await verifyPassing("on standard input", io.input(), at).finally(end), options, context);
-  await withBackup(file, options, io, async (source, name) => tell(name, await verifyBackup(source, at).finally(end), options, context));
+  if (file === "-") {
+    const summary = await verifyPassing("on standard input", io.input(), at).finally(end);
+    if (summary.header.objects?.length) throw new PawlError("config", "an incremental backup needs the files beside it, so give its path");
+    return tell("the backup", summary, options, context);
+  }
+  const check = async (source: BackupSource): Promise<BackupSummary> => {
+    const summary = await verifyBackup(source, at);
+    refuseLost(await lostObjects(source, summary.header.objects ?? [], (bytes) => at(summary.fileBytes + bytes)));
+    return summary;
+  };
+  await withBackup(file, options, io, async (source, name) => tell(name, await check(source).finally(end), options, context));
 }
 
 function written(sink: Sink, bytes: Uint8Array): Promise<void> {
@@ -120,9 +129,12 @@ function tell(file: string, summary: BackupSummary, { json }: GlobalOptions, { o
   const { cluster, clusterId, version } = header;
   const taken = new Date(header.takenAtMs).toISOString();
   const facts = { file, bytes: fileBytes, cluster, cluster_id: clusterId, index: end.index, taken_at: taken, version };
-  if (json) return out.json({ ...facts, ...(header.withoutBodies && { bodies: false }), ...(unchecked && { rows_checked: false }) });
+  const shared = header.objects?.reduce((sum, { bytes }) => sum + bytes, 0);
+  const more = { ...(header.withoutBodies && { bodies: false }), ...(unchecked && { rows_checked: false }), shared_bytes: shared };
+  if (json) return out.json({ ...facts, ...more });
+  const size = `${inWords(fileBytes)}${shared === undefined ? "" : ` and ${inWords(shared)} of shared bodies`}`;
   const at = `${out.time(taken)}${header.withoutBodies ? ", without the bodies of finished jobs" : ""}`;
   const verdict = unchecked === undefined ? "is intact" : "has the right checksums";
-  out.line(`${file} ${verdict}: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
+  out.line(`${file} ${verdict}: ${size}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
   if (unchecked !== undefined) out.line(`The sum of its rows wasn't checked: ${unchecked}. Set TMPDIR to another folder.`);
 }

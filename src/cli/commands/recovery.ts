@@ -17,6 +17,7 @@ import { progress } from "../progress.ts";
 type CarryOptions = DirectoryOptions & { readonly tokenFloor?: string; readonly acceptDamage?: boolean };
 type RestoreOptions = CarryOptions & S3Flags & {
   readonly catchUp?: boolean; readonly paused?: boolean; readonly clusterKey?: string; readonly replace?: boolean;
+  readonly giveUpBodies?: boolean;
 };
 type RecoverOptions = CarryOptions & { readonly forceNewCluster?: boolean; readonly yes?: boolean; readonly dryRun?: boolean };
 
@@ -31,6 +32,7 @@ export function addRecovery(program: Command, context: Context): void {
     .option("--catch-up", "treat runs due since the backup as missed during downtime, even if they may have run")
     .option("--paused", "start no runs until `pawl cluster resume`, so you can inspect a copy while the original is running")
     .option("--cluster-key <file>", "the original cluster's cluster.key; without it, you must set all secrets again")
+    .option("--give-up-bodies", "restore an incremental backup without those shared bodies that are missing or damaged")
     .option(...acceptOption)
     .option(...floorOption)
     .action((file: string, _: unknown, command: Command) => restore(file, command.optsWithGlobals<RestoreOptions>(), context));
@@ -50,8 +52,8 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const offline = await import("../../offline.ts");
   const { withBackup } = await import("../operations/stored-backups.ts");
   const shown = progress(io, "restoring");
-  const { paused, clusterKey, replace, acceptDamage, catchUp = false } = options;
-  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey, replace, acceptDamage };
+  const { paused, clusterKey, replace, acceptDamage, giveUpBodies, catchUp = false } = options;
+  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey, replace, acceptDamage, giveUpBodies };
   const done = await withBackup(file, { ...options, httpCaFile: config.http.caFile }, io, async (source, location) => {
     return { ...(await offline.restore(config, source, carry, io.system, shown.at)), location };
   }).finally(shown.end);
@@ -61,6 +63,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
   out.line(`restored the backup of cluster ${header.cluster}, ${asOf}, to ${config.node.dataDir}`);
   if (header.withoutBodies) out.line("it was taken without bodies, so finished one-off jobs have no payload, result or labels");
+  if (done.missingBodies > 0) out.line(`given up: the payloads, results and labels of ${counted(done.missingBodies, "finished job")}`);
   if (done.location !== file) out.line(`file: ${done.location}`);
   if (done.aside !== undefined) out.line(`old data: in ${config.node.dataDir}/${done.aside}; delete it when you no longer need it`);
   const lost = "unreadable without the cluster key. Restore again with --replace and --cluster-key, or set them again";
@@ -89,7 +92,8 @@ function restoredJson({ node }: Config, done: RestoreReport & { readonly locatio
   const { header, end } = backup;
   const from = { cluster: header.cluster, cluster_id: header.clusterId, index: end.index, taken_at: iso(header.takenAtMs) };
   const more = { file: location, secrets, has_cluster_key: hasKey, kept_in: aside ?? null, ...(header.withoutBodies && { bodies: false }) };
-  return { node_id: node.id, data_dir: node.dataDir, ...from, ...outlookJson(outlook), ...more, ...checkJson(backup) };
+  const lost = done.missingBodies > 0 && { missing_bodies: done.missingBodies };
+  return { node_id: node.id, data_dir: node.dataDir, ...from, ...outlookJson(outlook), ...more, ...lost, ...checkJson(backup) };
 }
 
 function outlookJson(outlook: Outlook): Readonly<Record<string, unknown>> {

@@ -19,6 +19,7 @@ import { dueWaiting } from "./livestats.ts";
 import type { Timings } from "./timings.ts";
 import { durableMax } from "../../jobs/capacity.ts";
 import { liveRowsUsed } from "../../jobs/steps.ts";
+import { uploadedBytesOf } from "../../definition/backup-job.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
 import { levels, problemCodes } from "../../jobs/health/conditions.ts";
 import { roomIn } from "../../jobs/capacity.ts";
@@ -253,9 +254,11 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
 function backups(out: Exposition, { state, clock }: Assembled["replica"]): void {
   const status = backupStatus(state, clock.read().nowMs);
   const lastSeconds = Math.floor((status?.last?.atMs ?? 0) / 1000);
+  const uploadedBytes = uploadedBytesOf(JSON.parse(status?.last?.result ?? "{}"));
   out
     .gauge("pawl_backup_scheduled", "1 if the cluster has a backup schedule.", Number(status !== undefined))
     .gauge("pawl_backup_failing", "1 while scheduled backups are paused, failing or overdue.", Number(status?.problem !== undefined))
+    .gauge("pawl_backup_last_uploaded_bytes", "What the last successful scheduled backup wrote to its storage.", uploadedBytes)
     .gauge("pawl_backup_last_success_timestamp_seconds", "When the last successful scheduled backup began; 0 for none.", lastSeconds);
 }
 

@@ -7,6 +7,7 @@
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
+import type { Ranges } from "../../base/ranges.ts";
 import { introducedIn } from "../../base/state-versions.ts";
 import { TOKEN_FLOOR_END, tokenFloorAt } from "../../base/token.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
@@ -30,8 +31,8 @@ export type Heir = {
   readonly catchUp: boolean;
   /** Nothing starts until somebody lets the cluster go on: the earlier one may still run. */
   readonly paused?: boolean | undefined;
-  /** Its backup left out the bodies of finished jobs, so nobody is to wait for them. */
-  readonly lacksBodies?: boolean;
+  /** Its backup lacks the bodies at these places, so nobody is to wait for them. */
+  readonly lostBodies?: Ranges;
   /** Takes rows as they are, even if they differ from their checkpoint. */
   readonly acceptDamage?: boolean | undefined;
   readonly heldVersion?: number | undefined;
@@ -50,9 +51,8 @@ export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: 
   if (tokenFloor >= TOKEN_FLOOR_END) throw new PawlError("invalid", `the token floor is too high; ${next}`);
   const out = new ByteWriter();
   beginEntry(out, { clockMs: atMs, elapsedMs: 0 });
-  const everyPlace = [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
   // First, because the restore itself may finish jobs.
-  if (heir.lacksBodies === true) out.raw(encodeCommand({ kind: "giveUpBodies", key: undefined, ranges: everyPlace }));
+  if (heir.lostBodies?.length) out.raw(encodeCommand({ kind: "giveUpBodies", key: undefined, ranges: heir.lostBodies }));
   out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor }));
   // Older states need a newer version to be paused. The leader raises it further: a service's hold isn't in this command's environment.
   if (paused === true) {

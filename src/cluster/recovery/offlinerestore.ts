@@ -26,7 +26,10 @@ import { Tally, outlookOf } from "./outlook.ts";
 import type { Outlook } from "./outlook.ts";
 import { openStored } from "./stored.ts";
 import { supports } from "../../base/state-versions.ts";
-import { sizeOf } from "../../base/ranges.ts";
+import type { SharedObject } from "../../base/backup-address.ts";
+import { beside, lostObjects } from "../../storage/copies/backup-objects.ts";
+import { readObject } from "../../storage/copies/shared-object.ts";
+import { difference, sizeOf } from "../../base/ranges.ts";
 import { BodyStore } from "../../storage/bodies.ts";
 
 const RESTORED_STATE = 2;
@@ -36,10 +39,10 @@ export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook:
 /**
  * Puts the backup in `file` on a disk without a log; what an earlier try laid down is gone on with. `progress` is told the bytes read.
  * Throws PawlError: "exists" when there is a log, "conflict" when the clock is behind, "quarantined" and "invalid" when the backup
- * cannot be used.
+ * cannot be used. It gives up the bodies of the `lost` objects.
  */
 export async function restoreBackup(
-  use: DiskUse, file: BackupSource, heir: Heir, progress: (bytes: number) => void,
+  use: DiskUse, file: BackupSource, heir: Heir, progress: (bytes: number) => void, lost: readonly SharedObject[] = [],
 ): Promise<RestoredBackup> {
   const { disk, capacity } = use;
   const log = await openLog(disk);
@@ -47,6 +50,12 @@ export async function restoreBackup(
   const stage = await StateStage.open(disk, RESTORED_STATE);
   const bodies = new BodyStore(disk.files);
   let backup = await layBackup(file, stage, progress, bodies);
+  let bytes = backup.fileBytes;
+  for (const object of backup.header.objects ?? []) {
+    if (lost.some(({ name }) => name === object.name)) continue;
+    await readObject(object, beside(file, object.name), (frame) => bodies.lay(frame));
+    progress((bytes += object.bytes));
+  }
   const state = blankState(capacity);
   // The scalars come first: they say whether this node has room for the rows.
   const tables = [state.jobs.rows, state.live.rows];
@@ -58,13 +67,14 @@ export async function restoreBackup(
   checkClock(heir.atMs, Math.max(state.clockMs, backup.header.takenAtMs));
   const term = verified.appliedTerm + 1;
   const lacksBodies = backup.header.withoutBodies === true && supports(state, "bodyFiles");
-  const entries = beginning({ ...heir, lacksBodies }, "restore", verified.appliedIndex + 1, term);
+  const lostBodies = lacksBodies ? [{ from: 0, to: Number.MAX_SAFE_INTEGER }] : lost.flatMap(({ places }) => places);
+  const entries = beginning({ ...heir, lostBodies }, "restore", verified.appliedIndex + 1, term);
   await new Promise<void>((resolve, reject) => disk.files.sync(bodies.flush(), (error) => (error ? reject(error) : resolve())));
   await install(log, stage, verified, { ...noHistory, bodies: bodies.marks() }, { term, vote: heir.self.id, entries });
   await log.close();
   const stored = await openStored(disk, capacity, use.soon, () => new Tally());
   bodies.attach(stored.state.segments);
-  const missing = lacksBodies ? 0 : sizeOf(bodies.missing());
+  const missing = sizeOf(difference(bodies.missing(), lostBodies));
   const outlook = outlookOf(stored.state, entries);
   const hasBackupJob = findJob(stored.state, BACKUP_JOB) !== 0;
   await stored.close();
@@ -75,11 +85,13 @@ export async function restoreBackup(
 /** Checks, without writing anything, that a backup is intact and fits this node and its clock. Returns what it needs as a cluster key. */
 export async function inspectBackup(
   { capacity }: DiskUse, file: BackupSource, nowMs: number, progress: (bytes: number) => void,
-): Promise<{ readonly fingerprint: string; readonly secrets: number }> {
+): Promise<{ readonly fingerprint: string; readonly secrets: number; readonly lost: readonly SharedObject[] }> {
   const state = blankState(capacity);
-  state.restoreScalars(await verifiedScalars(file, progress), 0);
+  const { scalars, header, fileBytes } = await verifiedScalars(file, progress);
+  state.restoreScalars(scalars, 0);
   checkClock(nowMs, state.clockMs);
-  return { fingerprint: readKeySetting({ state }).fingerprint, secrets: state.secrets };
+  const lost = await lostObjects(file, header.objects ?? [], (bytes) => progress(fileBytes + bytes));
+  return { fingerprint: readKeySetting({ state }).fingerprint, secrets: state.secrets, lost };
 }
 
 /** A state to lay tables into, that keeps no cold rows. */

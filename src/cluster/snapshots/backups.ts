@@ -4,35 +4,49 @@
 // (B2) One chunk is on its way at a time, and only when it was asked for: who reads slowly delays nobody else. So many backups at once.
 //      One that nobody asks on for is given up after a while, and not begun again in its middle.
 // (B3) Damage to the state that shows while a copy is made is this node's own: it ends as if it had been found at a start.
+// (B4) An incremental backup first gets the list of closed segments, as JSON, and may then ask for their bodies. They stay pinned until
+//      its state is copied. So if they have erased bytes, that state still has the erasure, and a restored node wipes them.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
-import { encodeChunk } from "../../storage/state/copychunk.ts";
+import { encodeChunk, type CopyEnd } from "../../storage/state/copychunk.ts";
 import type { StateStore } from "../../storage/state.ts";
 import { StateCopy } from "../../storage/copies/statecopy.ts";
 import type { Timer } from "../../system.ts";
-import { sizeOf } from "../../base/ranges.ts";
+import { utf8Bytes } from "../../base/bytes.ts";
+import { sizeOf, type Range, type Ranges } from "../../base/ranges.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
-import { BodyCopy } from "../../storage/copies/bodycopy.ts";
-import type { BackupOptions } from "../../base/backup-address.ts";
+import { BodyCopy, PinnedBodies } from "../../storage/copies/bodycopy.ts";
+import type { BackupRequest, ClosedSegment } from "../../base/backup-address.ts";
 
 export type BackupParts = {
   /** Names copies of this process: no other one's begin so. */
   readonly name: string;
   readonly store: StateStore;
   readonly bodies?: BodyStore;
+  closedSegments?(): ClosedSegment[];
   /** Whether there are bodies that no member has. */
   hasLostBodies?(): boolean;
   /** Resolves when a checkpoint of what is applied now, or of later, is durable. */
   checkpointed(): Promise<void>;
   /** No bytes after the last chunk, and with an error. */
-  send(id: number, bytes: Uint8Array | undefined, error?: PawlError): void;
+  send(id: number, bytes: Uint8Array | undefined, error?: PawlError, end?: CopyEnd): void;
   failed(error: Error): void;
   after(delayMs: number, run: () => void): Timer;
 };
 
 type Copy = StateCopy | BodyCopy;
-type Backup = { idleMs: number; copy: Copy | undefined; busy: Promise<void> | undefined; idle: Timer | undefined; isOver: boolean };
+type Backup = {
+  readonly idleMs: number;
+  /** Undefined if it leaves them out. */
+  readonly bodies: BodyStore | undefined;
+  shared?: { readonly pinned: PinnedBodies; readonly places: Ranges };
+  copy: Copy | undefined;
+  busy: Promise<void> | undefined;
+  idle: Timer | undefined;
+  isOver: boolean;
+};
+type Piece = { readonly bytes: Uint8Array; readonly end?: CopyEnd | undefined } | undefined;
 
 export class Backups {
   private readonly parts: BackupParts;
@@ -43,42 +57,62 @@ export class Backups {
   }
 
   /** Makes the first chunk of a backup. Refused as "overloaded" when there are too many. */
-  begin(id: number, { idleMs = limits.backupIdleMs, withoutBodies }: BackupOptions = {}): void {
+  begin(id: number, { idleMs = limits.backupIdleMs, withoutBodies, isIncremental }: BackupRequest = {}): void {
     const { parts, backups } = this;
     if (backups.size === limits.backupsMax) {
       const next = "wait for one to finish, or try another node";
       return parts.send(id, undefined, new PawlError("overloaded", `${limits.backupsMax} backups are running on this node; ${next}`));
     }
-    const backup: Backup = { idleMs, copy: undefined, busy: undefined, idle: undefined, isOver: false };
+    const bodies = withoutBodies ? undefined : parts.bodies;
+    const backup: Backup = { idleMs, bodies, copy: undefined, busy: undefined, idle: undefined, isOver: false };
     backups.set(id, backup);
-    backup.busy = this.make(id, backup, withoutBodies ? undefined : parts.bodies);
+    backup.busy = this.make(id, backup, isIncremental && bodies ? this.list(backup, bodies) : this.chunk(id, backup));
   }
 
-  /** The next chunk; refused as "unavailable" when the backup was given up. */
-  next(id: number): void {
+  /** The next chunk, or the first bodies of `places` (B4); refused as "unavailable" when the backup was given up. */
+  next(id: number, places?: Range): void {
     const backup = this.backups.get(id);
     if (backup === undefined) return this.parts.send(id, undefined, givenUp());
     backup.idle?.cancel();
-    if (backup.busy === undefined) backup.busy = this.make(id, backup);
+    backup.busy ??= this.make(id, backup, (places && backup.shared?.pinned.read(places)) ?? this.chunk(id, backup));
   }
 
-  /** `bodies` is given for the first chunk of a backup that has them. */
-  private async make(id: number, backup: Backup, bodies?: BodyStore): Promise<void> {
-    try {
+  private async list(backup: Backup, bodies: BodyStore): Promise<Piece> {
+    if (bodies.hasHoles) await this.fetched(bodies, backup);
+    if (backup.isOver) return undefined;
+    const segments = this.parts.closedSegments?.() ?? [];
+    const pinned = new PinnedBodies(bodies, () => this.fetched(bodies, backup));
+    backup.shared = { pinned, places: segments.flatMap(({ places }) => places) };
+    return { bytes: utf8Bytes(JSON.stringify(segments)) };
+  }
+
+  private async chunk(id: number, backup: Backup): Promise<Piece> {
+    const { bodies, shared } = backup;
+    if (backup.copy === undefined) {
       if (bodies?.hasHoles === true) await this.fetched(bodies, backup);
-      if (backup.copy === undefined) await this.parts.checkpointed();
-      if (backup.isOver) return;
-      const state = (): StateCopy => new StateCopy(this.parts.store, `${this.parts.name}.${id}`);
-      backup.copy ??= bodies === undefined ? state() : new BodyCopy(state(), bodies, () => this.fetched(bodies, backup));
-      const chunk = await backup.copy.next();
+      await this.parts.checkpointed();
+      if (backup.isOver) return undefined;
+      shared?.pinned.mustHold();
+      const state = new StateCopy(this.parts.store, `${this.parts.name}.${id}`);
+      backup.copy = bodies === undefined ? state : new BodyCopy(state, bodies, () => this.fetched(bodies, backup), shared?.places);
+      shared?.pinned.end();
+    }
+    const chunk = await backup.copy.next();
+    return chunk && { bytes: encodeChunk(chunk), end: chunk.end };
+  }
+
+  private async make(id: number, backup: Backup, making: Promise<Piece>): Promise<void> {
+    try {
+      const piece = await making;
       backup.busy = undefined;
-      if (backup.isOver) backup.copy.end();
-      else this.parts.send(id, chunk && encodeChunk(chunk));
-      if (chunk === undefined) this.backups.delete(id);
+      if (backup.isOver) backup.copy?.end();
+      else this.parts.send(id, piece?.bytes, undefined, piece?.end);
+      if (piece === undefined) this.backups.delete(id);
       else if (!backup.isOver) backup.idle = this.parts.after(backup.idleMs, () => this.end(id));
     } catch (error) {
       this.backups.delete(id);
       backup.copy?.end();
+      backup.shared?.pinned.end();
       if (!(error instanceof PawlError) || error.code === "quarantined") return this.parts.failed(error as Error);
       if (!backup.isOver) this.parts.send(id, undefined, error);
     }
@@ -104,6 +138,7 @@ export class Backups {
     if (backup === undefined) return;
     this.backups.delete(id);
     backup.isOver = true;
+    backup.shared?.pinned.end();
     backup.idle?.cancel();
     if (backup.busy === undefined) backup.copy?.end();
   }

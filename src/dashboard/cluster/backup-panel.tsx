@@ -1,5 +1,6 @@
 // The Backups section of the Cluster page.
 
+import { formatBytes } from "../../base/values.ts";
 import type { BackupSchedule } from "../../client/backups.ts";
 import { BACKUP_JOB, SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 import { jobActions } from "../actions/actions.ts";
@@ -34,11 +35,14 @@ export function BackupPanel() {
       </Section>
     );
   const trouble = body.error ?? last?.warning;
+  const { bytes = 0, shared_bytes: shared = 0, uploaded_bytes: uploaded } = last ?? {};
+  const sizes: FactRow[] = uploaded === undefined ? [] : [["Uploaded", `${formatBytes(uploaded)} of ${formatBytes(bytes + shared)}`]];
   const rows: FactRow[] = [
     ["Status", <State key="status" {...badges[status]} />],
-    ["Schedule", `${body.schedule_text}, keeping ${body.keep}`],
+    ["Schedule", `${body.schedule_text}, keeping ${body.keep}${body.incremental ? ", incremental" : ""}`],
     ["Destination", `${body.to}${body.node === undefined ? "" : ` on ${body.node}`}`],
     ["Last backup", <Time key="last" at={last?.started_at} relative none="None" />],
+    ...sizes,
     ["Next backup", <Time key="next" at={body.next_run} relative none="None" />],
     ["History", <JobLink key="job" id={BACKUP_JOB} />],
   ];

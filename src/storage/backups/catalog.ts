@@ -4,7 +4,7 @@
 //      For an archived file, whose header can't be read, the name is enough, unless the new backup has no bodies.
 // (S3) A cluster's backups are ordered by log index, so a wrong clock can't make an old one the latest.
 
-import { parseStoreAddress, type BackupStream } from "../../base/backup-address.ts";
+import { parseStoreAddress, type BackupStream, type SharedObject } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import { passBackup, readHeader, verifyBackup, type BackupHeader, type BackupSource, type BackupSummary } from "../copies/backup.ts";
@@ -32,7 +32,7 @@ export async function withStore<T>(address: string, options: StoreOptions, use: 
 }
 
 export function sourceIn(store: BackupStore, name: string): BackupSource {
-  return { location: store.locationOf(name), read: () => store.read(name) };
+  return { location: store.locationOf(name), read: (beside = name) => store.read(beside) };
 }
 
 /** Lists the backups cluster by cluster, newest first (S3). It reads only their names. */
@@ -46,14 +46,19 @@ export async function listBackups(store: BackupStore): Promise<StoredBackup[]> {
   return byTime.toSorted((a, b) => clusters.indexOf(a.clusterId) - clusters.indexOf(b.clusterId) || b.index - a.index);
 }
 
-/** Writes a backup and reads it back (S1). Always ends `source`, so that the node stops copying. */
-export async function addBackupTo(store: BackupStore, source: BackupStream): Promise<WrittenBackup> {
+/** Writes a backup and reads it back (S1). Always ends `source`, so that the node stops copying. `confirm` can refuse the file. */
+export async function addBackupTo(store: BackupStore, source: BackupStream, confirm?: () => Promise<void>): Promise<WrittenBackup> {
   const pieces = source[Symbol.asyncIterator]();
   try {
     const { header, whole } = await readHeader("in transit", pieces);
     const name = nameOf(header, source.index);
-    const sent = await upload(store, name, whole);
+    const sent = await upload(store, name, whole, confirm);
     await readBack(store, name, sent);
+    // Again, since the attempt may have been paused just before the file got its name.
+    await confirm?.().catch(async (error: unknown) => {
+      await Promise.allSettled([store.remove(name)]);
+      throw error;
+    });
     const { clusterId, takenAtMs } = header;
     return {
       name,
@@ -70,10 +75,16 @@ export async function addBackupTo(store: BackupStore, source: BackupStream): Pro
   }
 }
 
-async function upload(store: BackupStore, name: string, pieces: AsyncIterable<Uint8Array>): Promise<BackupSummary> {
+async function upload(
+  store: BackupStore,
+  name: string,
+  pieces: AsyncIterable<Uint8Array>,
+  confirm?: () => Promise<void>,
+): Promise<BackupSummary> {
   const file = await store.create(name);
   try {
     const summary = await passBackup(pieces, (bytes) => file.write(bytes), "bytes");
+    await confirm?.();
     await file.finish();
     return summary;
   } catch (error) {
@@ -99,6 +110,16 @@ export async function headerOf(store: BackupStore, name: string): Promise<Backup
   const pieces = store.read(name, storeLimits.headerMaxBytes)[Symbol.asyncIterator]();
   try {
     return (await readHeader(name, pieces).catch(ignoreUnusable))?.header;
+  } finally {
+    await pieces.return?.();
+  }
+}
+
+/** The shared objects that a backup needs. */
+export async function objectsOf(store: BackupStore, name: string): Promise<readonly SharedObject[]> {
+  const pieces = store.read(name)[Symbol.asyncIterator]();
+  try {
+    return (await readHeader(name, pieces, true)).header.objects ?? [];
   } finally {
     await pieces.return?.();
   }

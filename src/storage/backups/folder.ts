@@ -2,8 +2,10 @@
 
 import { createReadStream } from "node:fs";
 import { lstat, mkdir, readdir, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import { sync } from "../copies/aside.ts";
 import { BackupFile } from "../copies/backup.ts";
 import type { BackupStore, StoreFile } from "./store.ts";
 
@@ -21,16 +23,18 @@ export function folderStore(folder: string, signal: AbortSignal | undefined): Ba
       const parts = (await files(prefix)).filter(({ name }) => name.endsWith(UNFINISHED));
       return parts.map(({ name }) => ({ name: name.slice(0, -UNFINISHED.length), remove: () => remove(name) }));
     },
-    async *read(name) {
+    async *read(name, maxBytes = limits.storageSliceBytes) {
       try {
-        yield* createReadStream(locationOf(name), { signal });
+        yield* createReadStream(locationOf(name), { signal, highWaterMark: maxBytes });
       } catch (error) {
         failure("read", locationOf(name))(error);
       }
     },
-    async create(name) {
-      await mkdir(folder, { recursive: true, mode: 0o700 }).catch(failure("create", folder));
-      const file = await BackupFile.create(locationOf(name));
+    async create(name, writer) {
+      const parent = dirname(locationOf(name));
+      const made = await mkdir(parent, { recursive: true, mode: 0o700 }).catch(failure("create", parent));
+      if (made !== undefined && name.includes("/")) await sync([dirname(parent), folder]).catch(failure("create", parent));
+      const file = await BackupFile.create(locationOf(name), writer);
       const write = async (bytes: Uint8Array): Promise<void> => {
         if (signal?.aborted === true) throw new PawlError("unavailable", `writing ${locationOf(name)} was cancelled`);
         await file.write(bytes);
@@ -44,7 +48,9 @@ export function folderStore(folder: string, signal: AbortSignal | undefined): Ba
 
 async function filesIn(folder: string, prefix: string): Promise<StoreFile[]> {
   const found: StoreFile[] = [];
-  for (const name of await readdir(folder)) {
+  const subfolder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
+  for (const entry of await readdir(join(folder, subfolder))) {
+    const name = subfolder + entry;
     if (!name.startsWith(prefix)) continue;
     // Another backup may prune the file in the meantime.
     const stats = await lstat(join(folder, name)).catch((error: unknown) => {

@@ -57,12 +57,19 @@ export async function checkLatest(
 
 /** Lists the backups, and throws if the new one isn't among them. */
 export async function listingWith(store: BackupStore, written: StoredBackup, system: System): Promise<StoredBackup[]> {
-  for (let attempt = 1; ; attempt++) {
+  const listing = await untilListed(system, async () => {
     const backups = await listBackups(store);
-    if (backups.some(({ name }) => name === written.name)) return backups;
-    if (attempt === storeLimits.listingAttemptsMax) {
-      throw new PawlError("not_found", `the listing of ${store.locationOf("")} doesn't show it; check the address and the endpoint`);
-    }
+    return backups.some(({ name }) => name === written.name) ? backups : undefined;
+  });
+  if (listing !== undefined) return listing;
+  throw new PawlError("not_found", `the listing of ${store.locationOf("")} doesn't show it; check the address and the endpoint`);
+}
+
+/** Looks a few times, until it finds something. */
+export async function untilListed<T>(system: System, look: () => Promise<T | undefined>): Promise<T | undefined> {
+  for (let attempt = 1; ; attempt++) {
+    const found = await look();
+    if (found !== undefined || attempt === storeLimits.listingAttemptsMax) return found;
     await pause(system, backoffMs(attempt - 1, storeLimits.s3RetryMs, storeLimits.s3RetryMaxMs));
   }
 }

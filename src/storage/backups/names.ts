@@ -14,3 +14,15 @@ export function parseName(name: string): Named | undefined {
   const takenAtMs = Date.parse(name.replace(NAME, "$1-$2-$3:$4:$5"));
   return clusterId === undefined || Number.isNaN(takenAtMs) ? undefined : { name, clusterId, index: Number(index), takenAtMs };
 }
+
+export const MARKER_PREFIX = "attempt-";
+
+/** An attempt's marker keeps others from deleting shared objects, until the attempt has timed out. */
+export function markerName(expiresAtMs: number, attemptId: string): string {
+  return `${MARKER_PREFIX}${Math.ceil(expiresAtMs)}-${attemptId}`;
+}
+
+export function expiryOf(marker: string): number | undefined {
+  const [, digits] = /\/attempt-(\d+)-\w+$/.exec(marker) ?? [];
+  return digits === undefined ? undefined : Number(digits);
+}

@@ -88,15 +88,17 @@ function storeIn(client: S3Client, bucket: string, [folder = "", ...others]: rea
 async function listFiles(client: S3Client, bucket: string, folder: string, namePrefix: string): Promise<StoreFile[]> {
   const [action, prefix] = [`list s3://${bucket}/${folder}`, folder + namePrefix];
   const found: StoreFile[] = [];
+  const pagesMax = namePrefix.includes("/") ? storeLimits.s3SharedPagesMax : storeLimits.s3PagesMax;
   let token = "";
-  for (let page = 0; page < storeLimits.s3PagesMax; page++) {
+  for (let page = 0; page < pagesMax; page++) {
     const query = { "list-type": "2", "max-keys": "1000", delimiter: "/", prefix, ...(token !== "" && { "continuation-token": token }) };
     const { xml } = await client.call({ action, method: "GET", key: "", query }, "ListBucketResult");
     for (const entry of childrenOf(xml, "Contents")) {
-      found.push({ name: childText(entry, "Key").slice(folder.length), bytes: Number(childText(entry, "Size")) });
+      const file = { name: childText(entry, "Key").slice(folder.length), bytes: Number(childText(entry, "Size")) };
+      found.push(/^(GLACIER|DEEP_ARCHIVE)$/.test(childText(entry, "StorageClass")) ? { ...file, isArchived: true } : file);
     }
     if (childText(xml, "IsTruncated") !== "true") return found;
     token = childText(xml, "NextContinuationToken");
   }
-  throw new PawlError("too_large", `can't ${action}: the list has over ${storeLimits.s3PagesMax} pages; use another prefix`);
+  throw new PawlError("too_large", `can't ${action}: the list has over ${pagesMax} pages; use another prefix`);
 }

@@ -1,7 +1,7 @@
 // Takes one scheduled backup: writes it, verifies that a restore would find and read it, and only then deletes older ones.
 
 import { basename } from "node:path";
-import type { BackupStream } from "../../base/backup-address.ts";
+import type { BackupOptions, BackupStream } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { BackupResult, WriterMark } from "../../definition/backup-job.ts";
 import type { System } from "../../system.ts";
@@ -9,7 +9,9 @@ import { addBackupTo, listBackups, pruneBackups, type StoredBackup } from "./cat
 import { checkLatest, listingWith } from "./latest.ts";
 import { marksAfter } from "./losses.ts";
 import { parseName } from "./names.ts";
+import { Sharing, type KnownDigests } from "./sharing.ts";
 import { DeniedError, type BackupStore } from "./store.ts";
+import { pruneObjects } from "./unshared.ts";
 
 export type BackupAttempt = {
   readonly node: string;
@@ -20,7 +22,8 @@ export type BackupAttempt = {
   readonly last: { readonly node: string; readonly result: BackupResult } | undefined;
   readonly system: System;
   readonly signal: AbortSignal;
-  source(): Promise<BackupStream>;
+  readonly incremental?: { readonly timeoutMs: number; readonly digests: KnownDigests } | undefined;
+  source(share: BackupOptions["share"]): Promise<BackupStream>;
   log(line: string): void;
 };
 
@@ -30,12 +33,23 @@ export type TakenBackup = { readonly result: BackupResult; readonly warnings: re
 export class UnverifiedError extends PawlError {}
 
 export async function takeBackup(store: BackupStore, attempt: BackupAttempt): Promise<TakenBackup> {
+  const sharing = attempt.incremental && new Sharing(store, { ...attempt, ...attempt.incremental });
+  if (sharing === undefined) return writeAndPrune(store, attempt);
+  const { result, warnings } = await writeAndPrune(store, attempt, sharing).finally(() => sharing.end());
+  const { objects, uploadedBytes, replaced } = sharing;
+  const shared = { bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0), uploadedBytes };
+  const lost = `had to replace ${replaced} of the last backup's shared objects; check the storage and its lifecycle rules`;
+  return { result: { ...result, shared }, warnings: replaced === 0 ? warnings : [...warnings, lost] };
+}
+
+async function writeAndPrune(store: BackupStore, attempt: BackupAttempt, sharing?: Sharing): Promise<TakenBackup> {
   const { keep, system, signal, log } = attempt;
   // Fails early if the store can't be reached. One that refuses a listing may still take a backup, or gives a better error then.
   await listBackups(store).catch((error: unknown) => {
     if (!isRefusal(error)) throw error;
   });
-  const written = await addBackupTo(store, await attempt.source());
+  const source = await attempt.source(sharing && ((bodies) => sharing.share(bodies)));
+  const written = await addBackupTo(store, source, sharing && (() => sharing.confirm()));
   const { location, bytes, index } = written;
   let ambiguity: string | undefined;
   let backups: readonly StoredBackup[];
@@ -58,6 +72,7 @@ export async function takeBackup(store: BackupStore, attempt: BackupAttempt): Pr
   // The backup is good even if pruning fails, and a retry would only add another one.
   const unpruned = await pruneBackups(store, written, keep, deleted).then(() => undefined, pruningWarning);
   for (const name of deleted) log(`deleted ${name}`);
+  const unshared = await pruneObjects(store, written, { ...attempt, marker: sharing?.marker }).then(() => undefined, pruningWarning);
   const { writers, warning } = compareWithLast(store, backups, written, attempt);
   const result: BackupResult = {
     location,
@@ -69,7 +84,7 @@ export async function takeBackup(store: BackupStore, attempt: BackupAttempt): Pr
     ...(store.hasKeptVersions() && { versioned: true }),
     ...(writers[0]?.stray && { problem: "missing" }),
   };
-  return { result, warnings: [warning, ambiguity, unpruned].filter((text) => text !== undefined) };
+  return { result, warnings: [warning, ambiguity, unpruned ?? unshared].filter((text) => text !== undefined) };
 }
 
 /** Whether the store has answered, so that another attempt would get the same answer. */

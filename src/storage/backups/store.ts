@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 
-export type StoreFile = { readonly name: string; readonly bytes: number };
+export type StoreFile = { readonly name: string; readonly bytes: number; readonly isArchived?: true };
 export type UnfinishedFile = { readonly name: string; readonly remove: () => Promise<void> };
 
 /** A file that can't be listed or read under its name until it is finished. */
@@ -11,13 +11,14 @@ export type StoreUpload = { write(bytes: Uint8Array): Promise<void>; finish(): P
 export type BackupStore = {
   /** The file's full path or address. */
   locationOf(name: string): string;
-  /** Lists the files whose names start with `prefix`, without those in subfolders. */
+  /** Lists the files whose names start with `prefix`, which may begin with a subfolder. It goes no deeper. */
   list(prefix: string): Promise<StoreFile[]>;
   /** Lists uploads that are in progress or were killed. */
   unfinished(prefix: string): Promise<UnfinishedFile[]>;
   /** Throws "not_found" if the file doesn't exist. It may stop after `maxBytes`. */
   read(name: string, maxBytes?: number): AsyncIterable<Uint8Array>;
-  create(name: string): Promise<StoreUpload>;
+  /** With a `writer`, the file replaces one of the same name, which another writer may be making at the same time. */
+  create(name: string, writer?: string): Promise<StoreUpload>;
   /** Succeeds if the file is already gone. */
   remove(name: string): Promise<void>;
   /** Whether a file that was removed still takes up space, as in a bucket with versioning. */

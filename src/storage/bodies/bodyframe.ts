@@ -90,6 +90,10 @@ export class PackedFrame {
     if (checksum(this.bytes.subarray(this.head.headBytes)) !== this.head.contentChecksum) throw blame("fails its checksum");
   }
 
+  get encodedTerms(): Uint8Array {
+    return this.bytes.subarray(PREAMBLE_BYTES + 14, this.head.headBytes - CRC_BYTES);
+  }
+
   get bodies(): readonly Body[] {
     if (this.unpacked !== undefined) return this.unpacked;
     const { buffer, byteOffset, length } = zstdDecompressSync(this.bytes.subarray(this.head.headBytes), { chunkSize: 32 * 1024 });

@@ -3,6 +3,7 @@
 //   magic 8 bytes | version u8 | frames: kind u8, length u32, payload, crc u32
 //   header: cluster name text, cluster id text, version of Pawl text, taken f64 ms, 1 u8 if bodies are left out |
 //   chunk: length u32, Zstandard of it | trailer: chunks, ops, bytes u48, SHA-256
+// An incremental backup has version 2, and after its header a frame with its shared objects, as JSON (shared-object.ts).
 // (V1) A frame's CRC covers its kind and length too; the trailer's hash covers every byte of the file before the trailer. Nothing
 //      follows it.
 // (V2) A backup is whole or it is refused: cut short, flipped, with frames lost, moved or added, the first place of damage is named.
@@ -14,7 +15,8 @@ import { link, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { zstdCompress, zstdDecompress } from "node:zlib";
-import { ByteReader, ByteWriter, utf8Bytes } from "../../base/bytes.ts";
+import type { SharedObject } from "../../base/backup-address.ts";
+import { ByteReader, ByteWriter, utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
@@ -27,6 +29,7 @@ import type { FileHandle } from "node:fs/promises";
 import type { Chunk, CopyEnd } from "../state/copychunk.ts";
 import type { StateStage } from "./statestage.ts";
 import { BackupRows, type RowVerdict } from "./backup-rows.ts";
+import { isObjectName } from "./shared-object.ts";
 import { isBodies } from "./bodycopy.ts";
 import type { BodyStore } from "../bodies.ts";
 
@@ -39,6 +42,8 @@ export type BackupHeader = {
   readonly takenAtMs: number;
   /** It was asked to leave out the bodies of finished jobs (bodycopy.ts). */
   readonly withoutBodies?: boolean | undefined;
+  /** Of an incremental backup. */
+  readonly objects?: readonly SharedObject[] | undefined;
 };
 export type BackupSummary = RowVerdict & {
   readonly header: BackupHeader;
@@ -47,8 +52,8 @@ export type BackupSummary = RowVerdict & {
   readonly fileBytes: number;
 };
 
-/** The path of a backup, or a backup in a store. Each call of `read` starts at the first byte. */
-export type BackupSource = string | { readonly location: string; read(): AsyncIterable<Uint8Array> };
+/** The path of a backup, or a backup in a store. Each call of `read` starts at the first byte, of it or of the file `beside` it. */
+export type BackupSource = string | { readonly location: string; read(beside?: string): AsyncIterable<Uint8Array> };
 
 /** Where a backup is written to. */
 export interface BackupSink {
@@ -57,15 +62,16 @@ export interface BackupSink {
 
 /** What a backup is made of: StateCopy, or chunks that came over a link. */
 export interface ChunkSource {
-  next(): Promise<Chunk | undefined>;
+  next(): Promise<Chunk | { readonly bytes: Uint8Array; readonly end: CopyEnd | undefined } | undefined>;
 }
 
 const MAGIC = utf8Bytes("PAWLBACK");
 const VERSION = 1;
+const INCREMENTAL = 2;
 const FRAME_HEAD_BYTES = 5;
 const CRC_BYTES = 4;
 const HASH_BYTES = 32;
-const kinds = { header: 1, chunk: 2, trailer: 3 } as const;
+const kinds = { header: 1, chunk: 2, trailer: 3, objects: 4 } as const;
 
 const compress = promisify(zstdCompress);
 const decompress = promisify(zstdDecompress);
@@ -88,12 +94,13 @@ export async function* backupBytes(header: BackupHeader, source: ChunkSource): A
     fileBytes += bytes.length;
     return bytes;
   };
-  yield hashed(Uint8Array.of(...MAGIC, VERSION));
+  yield hashed(Uint8Array.of(...MAGIC, header.objects === undefined ? VERSION : INCREMENTAL));
   yield hashed(frame(kinds.header, encodeHeader(header)));
+  if (header.objects !== undefined) yield hashed(frame(kinds.objects, utf8Bytes(JSON.stringify(header.objects))));
   let end: CopyEnd | undefined;
   let chunks = 0;
   for (let chunk = await source.next(); chunk !== undefined; chunk = await source.next()) {
-    const plain = encodeChunk(chunk);
+    const plain = "bytes" in chunk ? chunk.bytes : encodeChunk(chunk);
     const out = new ByteWriter(plain.length);
     out.u32(plain.length);
     out.raw(await compress(plain));
@@ -138,9 +145,9 @@ export function passBackup(
   return summaryOf(readChunks("in transit", new PassingBytes(passing()), () => undefined), depth);
 }
 
-/** Reads only as far as the header. `whole` yields the backup from its first byte. The caller must end `pieces`. */
+/** Reads only as far as the header, or its objects. `whole` yields the backup from its first byte. The caller must end `pieces`. */
 export async function readHeader(
-  name: string, pieces: AsyncIterator<Uint8Array>,
+  name: string, pieces: AsyncIterator<Uint8Array>, withObjects = false,
 ): Promise<{ readonly header: BackupHeader; readonly whole: AsyncIterable<Uint8Array> }> {
   const start: Uint8Array[] = [];
   async function* read(isPeeking: boolean): AsyncGenerator<Uint8Array, void, undefined> {
@@ -151,16 +158,19 @@ export async function readHeader(
     }
   }
   const frames = new FrameReader(name, new PassingBytes(read(true)));
-  await frames.begin();
-  return { header: decodeHeader(await frames.next(kinds.header)), whole: read(false) };
+  return { header: await frames.begin(withObjects), whole: read(false) };
 }
 
-/** Verifies a backup, and returns the scalars of its state. */
-export async function verifiedScalars(source: BackupSource, progress: (bytes: number) => void): Promise<Uint8Array> {
+/** Verifies a backup, and also returns the scalars of its state. */
+export async function verifiedScalars(
+  source: BackupSource, progress: (bytes: number) => void,
+): Promise<BackupSummary & { readonly scalars: Uint8Array }> {
   const summaries = new Summaries();
-  for await (const chunk of readBackup(source, progress)) summaries.note(chunk);
+  const reading = readBackup(source, progress);
+  let step = await reading.next();
+  for (; step.done !== true; step = await reading.next()) summaries.note(step.value);
   if (summaries.scalars === undefined) throw new PawlError("quarantined", "the backup contains no checkpoint; use another backup");
-  return summaries.scalars;
+  return { ...step.value, scalars: summaries.scalars };
 }
 
 /** Finds the summary of the checkpoint that a copy ends with. Keys of summaries sort by checkpoint number. */
@@ -224,8 +234,7 @@ async function* readChunks(
   path: string, source: ByteSource, progress: (bytes: number) => void,
 ): AsyncGenerator<Chunk, BackupSummary, undefined> {
   const frames = new FrameReader(path, source);
-  await frames.begin();
-  const header = decodeHeader(await frames.next(kinds.header));
+  const header = await frames.begin(true);
   const summaries = new Summaries();
   let before: Chunk | undefined;
   const counts = { chunks: 0, ops: 0, bytes: 0 };
@@ -296,13 +305,18 @@ class FrameReader {
     return new PawlError("quarantined", `backup ${this.path}, byte ${this.at}: ${what}; use another backup`);
   }
 
-  async begin(): Promise<void> {
+  async begin(withObjects: boolean): Promise<BackupHeader> {
     const start = await this.read(MAGIC.length + 1);
     if (Buffer.compare(start.subarray(0, MAGIC.length), MAGIC) !== 0) throw this.damaged("not a Pawl backup");
     const version = start[MAGIC.length];
-    if (version !== VERSION) throw unknownFormat(`the backup ${this.path}`, version);
+    if (version !== VERSION && version !== INCREMENTAL) throw unknownFormat(`the backup ${this.path}`, version);
     this.hash.update(start);
     this.at += start.length;
+    const header = decodeHeader(await this.next(kinds.header));
+    if (version === VERSION || !withObjects) return header;
+    const objects = JSON.parse(utf8Text(await this.next(kinds.objects))) as SharedObject[];
+    if (!objects.every(({ name }) => isObjectName(name))) throw this.damaged("it names a file that isn't a shared object");
+    return { ...header, objects };
   }
 
   /** The payload of the next frame, which must be of this kind. */
@@ -364,18 +378,20 @@ class FrameReader {
 /** A backup on its way into a file (V3). */
 export class BackupFile implements BackupSink {
   private readonly path: string;
+  private readonly writer: string | undefined;
   private readonly file: FileHandle;
 
-  private constructor(path: string, file: FileHandle) {
+  private constructor(path: string, writer: string | undefined, file: FileHandle) {
+    this.writer = writer;
     this.path = path;
     this.file = file;
   }
 
-  /** Throws PawlError("io") when it cannot be made. */
-  static async create(path: string): Promise<BackupFile> {
+  /** Throws PawlError("io") when it cannot be made. Several `writer`s can make the same file at once, and the last one wins. */
+  static async create(path: string, writer?: string): Promise<BackupFile> {
     // A file that is there already would keep its owner and mode.
-    await named(path, () => rm(partOf(path), { force: true }));
-    return new BackupFile(path, await named(path, () => open(partOf(path), "wx", 0o600)));
+    await named(path, () => rm(partOf(path, writer), { force: true }));
+    return new BackupFile(path, writer, await named(path, () => open(partOf(path, writer), "wx", 0o600)));
   }
 
   async write(bytes: Uint8Array): Promise<void> {
@@ -384,7 +400,7 @@ export class BackupFile implements BackupSink {
 
   /** Reads all that was written and checks it (V2). */
   verify(): Promise<BackupSummary> {
-    return verifyBackup(partOf(this.path));
+    return verifyBackup(partOf(this.path, this.writer));
   }
 
   /** Makes it durable and gives it its name. Throws PawlError("exists") when a file has that name already. */
@@ -392,12 +408,13 @@ export class BackupFile implements BackupSink {
     await named(this.path, async () => {
       await this.file.sync();
       await this.file.close();
-      await link(partOf(this.path), this.path).catch((error: NodeJS.ErrnoException) => {
+      const name = this.writer === undefined ? link : rename;
+      await name(partOf(this.path, this.writer), this.path).catch((error: NodeJS.ErrnoException) => {
         // Only a link can't overwrite a file, but many network file systems have none.
         if (!["EPERM", "ENOTSUP", "ENOSYS"].includes(error.code ?? "") || existsSync(this.path)) throw error;
-        return rename(partOf(this.path), this.path);
+        return rename(partOf(this.path, this.writer), this.path);
       });
-      await rm(partOf(this.path), { force: true });
+      await rm(partOf(this.path, this.writer), { force: true });
       const folder = await open(dirname(this.path), "r");
       await folder.sync().finally(() => folder.close());
     });
@@ -406,12 +423,12 @@ export class BackupFile implements BackupSink {
   /** Removes what was written. */
   async abandon(): Promise<void> {
     await this.file.close();
-    await rm(partOf(this.path), { force: true });
+    await rm(partOf(this.path, this.writer), { force: true });
   }
 }
 
-function partOf(path: string): string {
-  return `${path}.part`;
+function partOf(path: string, writer: string | undefined): string {
+  return writer === undefined ? `${path}.part` : `${path}.${writer}.part`;
 }
 
 async function named<T>(path: string, task: () => Promise<T>): Promise<T> {

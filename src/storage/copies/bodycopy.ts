@@ -2,7 +2,7 @@
 // state never has. So the file keeps its form, and the `pawl backup` of earlier releases can still download and verify it.
 
 import { PawlError } from "../../base/errors.ts";
-import type { Range } from "../../base/ranges.ts";
+import { difference, type Range, type Ranges } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import type { BodyBatch, BodyStore } from "../bodies.ts";
 import type { KvOp } from "../disk.ts";
@@ -18,30 +18,67 @@ export function isBodies(op: KvOp): op is Extract<KvOp, { put: string }> {
 /** What is left to send once the state is whole. The last range is next. */
 type Rest = { readonly copy: string; readonly ranges: Range[]; number: number; end: CopyEnd };
 
+/** Keeps the bodies readable that exist now, and a wipe from ending. */
+export class PinnedBodies {
+  private readonly bodies: BodyStore;
+  private readonly repaired: () => Promise<void>;
+  private readonly unpin: () => void;
+  private isAborted = false;
+
+  /** `repaired` waits until the node lacks no body, after a read has met damage. */
+  constructor(bodies: BodyStore, repaired: () => Promise<void>) {
+    this.bodies = bodies;
+    this.repaired = repaired;
+    this.unpin = bodies.pin(() => (this.isAborted = true));
+  }
+
+  mustHold(): void {
+    if (this.isAborted) throw new PawlError("unavailable", "the backup was aborted to free disk space; start a new one");
+  }
+
+  async read(range: Range): Promise<BodyBatch> {
+    this.mustHold();
+    const read = (): BodyBatch | undefined => (this.isAborted ? undefined : this.bodies.batch(range, limits.copyChunkBytes));
+    const batch = read() ?? (await this.repaired().then(read));
+    if (batch === undefined || this.isAborted || this.bodies.isGivenUp(range))
+      throw new PawlError("history_incomplete", "the bodies of some finished jobs were lost during the backup; start a new one");
+    return batch;
+  }
+
+  end(): void {
+    this.isAborted = true;
+    this.unpin();
+  }
+}
+
 export class BodyCopy {
   private readonly state: Pick<StateCopy, "next" | "end">;
   private readonly bodies: BodyStore;
-  private readonly unpin: () => void;
+  private readonly pinned: PinnedBodies;
+  private readonly shared: Ranges;
   private rest: Rest | undefined;
-  private isAborted = false;
-  private readonly repaired: () => Promise<void>;
 
-  /** `repaired` waits until the node lacks no body, after the copy has met damage. */
-  constructor(state: Pick<StateCopy, "next" | "end">, bodies: BodyStore, repaired: () => Promise<void> = () => Promise.resolve()) {
-    this.repaired = repaired;
+  /** It leaves out the `shared` places. */
+  constructor(
+    state: Pick<StateCopy, "next" | "end">,
+    bodies: BodyStore,
+    repaired = (): Promise<void> => Promise.resolve(),
+    shared: Ranges = [],
+  ) {
     this.state = state;
     this.bodies = bodies;
-    this.unpin = bodies.pin(() => (this.isAborted = true));
+    this.pinned = new PinnedBodies(bodies, repaired);
+    this.shared = shared;
   }
 
   /** As StateCopy.next(). */
   async next(): Promise<Chunk | undefined> {
-    if (this.isAborted) throw new PawlError("unavailable", "the backup was aborted to free disk space; start a new one");
+    this.pinned.mustHold();
     if (this.rest !== undefined) return this.nextBodies(this.rest);
     const chunk = await this.state.next();
     if (chunk?.end === undefined) return chunk;
     // The state was whole in this turn, so the newest durable checkpoint is still the one that was copied.
-    const ranges = this.bodies.durable.named.toReversed();
+    const ranges = difference(this.bodies.durable.named, this.shared).toReversed();
     this.rest = { copy: chunk.copy, ranges, number: chunk.number, end: chunk.end };
     return ranges.length === 0 ? chunk : { ...chunk, end: undefined };
   }
@@ -49,10 +86,7 @@ export class BodyCopy {
   private async nextBodies(rest: Rest): Promise<Chunk | undefined> {
     const range = rest.ranges.pop();
     if (range === undefined) return void this.end();
-    const read = (): BodyBatch | undefined => this.bodies.batch(range, limits.copyChunkBytes);
-    const batch = read() ?? (await this.repaired().then(read));
-    if (batch === undefined || this.isAborted || this.bodies.isGivenUp(range))
-      throw new PawlError("history_incomplete", "the bodies of some finished jobs were lost during the backup; start a new one");
+    const batch = await this.pinned.read(range);
     if (batch.to < range.to) rest.ranges.push({ from: batch.to, to: range.to });
     const op = { put: KEY, value: batch.bytes };
     rest.end = { ...rest.end, ops: rest.end.ops + 1, bytes: rest.end.bytes + opBytes(op) };
@@ -61,6 +95,6 @@ export class BodyCopy {
 
   end(): void {
     this.state.end();
-    this.unpin();
+    this.pinned.end();
   }
 }

@@ -1352,16 +1352,16 @@ class BackupsRoutes:
         return self._caller.json(call)
 
     def schedule(self, *, to: str, schedule: types.BackupsGetResponseSchedule, keep: Optional[int] = None, bodies: Optional[bool] = None,
-            node: Optional[str] = None, timeout: Optional[str] = None, endpoint: Optional[str] = None, region: Optional[str] = None,
-            credentials: Optional[types.BackupsScheduleCredentials] = None,
+            incremental: Optional[bool] = None, node: Optional[str] = None, timeout: Optional[str] = None, endpoint: Optional[str] = None,
+            region: Optional[str] = None, credentials: Optional[types.BackupsScheduleCredentials] = None,
             idempotency_key: Optional[str] = None) -> types.BackupsGetResponse:
         """PUT /api/v1/cluster/backup/schedule
 
         Sets the backup schedule. Without credentials, the stored ones are kept. To take a backup now, trigger its job
         """
         call = Call("PUT", "/api/v1/cluster/backup/schedule", body=fields_body({"to": to, "schedule": schedule}, {"keep": keep,
-                "bodies": bodies, "node": node, "timeout": timeout, "endpoint": endpoint, "region": region, "credentials": credentials}),
-                key=key_or_new(idempotency_key))
+                "bodies": bodies, "incremental": incremental, "node": node, "timeout": timeout, "endpoint": endpoint, "region": region,
+                "credentials": credentials}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def off(self, *, idempotency_key: Optional[str] = None) -> types.BackupsGetResponse:

@@ -2981,6 +2981,8 @@ class _BackupsGetResponseLastBackupRequired(TypedDict):
 
 
 class _BackupsGetResponseLastBackupOptional(TypedDict, total=False):
+    shared_bytes: int
+    uploaded_bytes: int
     warning: str
 
 
@@ -3001,6 +3003,7 @@ class _BackupsGetResponseOptional(TypedDict, total=False):
     schedule_text: str
     keep: int
     bodies: bool
+    incremental: bool
     node: str
     timeout: str
     endpoint: str

@@ -1,0 +1,133 @@
+// What incremental backups must do in every store (H32e to H32g). store-contract.ts runs this.
+
+import assert from "node:assert/strict";
+import type { ClosedBodies } from "../../src/base/backup-address.ts";
+import { utf8Bytes } from "../../src/base/bytes.ts";
+import { firstPlaceOf, segmentOf } from "../../src/jobs/bodies.ts";
+import { listBackups, objectsOf, sourceIn } from "../../src/storage/backups/catalog.ts";
+import { takeBackup, type BackupAttempt, type TakenBackup } from "../../src/storage/backups/scheduled.ts";
+import type { BackupStore } from "../../src/storage/backups/store.ts";
+import { encodeFrame } from "../../src/storage/bodies/bodyframe.ts";
+import { lostObjects } from "../../src/storage/copies/backup-objects.ts";
+import { NOW_MS, stillSystem } from "../cli/helpers.ts";
+import { fakeBackup } from "../support/backups.ts";
+
+const [FOLDER, TIMEOUT_MS, JOBS] = ["shared-bodies/one/", 1000, 4];
+
+type Variant = { readonly frameJobs?: number; readonly laterMs?: number; readonly clusterId?: string; readonly onRead?: () => void };
+
+/** Keeps one backup. Each text is the payload of one segment's jobs. Without texts, the backup isn't incremental. */
+function take(store: BackupStore, index: number, texts: readonly string[] | undefined, variant: Variant = {}): Promise<TakenBackup> {
+  const { frameJobs = JOBS, laterMs = 0, clusterId = "one", onRead } = variant;
+  const segments = (texts ?? []).map((stamp, at) => ({ stamp, places: [{ from: firstPlaceOf(at + 1), to: firstPlaceOf(at + 1) + JOBS }] }));
+  const read: ClosedBodies["read"] = async ({ from }) => {
+    const body = { jobId: "j", terms: [7], definition: utf8Bytes(texts?.[segmentOf(from) - 1] ?? ""), details: new Uint8Array(0) };
+    onRead?.();
+    return encodeFrame(from, new Array(frameJobs).fill(body));
+  };
+  const source: BackupAttempt["source"] = async (share) =>
+    fakeBackup({ index, clusterId, objects: await share?.({ clusterId, index, segments, read }) });
+  const [system, { signal }] = [{ ...stillSystem, wallMs: () => NOW_MS + laterMs }, new AbortController()];
+  const incremental = texts && { timeoutMs: TIMEOUT_MS, digests: new Map() };
+  return takeBackup(store, { node: "a", keep: 1, revision: 1, last: undefined, system, signal, source, incremental, log() {} });
+}
+
+async function assertWhole(store: BackupStore, note?: string): Promise<void> {
+  const backups = await listBackups(store);
+  assert.ok(backups.length > 0, note);
+  for (const { name } of backups) {
+    assert.deepEqual(await lostObjects(sourceIn(store, name), await objectsOf(store, name), () => undefined), [], note);
+  }
+}
+
+async function namesIn(store: BackupStore, folder = FOLDER): Promise<string[]> {
+  return (await store.list(folder)).map(({ name }) => name).sort();
+}
+
+async function overwrite(store: BackupStore, name: string, bytes: Uint8Array): Promise<void> {
+  const file = await store.create(name, "test");
+  await file.write(bytes);
+  await file.finish();
+}
+
+/** Awaits `before` ahead of each listing, and of each file's completion. */
+function pausing(store: BackupStore, before: () => Promise<void>): BackupStore {
+  return {
+    ...store,
+    list: (prefix) => before().then(() => store.list(prefix)),
+    async create(...args) {
+      const file = await store.create(...args);
+      return { write: (bytes) => file.write(bytes), abandon: () => file.abandon(), finish: () => before().then(() => file.finish()) };
+    },
+  };
+}
+
+export const sharingContract: Readonly<Record<string, (fixture: { readonly store: BackupStore }) => Promise<void>>> = {
+  "a segment is uploaded once, however it is framed, and goes with the last backup that names it": async ({ store }) => {
+    await take(store, 1, ["a", "b"]);
+    const first = await namesIn(store);
+    const { result, warnings } = await take(store, 2, ["a", "b"], { frameJobs: 2 });
+    assert.deepEqual([result.shared?.uploadedBytes, warnings, first.length], [0, [], 2]);
+    await take(store, 3, ["a", "erased"]);
+    assert.deepEqual(
+      (await namesIn(store)).map((name) => first.includes(name)),
+      [true, false],
+    );
+    await assertWhole(store);
+    await take(store, 1, ["a"], { clusterId: "two" });
+    await overwrite(store, `${FOLDER}notes`, Uint8Array.of(1));
+    await take(store, 4, undefined);
+    assert.deepEqual([await namesIn(store), (await namesIn(store, "shared-bodies/two/")).length], [[`${FOLDER}notes`], 1]);
+  },
+
+  "a segment that is rewritten during its upload gets the new name": async ({ store }) => {
+    const texts = ["a"];
+    await take(store, 1, texts, { onRead: () => void (texts[0] = "erased") });
+    await assertWhole(store);
+    assert.equal((await take(store, 2, texts)).result.shared?.uploadedBytes, 0);
+  },
+
+  "a missing, cut or archived object is replaced at once, and a damaged one in its turn": async ({ store }) => {
+    const texts = ["a", "b", "c"];
+    await take(store, 1, texts);
+    const [, second = "", third = ""] = await namesIn(store);
+    const flipped = Buffer.concat(await Array.fromAsync(store.read(second))).fill(1, 20, 21);
+    await overwrite(store, second, flipped);
+    assert.deepEqual((await take(store, 2, texts)).warnings, []);
+    assert.match((await take(store, 3, texts)).warnings.join(), /replace 1 of/);
+    await Promise.all([store.remove(third), overwrite(store, second, flipped.subarray(1))]);
+    assert.match((await take(store, 4, texts)).warnings.join(), /replace 2 of/);
+    let listings = 0;
+    const list: BackupStore["list"] = async (prefix) => {
+      const files = await store.list(prefix);
+      return prefix === FOLDER && listings++ === 0 ? files.map((file) => ({ ...file, isArchived: true })) : files;
+    };
+    assert.match((await take({ ...store, list }, 5, texts)).warnings.join(), /replace 3 of/);
+    await assertWhole(store);
+  },
+
+  "no object is deleted while a backup's list can't be read": async ({ store }) => {
+    await take(store, 1, ["a"]);
+    const [{ name } = assert.fail()] = await listBackups(store);
+    await overwrite(store, name, Uint8Array.of(1));
+    assert.match((await take(store, 2, ["b"])).warnings.join(), /shared objects stay until .*-1\.pawl can be read/);
+    assert.equal((await namesIn(store)).length, 2);
+  },
+
+  "an attempt that pauses at any step, and wakes after its successor, leaves only whole backups": async ({ store }) => {
+    let index = 1;
+    await take(store, index, ["old"]);
+    for (const laterMs of [0, TIMEOUT_MS]) {
+      for (let [step, left] = [1, 0]; left <= 0; step++) {
+        left = step;
+        const paused = pausing(store, async () => void (--left === 0 && (await take(store, ++index, ["old"], { laterMs }))));
+        await take(paused, ++index, [`new ${index}`]).catch((error: unknown) => {
+          // Within its time, an attempt fails only if its marker wasn't there yet, or its file was pruned.
+          if (laterMs === 0 && step > 2) assert.match(String(error), /pawl-\d+T/);
+        });
+        await assertWhole(store, `step ${step}`);
+      }
+    }
+    assert.deepEqual([(await namesIn(store)).length, await store.unfinished(FOLDER)], [1, []]);
+  },
+};
