@@ -23,6 +23,8 @@ export const retentionLimits = {
   filterFileMinBytes: MIB / 2,
   filterPageRows: 1_024,
   filterStepMs: 10,
+  /** Only jobs that are submitted in bulk are looked up this fast. */
+  filterBusyLookupsPerMs: 5,
 
   /** For each database: the verified indexes of its tables that lookups keep in memory, and those that pages keep. */
   lookupIndexesMaxBytes: 64 * MIB,

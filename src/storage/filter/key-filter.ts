@@ -30,6 +30,7 @@ type Rebuild = { readonly from: string; cursor: string; readonly keys: string[];
 
 export class KeyFilter {
   readonly prefix: string;
+  lookups = 0;
   private readonly end: string;
   private readonly sizes: FilterSizes;
   private readonly journal: FilterJournal;
@@ -87,6 +88,7 @@ export class KeyFilter {
   }
 
   mayHave(key: string): boolean {
+    this.lookups++;
     return this.ranges.find(key).shard?.mayHave(hashKey(key)) ?? true;
   }
 
