@@ -61,7 +61,7 @@ export const benches: readonly Bench[] = [
   { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },
   { name: "aged", about: "five million finished jobs of 1 KB, and 200,000 dead letters", run: benchAged },
-  { name: "aged-growth", about: "what changes from one to ten million finished jobs", run: benchGrowth },
+  { name: "aged-growth", about: "what changes from ten to 50 million finished jobs", run: benchGrowth },
   { name: "ended", about: "2,000 one-off jobs a second that finish and expire", run: benchEnded },
   { name: "loop", about: "delays of the core threads", run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },

@@ -17,7 +17,7 @@ import { freePorts } from "./ports.ts";
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const TOKEN = "benchmark-token-of-this-run-alone";
 const READY_MAX_MS = 120_000;
-const JOIN_MAX_MS = 3_600_000;
+const JOIN_MAX_MS = 12 * 3_600_000;
 const STOP_MAX_MS = 30_000;
 const LEADER_PATIENCE_MS = 20_000;
 const LEADER_PAUSE_MS = 250;
@@ -42,8 +42,6 @@ export const WORK = "work";
 export type ClusterOptions = {
   readonly nodes: 1 | 3;
   readonly slots?: number;
-  /** Two for each node. By default, any that are free. */
-  readonly ports?: readonly number[];
   /** The single executable, in the place of bin/pawl. */
   readonly executable?: string;
   /** Another built checkout, whose bin/pawl is run. */
@@ -92,7 +90,7 @@ export class BenchCluster {
   /** Resolves when every node is ready. */
   static async start(options: ClusterOptions): Promise<BenchCluster> {
     const folder = mkdtempSync(join(tmpdir(), "pawl-bench-"));
-    const ports = options.ports ?? (await freePorts(2 * options.nodes));
+    const ports = await freePorts(2 * options.nodes);
     const { executable, build = root } = options;
     const program = executable === undefined ? [process.execPath, join(build, "bin", "pawl")] : [executable];
     const ids = Array.from({ length: options.nodes }, (_, at) => `bench-${at + 1}`);
@@ -223,7 +221,8 @@ async function ready({ id, api, log, child, atMs }: Started, maxMs = READY_MAX_M
     const tookMs = performance.now() - atMs;
     if (answered !== undefined) answeredMs ??= tookMs;
     if (answered === true) return { id, api, pid: child.pid ?? 0, readyMs: tookMs, answeredMs: answeredMs ?? tookMs };
-    await wait(5);
+    // A join can take an hour, and the node pays for each request.
+    await wait(Math.max(5, tookMs / 1000));
   }
   throw new Error(`${id} is not ready after ${maxMs} ms: ${endOf(log)}`);
 }

@@ -47,7 +47,7 @@ export async function expireUnderLoad(rig: Rig, plan: Plan, day: Load, writtenPe
   return figures;
 }
 
-export async function expired(rig: Rig, { settleMs }: Pick<Plan, "settleMs">, { sample }: Load): Promise<void> {
+export async function expired(rig: Rig, { settleMs }: Pick<Plan, "settleMs">, { sample }: Pick<Load, "sample">): Promise<void> {
   for (const id of sample) {
     const isGone = async (): Promise<boolean> => {
       const response = await rig.request(`/jobs/${id}`);

@@ -1,123 +1,170 @@
-// Compares what the same work costs among a tenth of the finished jobs and among all of them, on one data set.
+// Compares what the same work costs among a fifth of the finished jobs and among all of them. bench/results.md has the method.
 
+import { existsSync, globSync, renameSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
-import { memoryOf } from "../cpu.ts";
-import { figuresOf, known, progress, say, type BenchOptions, type Figure, type Scale } from "../figure.ts";
-import { expired } from "./expiry.ts";
-import { checkpointed, runJobs, type Load } from "./jobs.ts";
-import { erasureFigures, replacementFigures, restoreFigures } from "./operations.ts";
-import { countJobs, lookUpUsers, newestJobsMs } from "./reads.ts";
-import { Rig } from "./rig.ts";
+import { limits } from "../../src/limits.ts";
+import { bytesIn } from "../diskbytes.ts";
+import { figuresOf, known, say, type BenchOptions, type Figure, type Scale } from "../figure.ts";
+import { refuse } from "../taskarguments.ts";
+import { everydayFigures, unfilteredFigures } from "./everyday.ts";
+import { fill, finishCompactions } from "./fill.ts";
+import { copyData, GrowthFolder, remove } from "./folder.ts";
+import { checkpointed, finished, submit } from "./jobs.ts";
+import { checkLedger, requestOf, timeOf, type Ledger } from "./ledger.ts";
+import { backupFigures, erasureFigures, memberFigures, newJobsBetweenBackups, restore, scrubFigures, timesOf } from "./operations.ts";
+import { Rig, type RigOptions } from "./rig.ts";
+import { comparison, GROWTH, prediction } from "./scaling.ts";
 
 const MIB = 2 ** 20;
-const RETENTION_DAYS = 30;
-const SAMPLE_MS = 250;
-/** With only a few, one step of background work would outweigh them. */
-const COUNTS = 1_000;
-const COUNTS_CPU_MS = 3_000;
-const FILLING = { jobsPerRequest: 250, payloadBytes: 0, hasTimeIds: true } as const;
+const MILLION = 1_000_000;
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
+const BLOCK_BYTES = 512;
+const FREE_MIN_BYTES = 8e9;
+const JOBS_PER_EARLY_JOB = 250;
+/** The early day has whole users. */
+const JOBS_MIN = 5_000;
+const HURRIED = { checkpointMaxMs: 200, stateUpkeepMs: 200 };
 
-/** `batch` jobs are measured at each size, while as many expire. */
-type Sizes = { readonly jobs: number; readonly batch: number; readonly settleMs: number };
+/** With a `settleMs` of 0, nothing waits for background work, and the run ends after the smaller size. */
+type Run = { readonly folder: GrowthFolder; readonly build: string; readonly settleMs: number };
 
-const costs = {
-  cpuUs: { figure: "processor time per new job", unit: "us", aim: "<= 1.5" },
-  writtenBytes: { figure: "written per new job", unit: "bytes", aim: "<= 2" },
-  restartMs: { figure: "restart, processor time", unit: "ms", aim: "<= 1.5" },
-  jobsMs: { figure: "one label's jobs, processor time", unit: "ms", aim: "<= 2" },
-  runsMs: { figure: "one label's runs, processor time", unit: "ms", aim: "<= 2" },
-  countMs: { figure: "a namespace's count, processor time", unit: "ms", aim: "<= 2" },
-  newestMs: { figure: "the newest 20, processor time", unit: "ms", aim: "<= 2" },
-} as const;
-const names = Object.keys(costs) as (keyof typeof costs)[];
-
-type Measured = Readonly<Record<keyof typeof costs | "jobs" | "restMib" | "filterBytes" | "gets", number>> & { readonly load: Load };
-
-export function benchGrowth(scale: Scale, { jobs = 10_000_000, ...options }: BenchOptions): Promise<Figure[]> {
+export function benchGrowth(scale: Scale, options: BenchOptions): Promise<Figure[]> {
   const build = resolve(options.build ?? join(import.meta.dirname, "..", ".."));
-  const sizes = scale === "full" ? { jobs, batch: jobs / 50, settleMs: 5_000 } : { jobs: 1_000, batch: 20, settleMs: 0 };
-  return Rig.with(build, (rig) => growthFigures(rig, sizes), options.data && resolve(options.data));
+  const [jobs, settleMs, freeMinBytes] = scale === "full" ? [options.jobs ?? 50 * MILLION, 5_000, FREE_MIN_BYTES] : [JOBS_MIN, 0, 0];
+  if (jobs % JOBS_MIN !== 0) refuse(`--jobs must be a multiple of ${JOBS_MIN}`);
+  return GrowthFolder.with(options.data, freeMinBytes, (folder) => {
+    const planned = folder.read<number>("jobs") ?? folder.write("jobs", jobs);
+    if (planned !== jobs) refuse(`${options.data} belongs to a run with --jobs ${planned}`);
+    return growthFigures({ folder, build, settleMs }, { jobs, early: jobs / JOBS_PER_EARLY_JOB });
+  });
 }
 
-async function growthFigures(rig: Rig, sizes: Sizes): Promise<Figure[]> {
-  const fillDay = async (): Promise<Load> => {
-    const load = await runJobs(rig, sizes.batch, FILLING);
-    await settle(rig, sizes);
-    await rig.skipDays(1);
-    return load;
+async function growthFigures(run: Run, ledger: Ledger): Promise<Figure[]> {
+  const fifth = { ...ledger, jobs: ledger.jobs / GROWTH };
+  if (!existsSync(run.folder.filled)) await found(run, ledger);
+  const small = await measure(run, fifth);
+  const extras = await measureExtras(run, fifth);
+  const predicted = await run.folder.once("prediction", async () => figuresOf(`predicted for ${sizeOf(ledger)}`, prediction(small)));
+  if (run.settleMs === 0) return [...small, ...predicted, ...extras];
+  const large = await measure(run, ledger);
+  const compared = figuresOf("at five times the size", comparison(small, large, ledger.jobs - fifth.jobs));
+  return [...compared, ...small, ...predicted, ...large, ...extras];
+}
+
+function sizeOf({ jobs }: Ledger): string {
+  return `${jobs.toLocaleString("en")} jobs`;
+}
+
+/** A real node begins the data, and runs the first job. It is killed, so that its worker's session stays open for the fill. */
+function found({ folder, build }: Run, ledger: Ledger): Promise<void> {
+  const runFirstJob = async (rig: Rig): Promise<void> => {
+    await submit(rig, `${JSON.stringify(requestOf(ledger, 0))}\n`);
+    await finished(rig);
+    await checkpointed(rig);
+    await rig.cluster.kill(rig.node);
+    renameSync(rig.cluster.dataDir(rig.node), folder.filled);
   };
-  const [first, second] = [await rig.once("first-day", fillDay), await rig.once("second-day", fillDay)];
-  const small = await rig.once("small", () => measure(rig, { ...sizes, jobs: sizes.jobs / 10 }, first, RETENTION_DAYS - 1));
-  const large = await rig.once("large", () => measure(rig, sizes, second, 1));
-  const furtherBytes = (Math.max(0, large.restMib - small.restMib) * MIB) / (large.jobs - small.jobs);
-  const ratios = known([
-    ...names.map((name) => ({ ...costs[name], value: large[name] / Math.max(small[name], Number.EPSILON), unit: "times" })),
-    { figure: "memory at rest, per further job", value: furtherBytes, unit: "bytes", aim: "<= 3" },
+  return Rig.with(build, runFirstJob, { atMs: timeOf(ledger, 0) - MINUTE_MS, limits: HURRIED });
+}
+
+/** The node's clock goes on from the last job, on whatever day this runs. It scrubs at the pace of a node that has been up for long. */
+function onCopy(
+  { folder, build, settleMs }: Run,
+  ledger: Ledger,
+  use: (rig: Rig) => Promise<Figure[]>,
+  options?: RigOptions,
+): Promise<Figure[]> {
+  return Rig.with(build, use, {
+    atMs: timeOf(ledger, ledger.jobs) + MINUTE_MS,
+    fills: (dataDir) => copyData(folder.filled, dataDir),
+    ...options,
+    limits: { scrubFirstStepMs: limits.scrubStepMs, ...(settleMs === 0 && HURRIED), ...options?.limits },
+  });
+}
+
+async function measure(run: Run, ledger: Ledger): Promise<Figure[]> {
+  const steps = {
+    fill: () => fillFigures(run, ledger),
+    "new-jobs": () => onCopy(run, ledger, (rig) => everydayFigures(rig, ledger, run.settleMs)),
+    join: () => onCopy(run, ledger, (rig) => memberFigures(rig, ledger)),
+    backups: () => keepBackups(run, ledger),
+    restore: () => restoreFigures(run, ledger),
+  };
+  const figures: Figure[] = [];
+  for (const [name, step] of Object.entries(steps)) {
+    figures.push(...(await run.folder.once(`${ledger.jobs}-${name}`, async () => figuresOf(sizeOf(ledger), await step()))));
+  }
+  remove(run.folder.backupsAt(ledger.jobs));
+  return figures;
+}
+
+/** These are taken at the smaller size only. */
+async function measureExtras(run: Run, ledger: Ledger): Promise<Figure[]> {
+  const step = (name: string, of: string, use: (rig: Rig) => Promise<Figure[]>, options: RigOptions): Promise<Figure[]> =>
+    run.folder.once(`${ledger.jobs}-${name}`, async () => figuresOf(`${sizeOf(ledger)}, ${of}`, await onCopy(run, ledger, use, options)));
+  const fills = async (dataDir: string): Promise<void> => {
+    await copyData(run.folder.filled, dataDir);
+    for (const filters of globSync("state-*/filters", { cwd: dataDir })) remove(join(dataDir, filters));
+  };
+  const upkeep = async (rig: Rig): Promise<Figure[]> => [...(await scrubFigures(rig)), ...(await erasureFigures(rig, ledger))];
+  const unfiltered = (rig: Rig): Promise<Figure[]> => unfilteredFigures(rig, ledger, run.settleMs);
+  return [
+    ...(await step("unfiltered", "without the filter of ids", unfiltered, { fills, limits: { filterStepMs: DAY_MS } })),
+    ...(await step("upkeep", "upkeep", upkeep, { limits: { scrubFirstStepMs: 1, scrubStepMs: 1 } })),
+  ];
+}
+
+async function fillFigures({ folder, settleMs }: Run, ledger: Ledger): Promise<Figure[]> {
+  const name = `${ledger.jobs}-fill-so-far`;
+  const none = { jobs: 0, cpuUs: 0, wallUs: 0, bytes: 0 };
+  const sum = folder.read<typeof none>(name) ?? none;
+  let [before, sinceMs] = [process.resourceUsage(), performance.now()];
+  await fill(folder.filled, ledger, (added, jobs) => {
+    const now = process.resourceUsage();
+    sum.jobs += added;
+    sum.cpuUs += now.userCPUTime + now.systemCPUTime - before.userCPUTime - before.systemCPUTime;
+    sum.wallUs += 1_000 * (performance.now() - sinceMs);
+    sum.bytes += BLOCK_BYTES * (now.fsWrite - before.fsWrite);
+    [before, sinceMs] = [now, performance.now()];
+    folder.write(name, sum);
+    if (jobs % MILLION < added) say(`${jobs.toLocaleString("en")} finished jobs, at ${Math.round(sum.cpuUs / sum.jobs)} us each`);
+  });
+  if (settleMs > 0) await finishCompactions(folder.filled, settleMs);
+  return known([
+    { figure: "filling, processor time per job", value: sum.cpuUs / sum.jobs, unit: "us" },
+    { figure: "filling, wall time per job", value: sum.wallUs / sum.jobs, unit: "us" },
+    { figure: "filling, written per job", value: sum.bytes / sum.jobs, unit: "bytes" },
+    { figure: "stored in all", value: bytesIn(folder.filled) / MIB, unit: "MiB" },
+    {
+      figure: "stored in the database",
+      value: bytesIn(join(folder.filled, ...globSync("state-*", { cwd: folder.filled }))) / MIB,
+      unit: "MiB",
+    },
   ]);
-  const erasure = await rig.once("erasure", () => erasureFigures(rig, large.load));
-  const restore = await rig.once("restore", () => restoreFigures(rig, large.load));
-  const replacement = await rig.once("replacement", () => replacementFigures(rig, large.load));
-  return [...figuresAt(small), ...figuresAt(large), ...figuresOf("at ten times the size", ratios), ...erasure, ...restore, ...replacement];
 }
 
-async function settle(rig: Rig, { settleMs }: Sizes): Promise<void> {
-  if (settleMs > 0) await checkpointed(rig);
-  await wait(settleMs);
+/** The backups leave the scratch space once they are complete, and stay until they have been restored. */
+async function keepBackups(run: Run, ledger: Ledger): Promise<Figure[]> {
+  const [written, kept] = [join(tmpdir(), "backups"), run.folder.backupsAt(ledger.jobs)];
+  remove(kept);
+  const figures = await onCopy(run, ledger, (rig) => backupFigures(rig, ledger, written), { env: { PAWL_BACKUP_FOLDERS: tmpdir() } });
+  renameSync(written, kept);
+  return figures;
 }
 
-/** Fills the node and restarts it. Then new jobs run while `day` expires, which takes skipping `days`. */
-async function measure(rig: Rig, sizes: Sizes, day: Load, days: number): Promise<Measured> {
-  const { jobs, batch, settleMs } = sizes;
-  for (let count = await countJobs(rig.cluster, rig.node); count < jobs; say(`${count.toLocaleString("en")} finished jobs`)) {
-    count += (await runJobs(rig, Math.min(batch, jobs - count), FILLING)).count;
-  }
-  await settle(rig, sizes);
-  // The first start replays LevelDB's write-ahead file, whose size is a matter of chance.
-  if (settleMs > 0) for (let starts = 0; starts < 2; starts++) await rig.restart();
-  const restartMs = rig.usage().cpuMs;
-  const restMib = await lowestMib(rig, 20 * settleMs);
-  const filterBytes = (await rig.metric("pawl_id_filter_bytes")) / jobs;
-  const before = rig.usage();
-  await rig.skipDays(days);
-  const load = await runJobs(rig, batch, { hasTimeIds: true });
-  await expired(rig, sizes, day);
-  const { cpuMs, writtenBytes, gets } = rig.usageSince(before);
-  const perJob = { cpuUs: (1_000 * cpuMs) / batch, writtenBytes: writtenBytes / batch, gets: gets / batch };
-  const [jobsMs, runsMs] = [(await lookUpUsers(rig, load, "jobs")).cpuMs, (await lookUpUsers(rig, load, "executions")).cpuMs];
-  const reads = { jobsMs, runsMs, countMs: await countingMs(rig, jobs), newestMs: await newestJobsMs(rig) };
-  const measured = { jobs, load, restartMs, restMib, filterBytes, ...perJob, ...reads };
-  progress(figuresAt(measured));
-  return measured;
-}
-
-/** The scrub keeps making garbage, so a single reading can be 80 MiB higher. */
-async function lowestMib(rig: Rig, forMs: number): Promise<number> {
-  let lowest = Number.POSITIVE_INFINITY;
-  for (let waitedMs = 0; waitedMs <= forMs; waitedMs += SAMPLE_MS) {
-    await wait(SAMPLE_MS);
-    const memory = memoryOf(rig.node.pid);
-    lowest = Math.min(lowest, memory === undefined ? Number.NaN : memory.anonymousMib + memory.sharedMib);
-  }
-  return lowest;
-}
-
-async function countingMs(rig: Rig, expected: number): Promise<number> {
-  const before = rig.usage();
-  let counts = 0;
-  for (; counts < COUNTS && rig.usageSince(before).cpuMs < COUNTS_CPU_MS; counts++) {
-    const count = await countJobs(rig.cluster, rig.node);
-    if (count !== expected) throw new Error(`the node counts ${count} jobs instead of ${expected}`);
-  }
-  return rig.usageSince(before).cpuMs / counts;
-}
-
-function figuresAt(measured: Measured): Figure[] {
-  const figures = known([
-    ...names.map((name) => ({ figure: costs[name].figure, unit: costs[name].unit, value: measured[name] })),
-    { figure: "LevelDB lookups per new job", value: measured.gets, unit: "lookups" },
-    { figure: "own memory at rest", value: measured.restMib, unit: "MiB" },
-    { figure: "filter of ids, per job", value: measured.filterBytes, unit: "bytes" },
-  ]);
-  return figuresOf(`${measured.jobs.toLocaleString("en")} jobs`, figures);
+function restoreFigures(run: Run, ledger: Ledger): Promise<Figure[]> {
+  const sinceMs = performance.now();
+  let commandMs = 0;
+  const check = async (rig: Rig): Promise<Figure[]> => {
+    const figures = timesOf("restore", commandMs + rig.usage().cpuMs, sinceMs);
+    await checkLedger(rig, ledger, ledger.jobs + newJobsBetweenBackups(ledger));
+    return figures;
+  };
+  return onCopy(run, ledger, check, {
+    // A restore refuses a clock that is behind the backup.
+    atMs: timeOf(ledger, ledger.jobs) + 2 * DAY_MS,
+    fills: async (dataDir, env) => void (commandMs = await restore(run.folder.backupsAt(ledger.jobs), dataDir, env)),
+  });
 }

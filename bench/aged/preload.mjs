@@ -1,9 +1,10 @@
 // Loaded into every thread of the measured nodes. It moves their clocks as if the machine had slept, and counts what they read from
-// LevelDB, which maps its files and so doesn't show in /proc. It knows nothing of Pawl's code, so it works with any build.
+// LevelDB, which maps its files and so doesn't show in /proc. Unless it is to replace limits, it works with any build.
 
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { threadId } from "node:worker_threads";
 
 const POLL_MS = 100;
@@ -24,10 +25,18 @@ Date.now = () => realNow() + aheadSeconds() * 1_000;
 process.hrtime = Object.assign(
   (since = [0, 0]) => {
     const [seconds, nanoseconds] = realHrtime();
-    return [seconds + aheadSeconds() - since[0], nanoseconds - since[1]];
+    return [seconds + aheadSeconds() - jumps[0].aheadSeconds - since[0], nanoseconds - since[1]];
   },
   { bigint: process.hrtime.bigint },
 );
+
+if (process.env["AGED_LIMITS"] !== undefined) {
+  const { limits } = await import(pathToFileURL(join(process.env["AGED_BUILD"], "dist", "limits.js")).href);
+  for (const [name, value] of Object.entries(JSON.parse(process.env["AGED_LIMITS"]))) {
+    if (!(name in limits)) throw new Error(`this build has no limit ${name}`);
+    limits[name] = value;
+  }
+}
 
 const { ClassicLevel } = createRequire(join(process.env["AGED_BUILD"], "package.json"))("classic-level");
 const { getSync, iterator } = ClassicLevel.prototype;
@@ -53,8 +62,18 @@ ClassicLevel.prototype.iterator = function (...args) {
   return opened;
 };
 
+/** A restore would otherwise outlive a killed benchmark by many minutes. */
+function endIfOrphaned() {
+  try {
+    process.kill(Number(process.env["AGED_PID"]), 0);
+  } catch {
+    process.kill(process.pid, "SIGKILL");
+  }
+}
+
 let saved = JSON.stringify(reads);
 setInterval(() => {
+  endIfOrphaned();
   jumps = readJumps();
   if (saved === JSON.stringify(reads)) return;
   saved = JSON.stringify(reads);

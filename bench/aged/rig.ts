@@ -1,6 +1,6 @@
 // A real node of any build, with clocks that can skip days, and meters for what it costs: processor time, and bytes read and written.
 
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
@@ -8,7 +8,6 @@ import { pathToFileURL } from "node:url";
 import { BenchCluster, type BenchNode } from "../cluster.ts";
 import { ranOf } from "../cpu.ts";
 import { bytesIn } from "../diskbytes.ts";
-import { freePorts } from "../ports.ts";
 import { scrape } from "../scrape.ts";
 
 const DAY_SECONDS = 86_400;
@@ -19,6 +18,16 @@ export const PRELOAD_MS = 500;
 export type Usage = { readonly cpuMs: number; readonly writtenBytes: number; readonly readBytes: number; readonly gets: number };
 
 type Jump = { readonly atMs: number; readonly aheadSeconds: number };
+
+export type RigOptions = {
+  /** What the node's clock shows at first. */
+  readonly atMs?: number;
+  readonly env?: Rig["env"];
+  /** Replaces these of the build's limits. */
+  readonly limits?: Readonly<Record<string, number>>;
+  /** Makes the data directory before the node starts. */
+  readonly fills?: (dataDir: string, env: Rig["env"]) => Promise<void>;
+};
 
 export class Rig {
   readonly cluster: BenchCluster;
@@ -33,20 +42,24 @@ export class Rig {
     this.jumps = jumps;
   }
 
-  /** Runs `use` on a node of the built checkout `build`. Its data is new and removed afterward, unless it is `keptIn` a folder. */
-  static async with<T>(build: string, use: (rig: Rig) => Promise<T>, keptIn?: string): Promise<T> {
-    const folder = keptIn ?? mkdtempSync(join(tmpdir(), "pawl-aged-"));
-    const remove = (): void => (keptIn === undefined ? rmSync(folder, { recursive: true, force: true }) : undefined);
-    mkdirSync(join(folder, "data"), { recursive: true, mode: 0o700 });
+  /** Runs `use` on a node of the built checkout `build`. Its data is removed afterward. */
+  static async with<T>(build: string, use: (rig: Rig) => Promise<T>, options: RigOptions = {}): Promise<T> {
+    const folder = mkdtempSync(join(tmpdir(), "pawl-aged-"));
+    const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
     process.once("exit", remove);
-    // Start at one in the morning, so that no midnight splits a day's jobs.
-    const aheadSeconds = DAY_SECONDS + 3_600 - (Math.floor(Date.now() / 1_000) % DAY_SECONDS);
-    const jumps = await remembered(folder, "jumps", async () => [{ atMs: 0, aheadSeconds }]);
-    const ports = await remembered(folder, "ports", () => freePorts(2));
-    const fills = async (dataDir: string): Promise<void> => symlinkSync(join(folder, "data"), dataDir);
+    // By default, start at one in the morning, so that no midnight splits a day's jobs.
+    const { atMs = 1_000 * (Math.ceil(Date.now() / 1_000 / DAY_SECONDS) * DAY_SECONDS + 3_600), limits } = options;
+    const jumps = [{ atMs: 0, aheadSeconds: Math.ceil((atMs - Date.now()) / 1_000) }];
+    writeFileSync(join(folder, "jumps.json"), JSON.stringify(jumps));
     const preload = pathToFileURL(join(import.meta.dirname, "preload.mjs")).href;
-    const env = { NODE_OPTIONS: `--import=${preload}`, AGED_FOLDER: folder, AGED_BUILD: build };
-    const cluster = await BenchCluster.start({ nodes: 1, build, env, ports, fills });
+    const own = {
+      AGED_FOLDER: folder,
+      AGED_BUILD: build,
+      AGED_PID: String(process.pid),
+      ...(limits && { AGED_LIMITS: JSON.stringify(limits) }),
+    };
+    const env = { ...options.env, NODE_OPTIONS: `--import=${preload}`, ...own };
+    const cluster = await BenchCluster.start({ nodes: 1, build, env, fills: async (dataDir) => options.fills?.(dataDir, env) });
     try {
       return await use(new Rig(cluster, env, folder, jumps));
     } finally {
@@ -56,21 +69,17 @@ export class Rig {
     }
   }
 
-  /** Runs a stage, unless an earlier run on this data has its result. */
-  once<T>(name: string, stage: () => Promise<T>): Promise<T> {
-    return remembered(this.folder, name, stage);
-  }
-
   get node(): BenchNode {
     return this.cluster.nodes[0] as BenchNode;
   }
 
   /** `path` starts after /api/v1. */
-  request(path: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}): Promise<Response> {
-    return fetch(`${this.node.api}/api/v1${path}`, {
-      ...init,
-      headers: { authorization: `Bearer ${this.cluster.token}`, ...init.headers },
-    });
+  request(
+    path: string,
+    init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {},
+    node = this.node,
+  ): Promise<Response> {
+    return fetch(`${node.api}/api/v1${path}`, { ...init, headers: { authorization: `Bearer ${this.cluster.token}`, ...init.headers } });
   }
 
   async metric(name: string): Promise<number> {
@@ -127,12 +136,6 @@ export class Rig {
   }
 }
 
-async function remembered<T>(folder: string, name: string, make: () => Promise<T>): Promise<T> {
-  const path = join(folder, `${name}.json`);
-  if (!existsSync(path)) writeFileSync(path, JSON.stringify((await make()) ?? null));
-  return JSON.parse(readFileSync(path, "utf8")) as T;
-}
-
 /** Returns false if the condition still doesn't hold after `patienceMs`. */
 export async function within(patienceMs: number, holds: () => boolean | Promise<boolean>, everyMs = 100): Promise<boolean> {
   for (const untilMs = performance.now() + patienceMs; !(await holds()); await wait(everyMs)) {
@@ -141,6 +144,6 @@ export async function within(patienceMs: number, holds: () => boolean | Promise<
   return true;
 }
 
-export async function until(what: string, holds: () => boolean | Promise<boolean>, everyMs = 100): Promise<void> {
-  if (!(await within(3_600_000, holds, everyMs))) throw new Error(`waited an hour for ${what}`);
+export async function until(what: string, holds: () => boolean | Promise<boolean>, everyMs = 100, hours = 1): Promise<void> {
+  if (!(await within(hours * 3_600_000, holds, everyMs))) throw new Error(`waited ${hours} h for ${what}`);
 }
