@@ -124,9 +124,9 @@ export const backups: readonly Mutant[] = [
     find: "byAge.slice(due)",
     put: "byAge.slice(0)",
   }),
-  mutant("H32g", "a segment's digest outlives an erasure", "test/process/incremental-backups.test.ts", {
+  mutant("H32g", "a segment's digest outlives an erasure", "test/cluster/incremental-backups.test.ts", {
     file: "src/cluster/hosted-backups.ts",
-    find: "history.bodies.generationOf(segment.number), ",
+    find: "bodies.generationOf(segment.number), ",
     put: "",
   }),
   mutant("H32g", "objects stay once backups are no longer incremental", stores, {

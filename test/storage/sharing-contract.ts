@@ -50,12 +50,13 @@ async function overwrite(store: BackupStore, name: string, bytes: Uint8Array): P
   await file.finish();
 }
 
-/** Awaits `before` ahead of each listing, and of each file's completion. */
+/** Awaits `before` ahead of each listing, and of each file's start and completion. */
 function pausing(store: BackupStore, before: () => Promise<void>): BackupStore {
   return {
     ...store,
     list: (prefix) => before().then(() => store.list(prefix)),
     async create(...args) {
+      await before();
       const file = await store.create(...args);
       return { write: (bytes) => file.write(bytes), abandon: () => file.abandon(), finish: () => before().then(() => file.finish()) };
     },
@@ -123,7 +124,7 @@ export const sharingContract: Readonly<Record<string, (fixture: { readonly store
         const paused = pausing(store, async () => void (--left === 0 && (await take(store, ++index, ["old"], { laterMs }))));
         await take(paused, ++index, [`new ${index}`]).catch((error: unknown) => {
           // Within its time, an attempt fails only if its marker wasn't there yet, or its file was pruned.
-          if (laterMs === 0 && step > 2) assert.match(String(error), /pawl-\d+T/);
+          if (laterMs === 0 && step > 3) assert.match(String(error), /pawl-\d+T/);
         });
         await assertWhole(store, `step ${step}`);
       }
