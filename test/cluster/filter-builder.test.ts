@@ -6,8 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { usualPace } from "../../src/cluster/time/pace.ts";
 import { buildFilters } from "../../src/cluster/upkeep/filter-builder.ts";
 import type { ColdRows } from "../../src/storage/state/coldrows.ts";
-import { TestSystem } from "../worker/fixtures.ts
-test/api/harness.ts";
+import { TestSystem } from "../api/harness.ts";
 
 const TICK_MS = usualPace.archiveCalmMs;
 
