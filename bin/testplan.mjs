@@ -12,7 +12,7 @@ export const budgets = {
   manual: 200,
   processes: 320,
   example: 120,
-  bench: 60,
+  bench: 65,
   engines: 500,
 };
 
