@@ -158,6 +158,8 @@ export const introducedIn = {
   callCopies: 7,
   /** Members tell each other the sizes of their disks. */
   diskSizes: 7,
+  /** A member whose disk is low tells the leader how much may be written before it has given room back. */
+  diskSteps: 7,
   /** In full tables, a first child finds room at every depth. */
   childRoom: 7,
   /** Scheduled backups can share the bodies of closed segments. */

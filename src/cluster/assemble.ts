@@ -47,6 +47,7 @@ import { supports } from "../base/state-versions.ts";
 import { Wiper, type WiperParts } from "./bodies/wiper.ts";
 import { Dropper } from "./bodies/dropper.ts";
 import { Repair } from "./bodies/repair.ts";
+import { Reclaimer } from "./upkeep/reclaimer.ts";
 import { Rewriter } from "./upkeep/rewriter.ts";
 import type { RetentionLag } from "../jobs/space.ts";
 import { retentionLag } from "../planner/retention.ts";
@@ -147,15 +148,14 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   });
   await space.watch();
   const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;
-  const isShortOfSpace = (): boolean => raft.membership().membership.voters.flat().some((each) => space.isShort(each));
-  const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits(), isShortOfSpace };
+  const wiped = { state, history, log, store, kv: store.kv, cold, stage, checkpointer, space, retention };
+  const { wiper, dropper, repair, reclaimer, rewriter } = removersOf(options, wiped, () => replica);
+  const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits(), diskPace: reclaimer };
   const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, heldVersion, capabilitiesOf, ...checks };
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };
-  const wiped = { state, history, log, kv: store.kv, stage, checkpointer, space, retention };
-  const { wiper, dropper, repair, rewriter } = removersOf(options, wiped, () => replica);
-  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair };
+  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair, reclaimer };
   const replica: Replica = new Replica({ ...parts, mainThread: options.mainThread }, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
@@ -188,8 +188,9 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   return { replica, queries, checkpointer, history, log, store, cold, space, health, scrubber, dropper, lag, wheel, timings, close };
 }
 
-type WipedStores = Pick<WiperParts, "state" | "history" | "log" | "kv" | "stage" | "retention"> & Pick<Assembled, "checkpointer" | "space">;
-type Removers = { readonly wiper: Wiper; readonly dropper: Dropper; readonly repair: Repair; readonly rewriter: Rewriter };
+type WipedStores = Pick<WiperParts, "state" | "history" | "log" | "kv" | "stage" | "retention"> &
+  Pick<Assembled, "checkpointer" | "space" | "cold" | "store">;
+type Removers = Readonly<{ wiper: Wiper; dropper: Dropper; repair: Repair; reclaimer: Reclaimer; rewriter: Rewriter }>;
 
 function removersOf(options: AssembleOptions, stored: WipedStores, replica: () => Replica): Removers {
   const failed = (error: unknown): void => replica().fail(error);
@@ -204,7 +205,8 @@ function removersOf(options: AssembleOptions, stored: WipedStores, replica: () =
     wiped: (index) => (replica().bodies.erasing.wipedIndex = index),
   });
   const repair = new Repair({ ...stored, rewriter, wake: () => replica().wake(), note: (message) => options.events.alarm(message) });
-  return { wiper, repair, dropper: new Dropper({ state: stored.state, bodies: stored.history.bodies, rewriter }), rewriter };
+  const reclaimer = new Reclaimer({ ...stored, bodies: stored.history.bodies, rewriter, wake: () => replica().wake() });
+  return { wiper, repair, reclaimer, dropper: new Dropper({ state: stored.state, bodies: stored.history.bodies, rewriter }), rewriter };
 }
 
 /** The rows are loaded while the node takes part already as far as it can. */

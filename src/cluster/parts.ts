@@ -6,6 +6,7 @@ import type { Circle, RaftStatus } from "../raft/types.ts";
 import type { System } from "../system.ts";
 import type { Wheel } from "../wheel/wheel.ts";
 import type { Checkpointer } from "./upkeep/checkpointer.ts";
+import type { Reclaimer } from "./upkeep/reclaimer.ts";
 import type { DiskSpace } from "./upkeep/diskspace.ts";
 import type { HousekeepingParts } from "./upkeep/housekeeping.ts";
 import type { LogWriter } from "./leading/logwriter.ts";
@@ -41,6 +42,7 @@ export type ReplicaParts = {
   readonly logAge?: LogAge;
   readonly wiper?: { look(): void };
   readonly repair?: { look(): void };
+  readonly reclaimer?: Reclaimer;
   readonly dropper?: { look(nowMs: number): void };
 };
 

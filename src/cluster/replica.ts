@@ -204,7 +204,7 @@ export class Replica {
   toLeader(message: WorkerMessage, mayRide = true): boolean {
     const { leader } = this.raft.status();
     if (leader === undefined) return false;
-    const told = message.kind === "beat" ? { ...message, diskLow: this.parts.space.isLow } : message;
+    const told = message.kind === "beat" ? { ...message, diskLow: this.parts.space.report(this.state, this.parts.reclaimer) } : message;
     const nowMs = this.parts.system.monotonicMs();
     const symptom = message.kind === "beat" && ownSymptom(this, this.parts.mainThread, message.session, nowMs);
     if (symptom) this.toLeader(symptom, false);
@@ -217,7 +217,7 @@ export class Replica {
 
   private fromWorker(from: string, message: WorkerMessage): void {
     if ((message.kind === "join" || message.kind === "beat") && message.node !== from) return;
-    if (message.kind === "beat") this.parts.space.heard(from, message.diskLow === true);
+    if (message.kind === "beat") this.parts.space.heard(from, message.diskLow ?? false);
     this.leadership?.desk.receive(from, message, this.parts.system.monotonicMs());
   }
 
@@ -285,6 +285,7 @@ export class Replica {
     this.parts.wiper?.look();
     this.parts.repair?.look();
     this.parts.dropper?.look(nowMs);
+    this.parts.reclaimer?.look(nowMs, this.leadership?.desk);
     if (this.leadership) this.bodies.erasing.tick(nowMs, this.leadership.desk);
     this.parts.logAge?.tick(nowMs, this.leadership?.desk);
     this.advanceWheel();

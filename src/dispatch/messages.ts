@@ -30,7 +30,7 @@ export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
       return ["join", message.node, message.incarnation, message.slots, [...message.tags], message.known, flat(message.held)];
     case "beat":
       return [
-        "beat", message.node, message.session, message.sentAtMs, message.wallMs, message.leaving, message.diskLow === true,
+        "beat", message.node, message.session, message.sentAtMs, message.wallMs, message.leaving, message.diskLow ?? false,
         ...(message.newest === undefined ? [] : [message.newest]),
         ...(message.mayOverrun || message.lightTypes ? [message.mayOverrun === true] : []),
         ...(message.lightTypes ? [message.lightTypes] : []),
@@ -70,7 +70,8 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
       return { kind, node: text(a), incarnation: number(b), slots: number(c), tags: list(d).map(text), known: number(e), held: heldOf(f) };
     case "beat":
       return {
-        kind, node: text(a), session: number(b), sentAtMs: number(c), wallMs: number(d), leaving: e === true, diskLow: f === true,
+        kind, node: text(a), session: number(b), sentAtMs: number(c), wallMs: number(d), leaving: e === true,
+        diskLow: Array.isArray(f) ? [number(f[0]), f[1] === true, f[2] === true] : f === true,
         ...(g === undefined ? {} : { newest: number(g) }),
         ...(h === true && { mayOverrun: h }),
         ...(i !== undefined && { lightTypes: list(i).map(text) }),

@@ -16,7 +16,10 @@ export type DropPlan = BodyUse & { readonly ranges: Ranges; readonly kept: numbe
 /** Everything up to `throughDay` is past its retention. `overdueDays` of those days are still there. */
 export type RetentionLag = { readonly retentionDays: number; readonly throughDay: number; readonly overdueDays: number };
 
-export type SpaceView = {
+/** What a drop can't reach. `isMoving` says that some finished jobs' payloads are on their way to the files, where it can. */
+export type DatabaseUse = { readonly waiting: BodyUse; readonly deadLetters: BodyUse; readonly isMoving: boolean };
+
+export type SpaceView = DatabaseUse & {
   readonly today: number;
   readonly days: readonly (BodyUse & { readonly day: number })[];
   /** The size of this member's files that still have dropped bodies. */

@@ -191,7 +191,7 @@ export class State {
   kept = 0;
   replaced = 0;
   /** Likewise: entries that filed something, what they filed, and the runs whose values `keep` removed or had to leave. */
-  readonly removals = { filings: 0, filed: 0, runs: 0, postponed: 0 };
+  readonly removals = { filings: 0, scrubs: 0, filed: 0, runs: 0, postponed: 0 };
   /** Jobs that ended and are kept. */
   endedJobs = 0;
   /** How many rows there are of them (deadletters.ts). */

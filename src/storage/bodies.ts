@@ -41,6 +41,8 @@ export class BodyStore implements BodySink, BodyReader {
   fetchedBytes = 0;
   /** Bytes that came from the state since then, before compression. */
   appendedBytes = 0;
+  /** The same since this store was opened. */
+  totalBytes = 0;
   /** The history reports here too. */
   readonly damage = new DamageLog();
   /** Places that damage has taken, until somebody has logged them. */
@@ -81,6 +83,7 @@ export class BodyStore implements BodySink, BodyReader {
   append(place: number, body: Body): void {
     this.fileOf(segmentOf(place)).append(place, body);
     this.appendedBytes += body.definition.length + body.details.length;
+    this.totalBytes += body.definition.length + body.details.length;
   }
 
   dropSegment(segment: number): void {

@@ -23,6 +23,9 @@ export type KvRange = {
   readonly reverse?: boolean | undefined;
 };
 
+/** All files may keep `deadMaxBytes` of deleted values, but none `cheapBytes` if that is a good share of it. */
+export type ShrinkBounds = { readonly deadMaxBytes: number; readonly cheapBytes: number; readonly movedMaxBytes: number };
+
 export type KvTables = { readonly folder: string; readonly tables: readonly Table[] };
 
 /** A sorted store of text keys (ordered by their UTF-8 bytes) and byte values. */
@@ -52,6 +55,8 @@ export interface Kv {
    * function tells whether those files are gone.
    */
   purgeValues?(): () => boolean;
+  /** Of such a database: returns whether a file is worth shrinking. If so, the next write does a part of that. */
+  shrinkValues?(bounds: ShrinkBounds): boolean;
   /** The files in which old versions of rows can be, if the disk keeps any. */
   tables?(): KvTables;
   close(): Promise<void>;

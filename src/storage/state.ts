@@ -101,6 +101,8 @@ export class StateStore {
   readonly followers = new Set<Follower>();
   readonly tables: readonly PagedTable[];
   readonly soon: Soon;
+  /** Set while a disk is low. The dead ranges are then compacted by somebody who sees to the room for that. */
+  isReclaimPaced = false;
   private readonly sweep: Sweep;
   private readonly markPages = new MarkPages();
   /** How many deltas each checkpoint has whose changes are still stored, oldest first. */
@@ -275,7 +277,7 @@ export class StateStore {
 
   /** One range at a time: a disk that is slow has the more to give back in the next one (deadranges.ts). */
   private reclaim(): void {
-    const range = this.reclaiming ? undefined : this.cold.dead.worst();
+    const range = this.reclaiming || this.isReclaimPaced ? undefined : this.cold.dead.worst();
     if (range === undefined) return;
     this.reclaiming = true;
     void this.kv.reclaim(range.from, range.to, range.bytes).finally(() => (this.reclaiming = false));

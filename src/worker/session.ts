@@ -10,6 +10,7 @@
 // (W5) What this node was told of too long ago does not begin either, though the node lives: the leader gives up an attempt of which it
 //      hears nothing, and then another one may run.
 
+import type { DiskStep } from "../base/freespace.ts";
 import { supports } from "../base/state-versions.ts";
 import type { HeldAttempt } from "../jobs/command.ts";
 import type { Definition } from "../jobs/definition.ts";
@@ -50,7 +51,7 @@ export type SessionMessage =
       /** The node is leaving: it ends what it runs and takes nothing new. */
       readonly leaving: boolean;
       /** Its disk is nearly full; said by who passes the message on. */
-      readonly diskLow?: boolean | undefined;
+      readonly diskLow?: boolean | DiskStep | undefined;
       /** Of a worker that is no member: the highest token that has reached it. */
       readonly newest?: number | undefined;
       /** Such a worker reports a timeout only once the handler has ended (H7). Members always do. */

@@ -443,6 +443,7 @@ function pageOf<T>(all: readonly T[], { limit, cursor }: { limit: number; cursor
 
 /** On 2026-10-04, with more ranges than one entry takes. */
 const fakeSpace: SpaceView = {
+  waiting: { jobs: 3, bytes: 300 }, deadLetters: { jobs: 2, bytes: 20 }, isMoving: false,
   today: 20_730, days: [], pendingBytes: 0, lag: { retentionDays: 30, throughDay: 20_699, overdueDays: 9 },
   plan: { jobs: 8_001, bytes: 1, kept: 8_000, ranges: Array.from({ length: 8_001 }, (_, at) => ({ from: 2 * at, to: 2 * at + 1 })) },
 };

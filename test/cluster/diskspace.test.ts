@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskSpace, outlookOf } from "../../src/cluster/upkeep/diskspace.ts";
 import { limits } from "../../src/limits.ts";
+import { spaceLimits } from "../../src/limits/space.ts";
+import { decodeWorkerMessage, encodeWorkerMessage } from "../../src/dispatch/messages.ts";
 import { realSystem } from "../../src/system.ts";
 import { freeSpaceIn } from "../../src/base/freespace.ts";
 
@@ -87,6 +89,31 @@ test("a leader refuses when the disks that are not low make no majority, in each
   assert.equal(joint.refused(), "disk_full");
   joint.space.heard("e", false);
   assert.equal(joint.refused(), undefined);
+});
+
+test("H49h: a disk is checked as soon as much has been written", async () => {
+  const at = new Machine(["a"]);
+  at.free = limits.diskReserveBytes;
+  await at.space.watch();
+  at.free--;
+  await Promise.resolve(at.space.wrote(limits.archiveMaxBytes));
+  assert.equal(at.space.isLow, true);
+});
+
+test("H49h: a leader takes a low follower's steps, and waits for it, but not for long", async () => {
+  const [leader, follower] = [new Machine(["a", "b", "c"]), new Machine(["a"])];
+  follower.free = 80 * 2 ** 20;
+  await follower.space.watch();
+  assert.equal(follower.space.report({ version: 6 }, { isBehind: true }), true);
+  const diskLow = follower.space.report({ version: 7 }, { isBehind: true });
+  const sent = { kind: "beat", node: "b", session: 1, sentAtMs: 0, wallMs: 0, leaving: false, diskLow } as const;
+  assert.deepEqual(decodeWorkerMessage(encodeWorkerMessage(sent)), sent);
+  for (; leader.mono <= spaceLimits.behindMaxMs; leader.mono += limits.beatMs) {
+    leader.space.heard("b", diskLow);
+    assert.deepEqual([leader.space.stepBytes, leader.space.isAnyBehind], [10 * 2 ** 20, leader.mono < spaceLimits.behindMaxMs]);
+  }
+  leader.mono += limits.diskToldMaxMs;
+  assert.equal(leader.space.stepBytes, Infinity);
 });
 
 test("inodes have a reserve as bytes do, and the messages say which of both is short", async () => {

@@ -5,7 +5,7 @@ import { storedRevisions } from "../../src/api/revisions/history.ts";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { executionId } from "../../src/base/token.ts";
 import { Expiry } from "../../src/cluster/upkeep/expiry.ts";
-import { Filing } from "../../src/cluster/upkeep/filing.ts";
+import { Filing, type FilingParts } from "../../src/cluster/upkeep/filing.ts";
 import { KeepExpiry } from "../../src/cluster/upkeep/keep-expiry.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom } from "../../src/definition/stored.ts";
@@ -91,12 +91,12 @@ export class BodyPlay {
   }
 
   /** Lets time pass, and a new leader play one round of filing. */
-  async file(spanMs = 0): Promise<void> {
+  async file(spanMs = 0, low?: Pick<FilingParts, "diskPace">): Promise<void> {
     const { machine } = this;
     machine.clockMs += spanMs;
     const propose = (command: Command): void => void machine.entry([command]);
     const parts = { state: machine.state, cold: coldOf(machine), history: historyOf(machine), pace: { agingPageMs: 1, filingMs: 0 } };
-    const filing = new Filing(parts, { propose, failed: assert.ifError }, 0);
+    const filing = new Filing({ ...parts, ...low }, { propose, failed: assert.ifError }, 0);
     for (let nowMs = 0; nowMs === 0 || filing.nextWakeMs !== Number.POSITIVE_INFINITY; nowMs++) {
       filing.tick(nowMs, () => machine.clockMs);
       await new Promise(setImmediate);

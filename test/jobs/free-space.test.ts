@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
+import { databaseUse } from "../../src/cluster/bodies/database-use.ts";
 import { planDrop } from "../../src/cluster/bodies/drop-plan.ts";
 import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
-import type { DropPlan } from "../../src/jobs/space.ts";
+import type { DatabaseUse, DropPlan } from "../../src/jobs/space.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import { retentionLag } from "../../src/planner/retention.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
@@ -44,6 +45,34 @@ test("H49: a drop takes the oldest days' bodies, and leaves ids, dead letters an
   assert.equal(play.create("old").kind, "refused");
   assert.equal((await drop(play, 0, () => finish(play, "late"))).jobs, 1);
   assert.deepEqual(await shown(play, "new", "late"), ["expired", "late"]);
+});
+
+async function useOf({ machine }: BodyPlay): Promise<DatabaseUse> {
+  const search = databaseUse(machine.state);
+  let step = search.next();
+  while (step.done !== true) step = search.next(step.value ? await coldOf(machine).page(step.value) : []);
+  return step.value;
+}
+
+test("H49i: dead letters and waiting jobs are listed, and a drop reaches a dead letter that is deleted on a low disk", async () => {
+  const play = new BodyPlay(6);
+  const listed = async (): Promise<unknown[]> => {
+    const { waiting, deadLetters, isMoving } = await useOf(play);
+    return [...[waiting, deadLetters].flatMap(({ jobs, bytes }) => [jobs, Math.round(bytes / 10_000)]), isMoving];
+  };
+  for (const jobId of ["dead", "one", "two"]) play.create(jobId, play.specOf({ payload: "x".repeat(20_000) }));
+  play.run("dead", "failed");
+  assert.deepEqual(await listed(), [2, 4, 1, 2, false]);
+  play.cancel("dead");
+  play.run("one", "completed", "1");
+  await drop(play);
+  const low = { stepBytes: 2 ** 20, mustWait: false, startsMax: () => 1 };
+  await play.file(0, { diskPace: { ...low, mayFile: false } });
+  assert.deepEqual(await listed(), [1, 2, 0, 0, true]);
+  await play.file(0, { diskPace: { ...low, mayFile: true } });
+  assert.deepEqual(await listed(), [1, 2, 0, 0, false]);
+  await drop(play);
+  assert.deepEqual(await shown(play, "dead", "one"), ["expired", "expired"]);
 });
 
 test("H49a: waiting and redrivable jobs keep their previous revisions and upstream results, until they are done", async () => {

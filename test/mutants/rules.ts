@@ -55,7 +55,7 @@ export const timelines: readonly string[] = [
   ...lettered("H46", "g"),
   ...lettered("H47", "e"),
   ...lettered("H48", "g"),
-  ...lettered("H49", "g"),
+  ...lettered("H49", "i"),
   ...lettered("H50", "e"),
   ...lettered("H51", "e"),
   ...lettered("H52", "d"),

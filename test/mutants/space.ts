@@ -4,6 +4,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 
 const stateTest = "test/jobs/free-space.test.ts";
 const roomTest = "test/cluster/rewriter.test.ts";
+const lowTest = "test/cluster/reclaimer.test.ts";
 const combined = "test/sim/past.test.ts";
 
 export const space: readonly Mutant[] = [
@@ -66,5 +67,40 @@ export const space: readonly Mutant[] = [
     file: "src/cluster/upkeep/checkpointer.ts",
     find: "appendedBytes / APPENDED_PER_CHANGED",
     put: "0",
+  }),
+  mutant("H49h", "blocks keep the payloads of departed jobs on a low disk", lowTest, {
+    file: "src/cluster/upkeep/reclaimer.ts",
+    find: "batch.keys.length > 0",
+    put: "false",
+  }),
+  mutant("H49h", "archiving outruns a low disk", lowTest, {
+    file: "src/cluster/leading/archiving.ts",
+    find: "this.diskPace?.mustWait === true",
+    put: "false",
+  }),
+  mutant("H49h", "a compaction begins although it doesn't fit", lowTest, {
+    file: "src/cluster/upkeep/reclaimer.ts",
+    find: "space.isExhausted ? [] : ",
+    put: "",
+  }),
+  mutant("H49h", "a file of values isn't cut", "test/storage/apartkv.test.ts", {
+    file: "src/storage/state/valuefiles.ts",
+    find: "this.isCut = true;",
+    put: "",
+  }),
+  mutant("H49h", "a follower whose disk hangs slows the cluster forever", "test/cluster/diskspace.test.ts", {
+    file: "src/cluster/upkeep/diskspace.ts",
+    find: "before?.keptUpAtMs ?? atMs",
+    put: "atMs",
+  }),
+  mutant("H49h", "a bulk deletion outruns a low disk", "test/planner/operations.test.ts", {
+    file: "src/cluster/upkeep/operations.ts",
+    find: "this.diskPace?.mustWait === true",
+    put: "false",
+  }),
+  mutant("H49i", "filing rests on a low disk", stateTest, {
+    file: "src/cluster/upkeep/filing.ts",
+    find: "diskPace?.mayFile === false",
+    put: "Number.isFinite(diskPace?.stepBytes)",
   }),
 ];

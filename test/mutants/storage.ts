@@ -46,8 +46,8 @@ export const storage: readonly Mutant[] = [
   }),
   mutant("9", "what is still needed of a file of values keeps all of it", storageApartkv, {
     file: "src/storage/state/valuefiles.ts",
-    find: "    if (file === undefined) return [];\n",
-    put: "    if (file !== 0) return [];\n",
+    find: "    if (file === undefined) return [];\n    if (this.salvaged",
+    put: "    if (file !== 0) return [];\n    if (this.salvaged",
   }),
   mutant("9", "old writes are removed before the write that says where the log begins is durable", storageLogsegments, {
     file: "src/storage/log.ts",

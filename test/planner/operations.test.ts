@@ -22,6 +22,7 @@ import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
+import type { DiskPace } from "../../src/cluster/upkeep/reclaimer.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
@@ -34,7 +35,7 @@ class Cluster {
   nowMs = 0;
   runner = this.elected();
 
-  elected(): OperationRunner {
+  elected(low?: { readonly diskPace: DiskPace }): OperationRunner {
     const { state, cold } = this.machine;
     const page = async ({ gt = "", lt = "", limit }: { gt?: string; lt?: string; limit: number }): Promise<[string, Uint8Array][]> => {
       const keys = [...cold.rows.keys()]
@@ -44,7 +45,7 @@ class Cluster {
       return keys.map((key) => [key, cold.rows.get(key) as Uint8Array]);
     };
     const failed = (error: unknown): never => assert.fail(String(error));
-    return new OperationRunner({ state, cold: { page } }, new ScheduleBook(state), { monotonicMs: () => this.nowMs }, failed);
+    return new OperationRunner({ state, cold: { page }, ...low }, new ScheduleBook(state), { monotonicMs: () => this.nowMs }, failed);
   }
 
   change(change: Plannable): number {
@@ -501,4 +502,20 @@ test("a deletion and its dry run both leave out a failed job that is kept only f
   const dry = await cluster.finish(cluster.begin({ ...request, isDry: true }));
   const { done, refused } = await cluster.finish(cluster.begin(request));
   assert.deepEqual([dry.done, dry.refused, done, refused], [1, 0, 1, 0]);
+});
+
+test("H49h: on a low disk, a bulk deletion takes small steps, and waits for their room", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.entry([{ kind: "raiseVersion", to: introducedIn.filing }]);
+  for (let job = 0; job < 9; job++) machine.create(`j${job}`, spec(hourly, {}, { payload: "x".repeat(10_000) }), NOON + HOUR);
+  const diskPace = { stepBytes: 80_000, mustWait: true, mayFile: false, startsMax: () => 0 };
+  cluster.runner = cluster.elected({ diskPace });
+  const number = cluster.begin({ action: "cancel", select: {} });
+  assert.equal(await cluster.step(), undefined);
+  diskPace.mustWait = false;
+  cluster.apply((await cluster.step()) ?? []);
+  assert.equal(machine.state.jobs.pool.count, 7);
+  await cluster.finish(number);
+  assert.equal(machine.state.jobs.pool.count, 0);
 });

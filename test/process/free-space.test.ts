@@ -1,18 +1,17 @@
 // Fills small real file systems with finished jobs, and frees them with the command that the refusal names (H49).
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { freeSpaceOf } from "../../src/base/freespace.ts";
 import { createClient, expireOverdue, freeSpace, spaceUse } from "../../src/client/index.ts";
 import { limits } from "../../src/limits.ts";
-import { layOut, program, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
+import { layOut, until, type RealCluster } from "../support/processes.ts";
 import { installed, linux, requires, rootUser } from "../support/requires.ts";
+import { pawl, startOnTmpfs } from "./small-disks.ts";
 
 const MIB = 2 ** 20;
 const DISK_BYTES = 760 * MIB;
@@ -20,23 +19,6 @@ const DISK_BYTES = 760 * MIB;
 const JOBS = 1_100;
 /** Once it has been compacted, the log takes less than this, together with the database. */
 const LOG_BYTES = 110 * MIB;
-
-/** The mount is in a namespace of the node's own, and goes with it. Returns the data directory as this process can reach it. */
-function startOnTmpfs(t: TestContext, { dataDir, configFile }: RealNode, mebibytes: number): string {
-  mkdirSync(dataDir, { recursive: true });
-  const mounting = ["--mount", "sh", "-c", `mount -t tmpfs -o size=${mebibytes}m,mode=700 none "$0" && exec "$@"`, dataDir];
-  const child = spawn("unshare", [...mounting, ...program, "start", "--config", configFile], { stdio: "ignore" });
-  const ended = once(child, "exit");
-  t.after(() => Promise.all([child.kill("SIGKILL"), ended]));
-  return `/proc/${child.pid}/root${dataDir}`;
-}
-
-async function pawl({ nodes, folder }: RealCluster, line: string): Promise<string> {
-  const connection = ["--server", nodes.map(({ api }) => api).join(), "--token-file", join(folder, "admin.token")];
-  const { code, stdout, stderr } = await ran([...connection, ...line.split(" ")], 120_000);
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
 
 /** Returns the message if the disks are full. */
 async function submit({ client }: RealCluster, id: number | string, bytes = 180_000): Promise<string | undefined> {

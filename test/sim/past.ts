@@ -11,8 +11,9 @@ import { spaceView } from "../../src/cluster/bodies/drop-plan.ts";
 import { rangeAt } from "../../src/base/ranges.ts";
 import { decodeAbout, ownPlaces } from "../../src/jobs/about.ts";
 import { hasData, segmentOf, type MemoryBodies } from "../../src/jobs/bodies.ts";
+import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { coldKeys, lastNumberIn } from "../../src/jobs/tables/cold.ts";
-import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
+import { BLOCK_JOBS, definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { specOf } from "../../src/jobs/definition.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
@@ -51,6 +52,7 @@ export class Past {
       return jobId.startsWith("past-") ? resultOf(jobId) : "";
     };
     this.every(250, () => this.enqueue());
+    this.every(9_000, () => this.enqueueBlock());
     this.every(3_000, () => this.submit(world.pick(nodes), { kind: "grow", jobs: ROOM_MIN }));
     this.every(world.pick([1_000, 4_000]), () => this.ask((node) => this.erasure(node)));
     this.every(world.pick([4_000, 15_000]), () => this.ask((node) => this.drop(node)));
@@ -72,7 +74,10 @@ export class Past {
   private submit(node: SimNode, change: Change): void {
     node.assembled?.replica.submit(change, undefined, 200, (outcome) => {
       if (!(outcome instanceof PawlError)) this.simulation.note(change.kind);
-      else this.simulation.guard(() => demand(outcome.code !== "disk_full" || change.kind === "create", "I92", `${change.kind} got a 507`));
+      else
+        this.simulation.guard(() =>
+          demand(outcome.code !== "disk_full" || change.kind.startsWith("create"), "I92", `${change.kind} got a 507`),
+        );
     });
   }
 
@@ -87,6 +92,19 @@ export class Past {
     const labels = { user: jobId, ...(kind === "summary" && { "pawl-group": "hash" }) };
     const own = spec(schedule, { hasPayload: true }, { payload: payloadOf(jobId), labels, keepsResult: !("keep" in keep), ...keep });
     this.submit(world.pick(nodes), { kind: "create", jobId, spec: own });
+  }
+
+  /** A few of its jobs wait, so that a low disk has the block rewritten around them (H49h). */
+  private enqueueBlock(): void {
+    const { world, nodes } = this.simulation;
+    const writer = new BulkWriter();
+    for (let place = 0; place < 2 * BLOCK_JOBS; place++) {
+      const jobId = `past-${this.jobIds.length}`;
+      this.jobIds.push(jobId);
+      const schedule = at(Math.floor(world.wallMs) + (place % 8 === 0 ? 10_000 : 0));
+      writer.add(jobId, spec(schedule, { hasPayload: true }, { payload: payloadOf(jobId), keepsResult: true }));
+    }
+    this.submit(world.pick(nodes), { kind: "create_many", batch: writer.take() });
   }
 
   /** A member may refuse to plan, or die meanwhile. */

@@ -11,6 +11,7 @@ import { seeds } from "../support/seeds.ts";
 import type { MakeBench } from "./bench.ts";
 
 const sizes = { valueApartBytes: 1, valueFileBytes: 120, valueSalvageBytes: 40 };
+const SHRINKING = { deadMaxBytes: 0, cheapBytes: 0, movedMaxBytes: 40 };
 const FOLDER = "a/values/";
 
 /** A disk on which every database keeps the values of keys with this prefix apart. */
@@ -84,10 +85,12 @@ test("a write that the power cuts off at any step is there as a whole or not at 
       const kv = await crashable.finish(apart(crashable.disk, "").open("a", options));
       for (let writes = Math.floor(random() * 5); writes > 0; writes--) {
         const ops = batchOf(random);
+        if (seed % 2 === 0) kv.shrinkValues?.(SHRINKING);
         await crashable.finish(write(kv, ops));
         model = laidOn(model, ops);
       }
       const cut = batchOf(random);
+      if (seed % 2 === 0) kv.shrinkValues?.(SHRINKING);
       const { isDone, rows } = await cutOff(crashable, kv, cut, Math.floor(random() * 4));
       const isThere = isSame(rows, sorted(laidOn(model, cut)));
       assert.ok(isThere || (!isDone && isSame(rows, sorted(model))), `seed ${seed}, life ${life}: neither before nor after the write`);
@@ -114,6 +117,34 @@ test("files hold about twice of what is needed at most, however long values come
   const needed = rows.reduce((sum, [key, each]) => sum + key.length + 8 + each.length, 0);
   assert.deepEqual(rows.filter(([key]) => key.startsWith("stays")).map(([, [first]]) => first), Array.from({ length: 40 }, (_, i) => i));
   assert.ok(bytes <= 2 * needed + 2 * sizes.valueFileBytes, `${bytes} bytes for ${needed}`);
+});
+
+test("H49h: a file shrinks without a second copy of what it keeps, also across restarts (V4)", async () => {
+  const disk = simBench().disk();
+  let kv = await apart(disk, "").open("a", options);
+  const size = (): number => disk.files.list(FOLDER).reduce((sum, name) => sum + disk.files.size(name), 0);
+  await write(kv, Array.from({ length: 30 }, (_, i) => ({ put: `k${10 + i}`, value: new Uint8Array(29).fill(i) })));
+  await write(kv, [{ del: "k12" }, { del: "k20" }, { del: "k39" }]);
+  const rows = await kv.page({ limit: 99 });
+  for (let writes = 1; kv.shrinkValues?.(SHRINKING) === true; writes++) {
+    await write(kv, []);
+    assert.ok(size() <= 30 * 40 && writes < 30, `${size()} bytes after ${writes} writes`);
+    if (writes % 5 === 0) kv = await kv.close().then(() => apart(disk, "").open("a", options));
+  }
+  assert.deepEqual([size(), await kv.page({ limit: 99 })], [27 * 40, rows]);
+});
+
+test("a value whose key is damaged isn't cut off (V4)", async () => {
+  const disk = simBench().disk();
+  const kv = await apart(disk, "").open("a", options);
+  await write(kv, ["a", "b", "c", "d"].map((key) => ({ put: key, value: new Uint8Array(40) })));
+  await write(kv, [{ del: "a" }]);
+  const [name] = disk.files.list(FOLDER) as [string];
+  const bytes = disk.files.read(name, 0, disk.files.size(name)).map((byte) => (byte === "d".charCodeAt(0) ? byte + 1 : byte));
+  disk.files.truncate(name, 0);
+  disk.files.append(name, bytes);
+  kv.shrinkValues?.(SHRINKING);
+  await assert.rejects(write(kv, []), isQuarantine(/missing some of its values/));
 });
 
 test("nothing is left when all is deleted, but for the newest file", async () => {

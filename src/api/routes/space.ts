@@ -20,11 +20,18 @@ type Request<Body> = Pick<Call<Body & { readonly dry_run?: boolean }, unknown>, 
 const day = Type.String({ description: "A day in UTC, like 2026-11-21" });
 const bytes = Type.Integer({ description: "An estimate of what dropping the bodies frees on each member" });
 const dryRun = Type.Optional(Type.Boolean({ description: "Only report what would happen" }));
+const spared = { jobs: Type.Integer(), bytes: Type.Integer({ description: "Estimated from a sample, before compression" }) };
+const moving = Type.Optional(
+  Type.Boolean({ description: "Whether some finished jobs' payloads have yet to move to where a drop reaches them" }),
+);
 const use = Type.Object({
   days: Type.Array(Type.Object({ day, jobs: Type.Integer(), bytes })),
   dropping_bytes: Type.Integer({ description: "The size of this member's files that an earlier drop has yet to shrink" }),
   retention_days: Type.Integer(),
   overdue_days: Type.Integer({ description: "How many days are past their retention, but haven't expired yet" }),
+  waiting: Type.Optional(Type.Object(spared, { description: "Unfinished jobs. A drop reaches them once they have run or are deleted" })),
+  dead_letters: Type.Optional(Type.Object(spared, { description: "A drop reaches them once they are set aside or deleted" })),
+  moving,
 });
 const kept = Type.Integer({ description: "How many bodies stay, because waiting or redrivable jobs need them" });
 
@@ -38,9 +45,17 @@ export function spaceRoutes(backend: Backend): readonly Route[] {
       answers: { 200: use },
       handle: async ({ query }) => {
         const { answer, headers } = await read(backend, "itself", { kind: "space" }, query.consistency);
-        const { pendingBytes, lag } = answer.space;
+        const { pendingBytes, lag, waiting, deadLetters, isMoving } = answer.space;
         const days = answer.space.days.map((each) => ({ ...each, day: formatDay(each.day) }));
-        const body: SpaceUse = { days, dropping_bytes: pendingBytes, retention_days: lag.retentionDays, overdue_days: lag.overdueDays };
+        const body: SpaceUse = {
+          days,
+          dropping_bytes: pendingBytes,
+          retention_days: lag.retentionDays,
+          overdue_days: lag.overdueDays,
+          waiting,
+          dead_letters: deadLetters,
+          moving: isMoving,
+        };
         return { body, headers };
       },
     }),
@@ -51,7 +66,7 @@ export function spaceRoutes(backend: Backend): readonly Route[] {
         through: Type.String({ maxLength: 64, description: "The last day, like 2026-11-21 (UTC), or today" }),
         dry_run: dryRun,
       }),
-      answers: { 200: Type.Object({ status: Type.Enum(["dropped", "dry_run"]), through: day, jobs: Type.Integer(), bytes, kept }) },
+      answers: { 200: Type.Object({ status: Type.Enum(["dropped", "dry_run"]), through: day, jobs: Type.Integer(), bytes, kept, moving }) },
       handle: async (call) => ({ body: await dropBodies(backend, call) }),
     }),
     route({
@@ -72,13 +87,16 @@ function needAdmin({ caller }: Request<unknown>): void {
 async function dropBodies(backend: Backend, request: Request<{ readonly through: string }>): Promise<FreedSpace> {
   needAdmin(request);
   const { through, dry_run: isDryRun = false } = request.body;
-  const throughDay = parseDay(through, (await read(backend, "itself", { kind: "space" })).answer.space.today);
-  const { plan } = (await read(backend, "itself", { kind: "space", throughDay })).answer.space;
+  const { today } = (await read(backend, "itself", { kind: "space" })).answer.space;
+  const throughDay = parseDay(through, today);
+  const { plan, isMoving } = (await read(backend, "itself", { kind: "space", throughDay })).answer.space;
   assert(plan !== undefined, "the core plans a drop when asked");
   const { ranges, ...counts } = plan;
   for (let at = 0; !isDryRun && at < ranges.length; at += spaceLimits.rangesPerEntry)
     await free(backend, request, { what: "bodies", throughDay, ranges: ranges.slice(at, at + spaceLimits.rangesPerEntry) });
-  return { status: isDryRun ? "dry_run" : "dropped", through: formatDay(throughDay), ...counts };
+  // What is moving is mostly of today, so repeating an earlier day's drop would seldom help.
+  const more = isMoving && throughDay >= today && { moving: true };
+  return { status: isDryRun ? "dry_run" : "dropped", through: formatDay(throughDay), ...counts, ...more };
 }
 
 /** In the east, today's date can be tomorrow's in UTC. A later one is a slip that would drop everything. */

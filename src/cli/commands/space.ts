@@ -7,6 +7,8 @@ import type { Context, GlobalOptions } from "../context.ts";
 
 type Options = GlobalOptions & { readonly through?: string; readonly dryRun?: boolean };
 
+const MOVING = "some payloads are still leaving the database, and can't be dropped yet; repeat this command in a minute";
+
 export function addSpace(cluster: Command, context: Context): void {
   cluster
     .command("free-space")
@@ -34,6 +36,16 @@ async function show(options: Options, { connect, out }: Context): Promise<void> 
     out.table(["DAY", "JOBS", "SIZE", "TOTAL"], rows);
     out.line("to permanently drop the payloads and results up to a day: pawl cluster free-space --through DAY");
   }
+  const { waiting, dead_letters: dead } = use;
+  if (waiting?.bytes) {
+    const way = "let them run, or delete them with pawl job rm";
+    out.line(`about ${formatBytes(waiting.bytes)} in ${counted(waiting.jobs, "unfinished job")}; to drop that too, first ${way}`);
+  }
+  if (dead?.bytes) {
+    const way = "set them aside with pawl dead-letter aside";
+    out.line(`about ${formatBytes(dead.bytes)} in ${counted(dead.jobs, "dead letter")}; to drop that too, first ${way}`);
+  }
+  if (use.moving) out.line(MOVING);
   if (use.dropping_bytes > 0) out.line(`this member is still shrinking ${formatBytes(use.dropping_bytes)} of files`);
   const first = use.overdue_days > 0 ? "" : ` lower history.retention_days (now ${use.retention_days}), then`;
   out.line(`to remove old runs and jobs too:${first} pawl cluster expire`);
@@ -46,6 +58,7 @@ async function drop(through: string, options: Options, { connect, out }: Context
   out.line(`${verb} the payloads and results of up to ${counted(freed.jobs, "job")} that finished through ${freed.through}`);
   if (freed.jobs + freed.bytes > 0) out.line(`each member ${frees} about ${formatBytes(freed.bytes)}`);
   if (freed.kept > 0) out.line(`those of ${counted(freed.kept, "job")} stay, because waiting or redrivable jobs need them`);
+  if (freed.moving) out.line(MOVING);
 }
 
 async function expire(options: Options, { connect, out }: Context): Promise<void> {

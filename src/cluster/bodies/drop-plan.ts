@@ -18,6 +18,7 @@ import type { BodyStore } from "../../storage/bodies.ts";
 import type { Caller, Read } from "../answers/slices.ts";
 import type { ColdPages, HistoryReader } from "../answers/stores.ts";
 import type { Assembled } from "../assemble.ts";
+import { databaseUse } from "./database-use.ts";
 import { freedBytes } from "./dropper.ts";
 
 type Sizes = Pick<BodyStore, "bytesOf">;
@@ -34,11 +35,13 @@ type Part = { readonly segment: Segment; readonly ranges: Ranges };
 export async function spaceView(core: Assembled, throughDay?: number, caller?: Caller): Promise<SpaceView> {
   const read = core.queries.slices.begin(limits.readSpendMs, caller);
   const [{ state }, { bodies }] = [core.replica, core.history];
-  const plan =
-    throughDay === undefined ? undefined : await planDrop({ state, cold: core.cold, bodies, history: core.history, read }, throughDay);
+  const sources = { state, cold: core.cold, bodies, history: core.history, read };
+  // This comes first, so that a job which moves meanwhile is either in the plan or reported as moving.
+  const use = await searched(sources, databaseUse(state));
+  const plan = throughDay === undefined ? undefined : await planDrop(sources, throughDay);
   const byDay = Map.groupBy(partsThrough(state, Infinity), ({ segment }) => segment.day);
   const days = [...byDay].map(([day, parts]) => ({ day, ...useOf(parts, bodies) })).sort((a, b) => a.day - b.day);
-  return { today: Math.floor(state.clockMs / DAY_MS), days, pendingBytes: core.dropper.pendingBytes, lag: core.lag(), plan };
+  return { ...use, today: Math.floor(state.clockMs / DAY_MS), days, pendingBytes: core.dropper.pendingBytes, lag: core.lag(), plan };
 }
 
 /** It leaves out the jobs that finish meanwhile. */

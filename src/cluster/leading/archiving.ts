@@ -6,6 +6,7 @@ import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { limits } from "../../limits.ts";
 import type { Pace } from "../time/pace.ts";
+import { jobsPerEntry, type DiskPace } from "../upkeep/reclaimer.ts";
 
 type ArchivePace = Pick<Pace, "archiveCalmMs" | "archiveBusyItems" | "archiveDelayMaxMs" | "archiveJobs">;
 /** Describes a log entry: its number of starts and results, the size of its client changes, and how many jobs it archives. */
@@ -16,12 +17,14 @@ export class Archiving {
   private readonly state: State;
   private readonly pace: ArchivePace;
   private readonly bodies: AppendedBodies | undefined;
+  private readonly diskPace: DiskPace | undefined;
   private busyAtMs = Number.NEGATIVE_INFINITY;
   /** When the archive backlog was last empty. */
   private emptyAtMs: number;
   private entriesInFlight = 0;
 
-  constructor(state: State, pace: ArchivePace, bodies: AppendedBodies | undefined, nowMs: number) {
+  constructor(state: State, pace: ArchivePace, bodies: AppendedBodies | undefined, nowMs: number, diskPace?: DiskPace) {
+    this.diskPace = diskPace;
     this.state = state;
     this.pace = pace;
     this.bodies = bodies;
@@ -38,6 +41,10 @@ export class Archiving {
     if (results >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
     const backlog = this.isReady(nowMs) ? this.pace.archiveJobs : 0;
     if (!supports(this.state, "archiving") || results + backlog === 0 || !this.isTime(nowMs)) return undefined;
+    if (Number.isFinite(this.diskPace?.stepBytes)) {
+      const most = backlog && Math.min(backlog, jobsPerEntry(this.state, this.state.jobs.pool.firstParked(), this.diskPace));
+      return most === 0 ? undefined : { kind: "archive", most };
+    }
     // Archive two jobs for every result that comes in, so that the backlog shrinks even under load.
     return { kind: "archive", most: Math.min(2 * results + backlog, limits.archiveJobsMax) };
   }
@@ -54,6 +61,7 @@ export class Archiving {
   }
 
   private isTime(nowMs: number): boolean {
+    if (this.diskPace?.mustWait === true) return false;
     // Only a checkpoint frees the room that archived jobs took in the database (H49g).
     if (this.bodies !== undefined && this.bodies.appendedBytes >= limits.archiveAheadBytes) return false;
     return nowMs - this.busyAtMs >= this.pace.archiveCalmMs || nowMs - this.emptyAtMs >= this.pace.archiveDelayMaxMs;

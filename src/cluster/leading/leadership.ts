@@ -93,7 +93,7 @@ export class Leadership {
   readonly steward: LeadershipIo["steward"];
   private readonly housekeeping: Housekeeping;
   private readonly archiving: Archiving;
-  private readonly members: RoomParts;
+  private readonly members: RoomParts & Pick<HousekeepingParts, "diskPace">;
   private readonly lookout: Lookout;
   private readonly timings: Timings;
   private readonly logs: LeadershipIo["logs"];
@@ -174,7 +174,7 @@ export class Leadership {
     });
     const usable = (session: number): boolean => this.planning.areAllUsable || this.desk.usable(session, this.planning.atMs);
     this.housekeeping = new Housekeeping(io.housekeeping, { ...io, propose: (command) => this.desk.add(command) }, nowMs);
-    this.archiving = new Archiving(state, io.housekeeping.pace, io.housekeeping.history.bodies, nowMs);
+    this.archiving = new Archiving(state, io.housekeeping.pace, io.housekeeping.history.bodies, nowMs, io.housekeeping.diskPace);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);
@@ -448,7 +448,8 @@ export class Leadership {
     const changeBytes = out.bytes.length - changesFrom;
     const steps = reading.trusted ? this.operations.take(reading.nowMs, this.servedSinceMs) : [];
     for (const command of steps) out.command(command);
-    const planned = reading.trusted ? this.plan(out, reading.nowMs, nowMs, most, results) : undefined;
+    const starts = hasDue ? Math.min(most, this.members.diskPace?.startsMax(nowMs) ?? most) : most;
+    const planned = reading.trusted && starts > 0 ? this.plan(out, reading.nowMs, nowMs, starts, results) : undefined;
     // Nothing can be ahead of a new job if nothing is due, and no entry in flight can make anything due (H29).
     const isClear = !hasDue && this.proposals.entriesInFlight === 0 && this.state.version > 3;
     if (isClear && changeBytes > 0 && this.wheel.nextWakeMs() > reading.nowMs) {

@@ -5,7 +5,7 @@
 // (S2) It ends by itself when space has been freed, a good deal above where it began, so that it does not flicker.
 
 import { scaleOf, shortageOf, unlimitedSpace } from "../../base/freespace.ts";
-import type { DiskForecast, DiskOutlook, FreeSpace } from "../../base/freespace.ts";
+import type { DiskForecast, DiskOutlook, DiskStep, FreeSpace } from "../../base/freespace.ts";
 import { messageOf, PawlError } from "../../base/errors.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { Change } from "../../jobs/views.ts";
@@ -36,13 +36,19 @@ export type DiskSpaceParts = {
   readonly measured?: (free: FreeSpace, forecast: DiskForecast | undefined) => void;
 };
 
+/** `keptUpAtMs` is when it was last not behind. */
+type LowDisk = { readonly step: DiskStep; readonly atMs: number; readonly keptUpAtMs: number };
+
 export class DiskSpace {
   /** As last seen. */
   free = unlimitedSpace;
+  /** The room that a compaction is waiting for (reclaimer.ts). */
+  compactionBytes = 0;
   readonly growth = new DiskGrowth();
   private shortage: string | undefined;
   private readonly parts: DiskSpaceParts;
-  private readonly told = new Map<string, { readonly isLow: boolean; readonly atMs: number }>();
+  private readonly told = new Map<string, LowDisk>();
+  private unseenBytes = 0;
   private timer: Timer | undefined;
   /** Infinity during a look. */
   private seenAtMs = Infinity;
@@ -56,6 +62,7 @@ export class DiskSpace {
   async watch(): Promise<void> {
     this.timer?.cancel();
     this.seenAtMs = Infinity;
+    this.unseenBytes = 0;
     try {
       this.seen(await this.parts.freeSpace());
     } catch (error) {
@@ -63,6 +70,12 @@ export class DiskSpace {
     }
     this.seenAtMs = this.parts.system.monotonicMs();
     if (!this.stopped) this.timer = this.parts.system.after(limits.diskCheckMs, () => void this.watch(), "roughly");
+  }
+
+  /** A backlog can write more than the reserve between two timed looks. */
+  wrote(bytes: number): void {
+    this.unseenBytes += bytes;
+    if (this.unseenBytes >= this.free.bytes * spaceLimits.unseenShare && this.seenAtMs !== Infinity) void this.watch();
   }
 
   stop(): void {
@@ -100,9 +113,47 @@ export class DiskSpace {
     return this.shortage !== undefined;
   }
 
+  /** Only a drop may take what is left. */
+  get isExhausted(): boolean {
+    return this.scaledFreeBytes < spaceLimits.exhaustedBytes || (this.isLow && this.free.bytes < this.compactionBytes);
+  }
+
+  private get ownStepBytes(): number {
+    const { stepShare, stepMinBytes, stepMaxBytes } = spaceLimits;
+    return Math.max(stepMinBytes, Math.min(stepMaxBytes, Math.floor(this.free.bytes * stepShare)));
+  }
+
+  /** The smallest step of the disks that are known to be low, or Infinity (reclaimer.ts). */
+  get stepBytes(): number {
+    let bytes = this.isLow ? this.ownStepBytes : Infinity;
+    for (const [id, { step }] of this.told) if (this.isShort(id)) bytes = Math.min(bytes, step[0]);
+    return bytes;
+  }
+
+  /** Whether to wait for another member. One whose disk hangs must not slow the cluster for long. */
+  get isAnyBehind(): boolean {
+    return [...this.told].some(([id, { step: [, isBehind], atMs, keptUpAtMs }]) => {
+      return isBehind && this.isShort(id) && atMs - keptUpAtMs < spaceLimits.behindMaxMs;
+    });
+  }
+
+  get isAnyExhausted(): boolean {
+    return [...this.told].some(([id, { step: [, , isExhausted] }]) => isExhausted && this.isShort(id));
+  }
+
+  /** What this node says in its beats. */
+  report(state: { readonly version: number }, reclaimer?: { readonly isBehind: boolean }): boolean | DiskStep {
+    return this.isLow && supports(state, "diskSteps") ? [this.ownStepBytes, reclaimer?.isBehind === true, this.isExhausted] : this.isLow;
+  }
+
   /** What another node says of its disk, with each beat to its leader. */
-  heard(node: string, isLow: boolean): void {
-    this.told.set(node, { isLow, atMs: this.parts.system.monotonicMs() });
+  heard(node: string, low: boolean | DiskStep): void {
+    if (low === false) return void this.told.delete(node);
+    const atMs = this.parts.system.monotonicMs();
+    // Without reports, a smaller step leaves a margin for a member that is slower than this one.
+    const step: DiskStep = low === true ? [this.ownStepBytes / 4, false, false] : low;
+    const before = step[1] && this.isShort(node) ? this.told.get(node) : undefined;
+    this.told.set(node, { step, atMs, keptUpAtMs: before?.keptUpAtMs ?? atMs });
   }
 
   /** Why a change is refused now (S1). Only a leader hears of others' disks. */
@@ -119,7 +170,7 @@ export class DiskSpace {
   isShort(id: string): boolean {
     if (id === this.parts.self) return this.isLow;
     const told = this.told.get(id);
-    return told !== undefined && told.isLow && this.parts.system.monotonicMs() - told.atMs < limits.diskToldMaxMs;
+    return told !== undefined && this.parts.system.monotonicMs() - told.atMs < limits.diskToldMaxMs;
   }
 }
 

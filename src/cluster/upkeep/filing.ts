@@ -4,16 +4,14 @@ import { supports } from "../../base/state-versions.ts";
 import { untracedOf } from "../../jobs/apply/applyleftovers.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { filingLimits } from "../../limits/filing.ts";
+import { spaceLimits } from "../../limits/space.ts";
 import type { PageRows } from "../../planner/needs.ts";
 import type { Pace } from "../time/pace.ts";
 import { FilingRound, type RoundParts, type RoundSteps } from "./filing-round.ts";
 import type { KeepIo } from "./leftovers-expiry.ts";
+import type { DiskPace } from "./reclaimer.ts";
 
-export type FilingParts = RoundParts & {
-  readonly pace: Pick<Pace, "agingPageMs" | "filingMs">;
-  /** Whether a member's disk is nearly full. Filed data takes room twice until the database compacts. */
-  readonly isShortOfSpace?: () => boolean;
-};
+export type FilingParts = RoundParts & { readonly pace: Pick<Pace, "agingPageMs" | "filingMs">; readonly diskPace?: DiskPace };
 
 /** `filings` is the count of applied entries that it waits for. */
 type Round = { readonly search: FilingRound; readonly steps: RoundSteps; filings: number; waitedTurns: number; surveyTurns: number };
@@ -24,6 +22,7 @@ export class Filing {
   private readonly turnMs: number;
   private round: Round | undefined;
   private dueAtMs: number;
+  private hurriedAtMs = 0;
   private isReading = false;
   private rows: PageRows = [];
 
@@ -40,14 +39,17 @@ export class Filing {
   }
 
   tick(nowMs: number, clock: () => number): void {
-    if (nowMs < this.dueAtMs) return;
-    const { state, pace, isShortOfSpace } = this.parts;
+    const { state, pace, diskPace } = this.parts;
+    // On a low disk, an operator is waiting to drop what has been set aside (H49).
+    const isHurried = this.round === undefined && nowMs >= this.hurriedAtMs && Number.isFinite(diskPace?.stepBytes);
+    if (nowMs < this.dueAtMs && !isHurried) return;
     this.dueAtMs = nowMs + this.turnMs;
-    if (this.isReading) return;
+    if (this.isReading || diskPace?.mayFile === false) return;
     const isReady = supports(state, "filing") && state.segments.unplaced <= 0 && untracedOf(state) === undefined;
-    if (isReady && isShortOfSpace?.() !== true && this.goOn((this.round ??= this.begin(clock())), nowMs)) return;
+    if (isReady && this.goOn((this.round ??= this.begin(clock())), nowMs)) return;
     const restMs = ((this.round?.surveyTurns ?? 0) * this.turnMs) / filingLimits.searchShare;
     this.dueAtMs = nowMs + Math.max(pace.filingMs, Math.min(restMs, erasureLimits.recheckMaxMs));
+    this.hurriedAtMs = nowMs + Math.max(spaceLimits.filingRestMs, restMs);
     [this.round, this.rows] = [undefined, []];
   }
 

@@ -18,6 +18,7 @@ import type { ColdPages, HistoryReader } from "../answers/stores.ts";
 import { Expiry } from "./expiry.ts";
 import { KeepExpiry } from "./keep-expiry.ts";
 import { Filing } from "./filing.ts";
+import type { DiskPace } from "./reclaimer.ts";
 
 export type HousekeepingParts = {
   readonly self: string;
@@ -33,7 +34,7 @@ export type HousekeepingParts = {
   readonly retentionDays: number;
   /** The state version at which this member holds the cluster. */
   readonly heldVersion?: number | undefined;
-  readonly isShortOfSpace?: () => boolean;
+  readonly diskPace?: DiskPace;
   /** What a member says of itself; undefined while it is not linked. */
   capabilitiesOf(id: string): Capabilities | undefined;
   /** Returns undefined while facts are missing. */

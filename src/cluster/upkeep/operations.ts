@@ -27,6 +27,7 @@ import { searchTable, type Records } from "../answers/search/error-search.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
 import { afterAction } from "../../jobs/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
+import { jobsPerEntry, type DiskPace } from "./reclaimer.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -45,6 +46,7 @@ type PartialStep = {
   readonly deleted: Set<number>;
   readonly sinceMs: number;
 };
+type RunnerParts = { readonly state: State; readonly cold: ColdPages; readonly history?: Records; readonly diskPace?: DiskPace };
 type Initiator = { readonly rights: Rights; readonly since: number };
 
 const perStep: Readonly<Record<OperationFields["action"], number>> = {
@@ -73,6 +75,7 @@ export class OperationRunner {
   private computedAtMs = 0;
   private isSent = false;
   private readonly history: Records | undefined;
+  private readonly diskPace: DiskPace | undefined;
   private isReading = false;
   /** How many dead letters to read at once. It follows how many the last step went through. */
   private letterRows: number = limits.cancelledPerStepMax;
@@ -84,7 +87,7 @@ export class OperationRunner {
   private readonly waits = new Map<number, number>();
 
   constructor(
-    { state, cold, history }: { readonly state: State; readonly cold: ColdPages; readonly history?: Records },
+    { state, cold, history, diskPace }: RunnerParts,
     book: ScheduleBook,
     system: Pick<System, "monotonicMs">,
     failed: (error: unknown) => void,
@@ -92,6 +95,7 @@ export class OperationRunner {
     this.state = state;
     this.cold = cold;
     this.history = history;
+    this.diskPace = diskPace;
     this.book = book;
     this.system = system;
     this.failed = failed;
@@ -203,6 +207,7 @@ export class OperationRunner {
     const initiator = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
     const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
     if (makesWork && isDry !== true && isCrowded(this.state, operation)) return this.wait(operation, nowMs);
+    if (movesPayloads(operation) && this.diskPace?.mustWait === true) return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
     if (selectsDeadLetters(action)) return this.readLetters(operation, initiator);
     return this.tableLot(operation, initiator, nowMs, clockMs);
@@ -224,7 +229,9 @@ export class OperationRunner {
     const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === initiator.since;
     const fresh = { number, at, since: initiator.since, next: Number(at), runs: new JobRangeWriter(), jobs: [], sinceMs: nowMs };
     const partial = isSame ? (this.gathered as PartialStep) : { ...fresh, deleted: new Set<number>() };
-    const max = this.mostOf(operation);
+    const sample = movesPayloads(operation) ? (partial.jobs[0] ?? this.state.jobs.pool.nextUsed(partial.next)) : 0;
+    const fitting = sample !== 0 && this.state.jobs.pool.has(sample) ? jobsPerEntry(this.state, sample, this.diskPace) : Infinity;
+    const max = Math.min(this.mostOf(operation), fitting);
     const isOver = this.gather(partial, operation, initiator.rights, max, nowMs + limits.operationSliceMs, clockMs);
     const { runs, jobs, next, sinceMs } = partial;
     const isFull = runs.count >= max || runs.bytes >= limits.stepMaxBytes;
@@ -352,6 +359,11 @@ export class OperationRunner {
     const [items, isLast] = [encodeLetters(letters), isLastPage && scanned === rows.length];
     return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length };
   }
+}
+
+/** These write each job's payload again (H49). */
+function movesPayloads({ action, isDry }: OperationRow): boolean {
+  return isDry !== true && (action === "cancel" || action === "redrive");
 }
 
 /** Whether an operation must leave the remaining room to scheduled runs. Other namespaces' runs don't hold up one that has few itself. */

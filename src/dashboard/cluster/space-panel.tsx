@@ -12,6 +12,8 @@ import { Command } from "../ui/copy-command.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";
 
+const SHOWN_MIN_BYTES = 2 ** 20;
+
 const dropAction: Action = {
   name: "free-space",
   label: "Free space",
@@ -29,7 +31,9 @@ const dropAction: Action = {
 export function SpacePanel({ isBehind }: { readonly isBehind: boolean }) {
   const { body, again } = useQuery<SpaceUse>(rights.value.may("cluster:read", "*") ? "/cluster/space" : undefined);
   if (body === undefined) return null;
-  if (body.days.length === 0 && !isBehind) return null;
+  const [waitingBytes, deadBytes] = [body.waiting?.bytes ?? 0, body.dead_letters?.bytes ?? 0];
+  const isMuch = waitingBytes + deadBytes >= SHOWN_MIN_BYTES;
+  if (body.days.length === 0 && !isBehind && !isMuch) return null;
   return (
     <Section title="Disk space of finished jobs">
       {isBehind ? (
@@ -39,6 +43,13 @@ export function SpacePanel({ isBehind }: { readonly isBehind: boolean }) {
         </>
       ) : null}
       {body.days.length === 0 ? null : <Days days={body.days} again={again} />}
+      {isMuch ? (
+        <p class="note soft">
+          Unfinished jobs take about {formatBytes(waitingBytes)}, and dead letters {formatBytes(deadBytes)}. To drop those too, first delete
+          the jobs or set the dead letters aside.
+        </p>
+      ) : null}
+      {body.moving ? <p class="note soft">Some payloads are still leaving the database, and can't be dropped yet.</p> : null}
     </Section>
   );
 }

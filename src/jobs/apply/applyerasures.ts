@@ -155,6 +155,7 @@ export function applyScrubRows(state: State, body: ByteReader): void {
   const { keys, lostRuns } = JSON.parse(body.string()) as ScrubPlan;
   for (const key of keys) scrubRow(state, key);
   scrubLostRuns(state, lostRuns);
+  state.removals.scrubs++;
 }
 
 export function applyBeginWipe({ erasures }: State, body: ByteReader, index: number): void {

@@ -9,8 +9,8 @@
 import { assert } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { BEHIND_OWN, OWN, ValueFiles, placeIn } from "./valuefiles.ts";
-import type { Disk, Kv, KvOp, KvOptions, KvRange, KvTables, Soon } from "../disk.ts";
-import type { Place, ValueSizes } from "./valuefiles.ts";
+import type { Disk, Kv, KvOp, KvOptions, KvRange, KvTables, ShrinkBounds, Soon } from "../disk.ts";
+import type { Place, ValueRecord, ValueSizes } from "./valuefiles.ts";
 
 /** More files than a node has room for on its disk. */
 const FILES_MAX = 1_000_000;
@@ -24,6 +24,7 @@ export class ApartKv implements Kv {
   private written: Promise<unknown> = Promise.resolve();
   private writing = false;
   private isPurgeDue = false;
+  private shrinking: ShrinkBounds | undefined;
 
   private constructor(kv: Kv, prefix: string, values: ValueFiles, soon: Soon) {
     this.kv = kv;
@@ -90,8 +91,10 @@ export class ApartKv implements Kv {
     values.tidy();
     if (this.isPurgeDue) values.condemn();
     this.isPurgeDue = false;
-    const salvaged = await values.salvage();
-    const moved = salvaged.filter(({ key, place }) => isSame(place, this.placeOf(key)));
+    const { shrinking } = this;
+    this.shrinking = undefined;
+    const isNeeded = ({ key, place }: ValueRecord): boolean => isSame(place, this.placeOf(key));
+    const moved = shrinking === undefined ? (await values.salvage()).filter(isNeeded) : await values.cutEnd(shrinking, isNeeded);
     const batch = await this.withPlaces(moved.length === 0 ? ops : [...moved.map(({ key, value }) => ({ put: key, value })), ...ops]);
     await values.append();
     batch.push(...values.ownRows());
@@ -157,6 +160,11 @@ export class ApartKv implements Kv {
   purgeValues(): () => boolean {
     this.isPurgeDue = true;
     return () => !this.isPurgeDue && !this.values.hasCondemned;
+  }
+
+  shrinkValues(bounds: ShrinkBounds): boolean {
+    this.shrinking = this.values.emptiest(bounds) === undefined ? undefined : bounds;
+    return this.shrinking !== undefined;
   }
 
   tables(): KvTables {

@@ -18,6 +18,7 @@ import { Kept } from "../../base/kept.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { HashSum } from "../../jobs/tables/hashsum.ts";
 import { limits } from "../../limits.ts";
+import { spaceLimits } from "../../limits/space.ts";
 import { AddedRows } from "./addedrows.ts";
 import { DeadRanges } from "./deadranges.ts";
 import { compareUtf8 } from "../key-order.ts";
@@ -43,6 +44,13 @@ class Changes {
 
   /** Stored rows that these changes remove. */
   readonly dead = new DeadRanges();
+  readonly oldCopies = new DeadRanges(0);
+
+  /** The files of values count their own. */
+  noteOldCopy(key: string, { length }: Uint8Array): void {
+    if (length < spaceLimits.oldCopyMinBytes || (length >= limits.valueApartBytes && key.startsWith(coldKeys.definitionBlocks))) return;
+    this.oldCopies.add(PREFIX + key, length);
+  }
 
   of(key: string): Change | undefined {
     return this.added.get(key) ?? this.changed.get(key);
@@ -80,6 +88,9 @@ export class ColdRows {
 
   /** What was removed by the checkpoints that are durable. */
   readonly dead = new DeadRanges();
+  /** The large rows that they removed or replaced, by kind, for a disk that is low. */
+  readonly oldCopies = new DeadRanges(0);
+  private frozenBytes = 0;
 
   readonly filters: readonly KeyFilter[];
   private prefetched: Promise<void> = Promise.resolve();
@@ -190,6 +201,7 @@ export class ColdRows {
     if (stored !== undefined) {
       this.recent.forget(key);
       this.active.replaces.set(key, stored.seal);
+      this.active.noteOldCopy(key, stored.row);
     }
     this.active.changed.set(key, change);
   }
@@ -222,11 +234,17 @@ export class ColdRows {
     return this.changedBytes + this.changedRows() * limits.storageRowCostBytes;
   }
 
+  /** `changedBytes` since these rows were opened. */
+  get totalBytes(): number {
+    return this.frozenBytes + this.changedBytes;
+  }
+
   /** The active set becomes the frozen one. */
   freeze(): void {
     assert(this.frozen.added.size + this.frozen.changed.size === 0, "one checkpoint at a time");
     this.frozen = this.active;
     this.active = new Changes();
+    this.frozenBytes += this.changedBytes;
     this.changedBytes = 0;
     this.nextSum = this.sum.copy();
     this.replaced.clear();
@@ -261,6 +279,7 @@ export class ColdRows {
     const known = this.frozen.replaces.get(key);
     if (known !== undefined) return known;
     const old = this.lookUp(key);
+    if (old !== undefined) this.frozen.noteOldCopy(key, old);
     return old && sealIn(old);
   }
 
@@ -268,6 +287,7 @@ export class ColdRows {
   thaw(): void {
     for (const row of this.frozen.added.rows()) if (isReleasable(row) && !this.lent.has(row.buffer)) release(row);
     this.dead.take(this.frozen.dead);
+    this.oldCopies.take(this.frozen.oldCopies);
     this.frozen = new Changes();
     this.lastMiss = undefined;
     this.sum = this.nextSum;

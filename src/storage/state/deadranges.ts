@@ -13,9 +13,14 @@ const PREFIX_CHARS = 4;
 
 export class DeadRanges {
   private ranges = new Map<string, DeadRange>();
+  private readonly prefixChars: number;
+
+  constructor(prefixChars: number = PREFIX_CHARS) {
+    this.prefixChars = prefixChars;
+  }
 
   add(key: string, bytes: number): void {
-    this.join(regionOf(key), { from: key, to: key, bytes: bytes + key.length });
+    this.join(regionOf(key, this.prefixChars), { from: key, to: key, bytes: bytes + key.length });
   }
 
   take(later: DeadRanges): void {
@@ -29,6 +34,17 @@ export class DeadRanges {
     for (const each of this.ranges) if (each[1].bytes > (found?.[1].bytes ?? limits.deadBytesMin)) found = each;
     if (found !== undefined) this.ranges.delete(found[0]);
     return found?.[1];
+  }
+
+  some(isChosen: (range: DeadRange) => boolean): boolean {
+    return [...this.ranges.values()].some(isChosen);
+  }
+
+  /** Removes and returns the chosen ranges. */
+  extract(isChosen: (range: DeadRange) => boolean): DeadRange[] {
+    const chosen = [...this.ranges].filter(([, range]) => isChosen(range));
+    for (const [region] of chosen) this.ranges.delete(region);
+    return chosen.map(([, range]) => range);
   }
 
   private join(region: string, { from, to, bytes }: DeadRange): void {
@@ -47,6 +63,6 @@ export class DeadRanges {
 }
 
 /** The prefix that identifies a key's region: its one-letter kind and table name, as in "x/ended/", plus a few more characters. */
-function regionOf(key: string): string {
-  return key.slice(0, key.indexOf("/", key.indexOf("/") + 1) + 1 + PREFIX_CHARS);
+function regionOf(key: string, prefixChars: number): string {
+  return key.slice(0, key.indexOf("/", key.indexOf("/") + 1) + 1 + prefixChars);
 }

@@ -5,10 +5,12 @@
 //      What lies behind it was never finished, and is cut away before the next write; so is a file that has no row.
 // (V3) A file goes when nothing in it is needed. Of one that is needed by less than half, what is needed moves to the newest, a part with
 //      each write (salvage): so the files together hold about twice as many values as are needed, at most.
+// (V4) A low disk has no room for that second copy. There a file is emptied from its end, and cut once each write is durable.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
+import { limits } from "../../limits.ts";
 import { quarantined, sealed, unknownFormat, unsealed } from "../quarantine.ts";
-import type { Files, KvOp } from "../disk.ts";
+import type { Files, KvOp, ShrinkBounds } from "../disk.ts";
 
 const STORE = "state";
 /** The first byte of a row: what follows is the value itself, or says where it lies. */
@@ -28,8 +30,8 @@ export type ValueRecord = { readonly key: string; readonly value: Uint8Array; re
 /** From how many bytes on a value is kept apart; when a file is full; how much is looked through for what is needed with each write. */
 export type ValueSizes = { readonly valueApartBytes: number; readonly valueFileBytes: number; readonly valueSalvageBytes: number };
 
-/** `needed` of `records`; they take `bytes`. */
-type Held = { bytes: number; records: number; needed: number };
+/** `needed` of `records`; they take `bytes`. `deadBytes` isn't stored, so a start estimates it. */
+type Held = { bytes: number; records: number; needed: number; deadBytes: number };
 
 /** Rows with these keys are this room's own; they sort before all others. */
 export const OWN = "!/";
@@ -46,7 +48,10 @@ export class ValueFiles {
   private readonly condemned = new Set<number>();
   /** How far the file that is being salvaged was gone through. */
   private salvaged = { file: 0, offset: 0 };
+  /** Where the parts begin of the file that is being cut (V4). */
+  private cutting = { file: 0, offsets: [] as number[] };
   // Of the write that is under way.
+  private isCut = false;
   private parts: Uint8Array[] = [];
   private heads = new ByteWriter();
   private readonly touched = new Set<number>();
@@ -66,7 +71,7 @@ export class ValueFiles {
     const name = this.nameOf(file);
     const size = this.files.size(name);
     if (size < held.bytes) throw quarantined(STORE, `${name} has ${size} bytes, but ${held.bytes} were written`);
-    this.held.set(file, held);
+    this.held.set(file, { ...held, deadBytes: held.bytes * (1 - held.needed / Math.max(1, held.records)) });
     this.newest = Math.max(this.newest, file);
   }
 
@@ -117,7 +122,7 @@ export class ValueFiles {
     const newest = this.held.get(this.newest);
     if (newest !== undefined) this.touched.add(this.newest);
     if (newest !== undefined && (this.parts.length > 0 || newest.bytes < this.sizes.valueFileBytes)) return newest;
-    const held = { bytes: 0, records: 0, needed: 0 };
+    const held = { bytes: 0, records: 0, needed: 0, deadBytes: 0 };
     this.held.set(++this.newest, held);
     this.touched.add(this.newest);
     return held;
@@ -131,6 +136,7 @@ export class ValueFiles {
     const held = this.held.get(file);
     if (held === undefined || held.needed === 0) throw quarantined(STORE, `${this.nameOf(file)} has fewer values than are being released`);
     held.needed--;
+    held.deadBytes += recordBytes(key, place);
     this.touched.add(file);
   }
 
@@ -160,6 +166,9 @@ export class ValueFiles {
       this.condemned.delete(file);
       this.files.remove(this.nameOf(file));
     }
+    const cut = this.isCut ? this.held.get(this.cutting.file) : undefined;
+    if (cut !== undefined) this.files.truncate(this.nameOf(this.cutting.file), cut.bytes);
+    this.isCut = false;
     this.touched.clear();
     this.parts = [];
     this.heads = new ByteWriter();
@@ -202,16 +211,67 @@ export class ValueFiles {
     const file = [...this.held].find(([each, held]) => each !== this.newest && isDue(each, held))?.[0];
     if (file === undefined) return [];
     if (this.salvaged.file !== file) this.salvaged = { file, offset: 0 };
-    const { offset } = this.salvaged;
+    const records = await this.partAt(file, this.salvaged.offset);
+    this.salvaged.offset = endOf(records);
+    return records;
+  }
+
+  /** The file with the largest share of dead bytes, among those that are worth shrinking. */
+  emptiest({ deadMaxBytes, cheapBytes }: ShrinkBounds): number | undefined {
+    const files = [...this.held].filter(([, { needed, records }]) => needed < records);
+    const isTooMuch = files.reduce((sum, [, { deadBytes }]) => sum + deadBytes, 0) > deadMaxBytes;
+    const due = files.filter(([, { bytes, deadBytes }]) => isTooMuch || deadBytes >= Math.max(cheapBytes, bytes / limits.deadRewriteMax));
+    return due.sort(([, a], [, b]) => b.deadBytes / b.bytes - a.deadBytes / a.bytes)[0]?.[0];
+  }
+
+  /** At the beginning of a write: takes the end off the emptiest file, and returns the records that the write must put again (V4). */
+  async cutEnd(bounds: ShrinkBounds, isNeeded: (record: ValueRecord) => boolean): Promise<readonly ValueRecord[]> {
+    const file = this.emptiest(bounds);
+    if (file === undefined) return [];
+    const held = this.held.get(file) as Held;
+    if (file === this.newest) this.newest++;
+    this.touched.add(file);
+    if (held.needed === 0) return [];
+    if (this.cutting.file !== file) this.cutting = { file, offsets: await this.partOffsets(file, isNeeded) };
+    const moved: ValueRecord[] = [];
+    for (let bytes = 0; bytes < bounds.movedMaxBytes && moved.length < held.needed; ) {
+      const offset = this.cutting.offsets.pop() ?? 0;
+      const records = await this.partAt(file, offset);
+      for (const record of records.filter(isNeeded)) {
+        moved.push(record);
+        bytes += record.value.length;
+      }
+      // The write frees the moved values, which adds their bytes again.
+      held.deadBytes -= held.bytes - offset;
+      held.records -= records.length;
+      held.bytes = offset;
+    }
+    this.isCut = true;
+    return moved;
+  }
+
+  /** Records can only be told apart from the front. They are counted, since a value whose key is damaged would be cut off. */
+  private async partOffsets(file: number, isNeeded: (record: ValueRecord) => boolean): Promise<number[]> {
+    const [held, offsets] = [this.held.get(file) as Held, [] as number[]];
+    let [needed, neededBytes] = [0, 0];
+    for (let offset = 0; offset < held.bytes; ) {
+      offsets.push(offset);
+      const records = await this.partAt(file, offset);
+      for (const { key, place } of records.filter(isNeeded)) [needed, neededBytes] = [needed + 1, neededBytes + recordBytes(key, place)];
+      offset = endOf(records);
+    }
+    if (needed !== held.needed) throw quarantined(STORE, `${this.nameOf(file)} is missing some of its values`);
+    held.deadBytes = held.bytes - neededBytes;
+    return offsets;
+  }
+
+  /** Some records from this offset on, and at least one. */
+  private async partAt(file: number, offset: number): Promise<readonly ValueRecord[]> {
     const left = (this.held.get(file) as Held).bytes - offset;
     const name = this.nameOf(file);
     for (let length = this.sizes.valueSalvageBytes; left > 0; length *= 2) {
       const records = recordsIn(await this.files.readLater(name, offset, Math.min(left, length)), file, offset);
-      const last = records.at(-1)?.place;
-      if (last !== undefined) {
-        this.salvaged.offset = last.offset + last.length;
-        return records;
-      }
+      if (records.length > 0) return records;
       if (length >= left) break;
     }
     throw quarantined(STORE, `${name} is missing some of its values`);
@@ -220,6 +280,15 @@ export class ValueFiles {
   private nameOf(file: number): string {
     return this.folder + file.toString(16).padStart(12, "0");
   }
+}
+
+function recordBytes(key: string, { length }: Place): number {
+  return 2 * LENGTH_BYTES + key.length + length;
+}
+
+function endOf(records: readonly ValueRecord[]): number {
+  const { offset, length } = (records.at(-1) as ValueRecord).place;
+  return offset + length;
 }
 
 function follows(before: Place, next: Place | undefined): boolean {

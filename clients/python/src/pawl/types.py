@@ -2810,19 +2810,42 @@ class ClusterSpaceResponseDaysItem(TypedDict):
     bytes: int
 
 
-class ClusterSpaceResponse(TypedDict):
+class ClusterSpaceResponseWaiting(TypedDict):
+    jobs: int
+    bytes: int
+
+
+class _ClusterSpaceResponseRequired(TypedDict):
     days: list[ClusterSpaceResponseDaysItem]
     dropping_bytes: int
     retention_days: int
     overdue_days: int
 
 
-class ClusterSpaceFreeResponse(TypedDict):
+class _ClusterSpaceResponseOptional(TypedDict, total=False):
+    waiting: ClusterSpaceResponseWaiting
+    dead_letters: ClusterSpaceResponseWaiting
+    moving: bool
+
+
+class ClusterSpaceResponse(_ClusterSpaceResponseRequired, _ClusterSpaceResponseOptional):
+    pass
+
+
+class _ClusterSpaceFreeResponseRequired(TypedDict):
     status: Literal["dropped", "dry_run"]
     through: str
     jobs: int
     bytes: int
     kept: int
+
+
+class _ClusterSpaceFreeResponseOptional(TypedDict, total=False):
+    moving: bool
+
+
+class ClusterSpaceFreeResponse(_ClusterSpaceFreeResponseRequired, _ClusterSpaceFreeResponseOptional):
+    pass
 
 
 class ClusterSpaceExpireResponse(TypedDict):

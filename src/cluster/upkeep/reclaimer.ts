@@ -1,0 +1,190 @@
+// Gives back the room of old copies while a disk is low, and paces the work that makes them (H49). A payload that moves to a body or to a
+// dead letter is written at once. Its old copy stays in a block, a file of values or a table, until that is rewritten.
+
+import { supports } from "../../base/state-versions.ts";
+import type { Command } from "../../jobs/command.ts";
+import type { State } from "../../jobs/state.ts";
+import { definitionOf } from "../../jobs/tables/definitionrows.ts";
+import { limits } from "../../limits.ts";
+import { erasureLimits } from "../../limits/erasure.ts";
+import { spaceLimits } from "../../limits/space.ts";
+import type { Kv } from "../../storage/disk.ts";
+import type { ColdRows } from "../../storage/state/coldrows.ts";
+import { piecesOf, tableBytesIn } from "../../storage/key-spans.ts";
+import type { DeadRange } from "../../storage/state/deadranges.ts";
+import type { DiskSpace } from "./diskspace.ts";
+import type { Rewriter } from "./rewriter.ts";
+import { StaleBlocks, type BlockBatch } from "./stale-blocks.ts";
+
+export type ReclaimerParts = {
+  readonly state: State;
+  readonly kv: Pick<Kv, "reclaim" | "writeOut" | "tables" | "shrinkValues">;
+  readonly cold: Pick<ColdRows, "totalBytes" | "oldCopies" | "dead">;
+  readonly store: { isReclaimPaced: boolean };
+  readonly bodies: { readonly totalBytes: number };
+  readonly space: Pick<
+    DiskSpace,
+    "stepBytes" | "compactionBytes" | "scaledFreeBytes" | "free" | "isExhausted" | "isAnyExhausted" | "isAnyBehind" | "wrote"
+  >;
+  readonly rewriter: Pick<Rewriter, "start" | "checkpoint" | "read" | "pause" | "until">;
+  /** Gives the replica a turn. */
+  wake(): void;
+};
+
+/** What the leader's work asks before it moves payloads. */
+export type DiskPace = Pick<Reclaimer, "stepBytes" | "mustWait" | "mayFile" | "startsMax">;
+type Lead = { add(command: Command): void };
+
+/** How many jobs of this one's size an entry may move. It takes a quarter of a step, in case the others are larger. */
+export function jobsPerEntry(state: State, job: number, pace: DiskPace | undefined): number {
+  if (pace === undefined || pace.stepBytes === Infinity) return Infinity;
+  return Math.ceil(pace.stepBytes / 4 / definitionOf(state, job).specJson.length);
+}
+
+export class Reclaimer {
+  /** How much may be written before its old copies have gone. Infinity while all disks have room. */
+  stepBytes = Infinity;
+  private readonly parts: ReclaimerParts;
+  private leading: { readonly lead: Lead; readonly blocks: StaleBlocks } | undefined;
+  /** The old copies have gone for this much of `writtenBytes`. */
+  private settledBytes = 0;
+  private seenBytes = 0;
+  private tidiedIndex = 0;
+  private tidyAtMs = 0;
+  /** When starts were last allowed, and `writtenBytes` then. */
+  private started = { atMs: 0, bytes: 0 };
+
+  constructor(parts: ReclaimerParts) {
+    this.parts = parts;
+  }
+
+  private get writtenBytes(): number {
+    return this.parts.cold.totalBytes + this.parts.bodies.totalBytes;
+  }
+
+  get isBehind(): boolean {
+    return this.writtenBytes - this.settledBytes >= this.stepBytes;
+  }
+
+  private get isAnyBehind(): boolean {
+    return this.stepBytes !== Infinity && (this.isBehind || this.parts.space.isAnyBehind);
+  }
+
+  /** Whether archiving and bulk deletions wait. */
+  get mustWait(): boolean {
+    return this.isAnyBehind || this.parts.space.isExhausted;
+  }
+
+  /** No job waits for filing, so it also rests for a follower that has no room left. */
+  get mayFile(): boolean {
+    return !this.mustWait && !this.parts.space.isAnyExhausted;
+  }
+
+  /** How many runs the next entry may start. Their ends can move payloads too, but due jobs must run, so starts only slow down. */
+  startsMax(nowMs: number): number {
+    if (!this.isAnyBehind) return Infinity;
+    const pauseMs = ((this.writtenBytes - this.started.bytes) / this.stepBytes) * spaceLimits.slowStepMs;
+    if (nowMs < this.started.atMs + Math.min(pauseMs, spaceLimits.slowPauseMaxMs)) return 0;
+    this.started = { atMs: nowMs, bytes: this.writtenBytes };
+    return spaceLimits.slowStartsMax;
+  }
+
+  /** Called in every turn. */
+  look(nowMs: number, lead: Lead | undefined): void {
+    const { state, space, rewriter } = this.parts;
+    const [newBytes, hadRoom] = [this.writtenBytes - this.seenBytes, this.stepBytes === Infinity];
+    this.seenBytes += newBytes;
+    space.wrote(newBytes);
+    this.stepBytes = space.stepBytes;
+    this.parts.store.isReclaimPaced = this.stepBytes !== Infinity;
+    if (hadRoom) this.settledBytes = this.seenBytes;
+    if (this.stepBytes === Infinity) return void (this.leading = undefined);
+    if (hadRoom) this.begin();
+    if (lead !== this.leading?.lead) this.leading = lead && { lead, blocks: new StaleBlocks(state) };
+    const isTidying = nowMs >= this.tidyAtMs && state.appliedIndex !== this.tidiedIndex;
+    if (!isTidying && this.seenBytes - this.settledBytes < this.stepBytes / 2) return;
+    this.tidyAtMs = nowMs + spaceLimits.tidyMs;
+    rewriter.start(this, () => this.round(isTidying));
+  }
+
+  /** What was counted while there was room may have gone long ago, so it justifies no long compaction. */
+  private begin(): void {
+    this.tidiedIndex = 0;
+    this.parts.cold.oldCopies.extract((range) => !this.isCheap(range));
+  }
+
+  /** With `isTidying`, it also takes small amounts, where that is cheap. */
+  private async round(isTidying: boolean): Promise<void> {
+    const { state, space, rewriter } = this.parts;
+    const { leading } = this;
+    const dueBytes = this.writtenBytes - this.settledBytes;
+    if (isTidying) this.tidiedIndex = space.isExhausted ? 0 : state.appliedIndex;
+    if (dueBytes >= this.stepBytes * spaceLimits.leastShare) await rewriter.checkpoint();
+    await this.giveBack(isTidying);
+    for (let from: number | undefined = 0; from !== undefined && leading !== undefined && this.mayScrub(leading.lead);) {
+      const batch: BlockBatch = { keys: [], bytes: 0, next: from };
+      await rewriter.read(leading.blocks.gather(batch, this.stepBytes / 2));
+      if (batch.keys.length > 0) await this.scrub(leading.lead, batch, isTidying);
+      from = batch.next;
+    }
+    this.settledBytes = Math.min(this.writtenBytes, this.settledBytes + dueBytes);
+  }
+
+  private get mayWork(): boolean {
+    return this.stepBytes !== Infinity && this.parts.space.free.bytes >= spaceLimits.reclaimMinBytes;
+  }
+
+  private mayScrub(lead: Lead): boolean {
+    return this.leading?.lead === lead && supports(this.parts.state, "oneRemoval") && this.mayWork;
+  }
+
+  /** Blocks are replicated, so only an entry can rewrite them. */
+  private async scrub(lead: Lead, { keys, bytes }: BlockBatch, isTidying: boolean): Promise<void> {
+    const { state, space, rewriter } = this.parts;
+    await rewriter.until(() => !space.isAnyBehind, erasureLimits.sliceMs);
+    const { scrubs } = state.removals;
+    lead.add({ kind: "scrubRows", keys, lostRuns: [] });
+    this.parts.wake();
+    await rewriter.until(() => state.removals.scrubs > scrubs || this.leading?.lead !== lead, erasureLimits.sliceMs);
+    await rewriter.checkpoint();
+    await this.giveBack(isTidying);
+    this.settledBytes += bytes;
+  }
+
+  private async giveBack(isTidying: boolean): Promise<void> {
+    const { kv, cold, space, rewriter } = this.parts;
+    const cheapBytes = (): number => (isTidying ? this.stepBytes * spaceLimits.leastShare : Infinity);
+    const isDue = (range: DeadRange): boolean => range.bytes >= this.stepBytes / 2 || (range.bytes >= cheapBytes() && this.isCheap(range));
+    while (this.mayWork) {
+      space.compactionBytes = cold.oldCopies.some(isDue) ? await this.compactionBytes() : 0;
+      for (const range of space.isExhausted ? [] : cold.oldCopies.extract(isDue)) await this.compact(range);
+      // This also covers small rows, such as those that expire.
+      const dead = space.scaledFreeBytes < spaceLimits.compactionBytes ? undefined : cold.dead.worst();
+      if (dead !== undefined && this.isCheap(dead)) await this.compact(dead);
+      if (kv.shrinkValues?.({ deadMaxBytes: this.stepBytes, cheapBytes: cheapBytes(), movedMaxBytes: this.stepBytes / 2 }) !== true) return;
+      await rewriter.checkpoint();
+    }
+  }
+
+  /** A compaction can't be stopped when room runs out. Its largest part is the first, which copies LevelDB's two top levels at once. */
+  private async compactionBytes(): Promise<number> {
+    const { kv, space } = this.parts;
+    if (space.scaledFreeBytes >= spaceLimits.compactionBytes) return 0;
+    if (space.scaledFreeBytes >= spaceLimits.exhaustedBytes) await kv.writeOut();
+    return (kv.tables?.().tables ?? []).reduce((sum, { level, bytes }) => sum + (level <= 1 ? bytes : 0), spaceLimits.reclaimMinBytes);
+  }
+
+  private isCheap(range: DeadRange): boolean {
+    return tableBytesIn(this.parts.kv.tables?.().tables ?? [], range) <= range.bytes * limits.deadRewriteMax;
+  }
+
+  /** In pieces, because LevelDB copies all tables that a few small files of deletions cover before it removes any. */
+  private async compact(range: DeadRange): Promise<void> {
+    const { kv, rewriter } = this.parts;
+    for (const { from, to } of piecesOf(kv.tables?.().tables ?? [], range, Math.max(this.stepBytes / 2, spaceLimits.compactedMinBytes))) {
+      if (this.stepBytes === Infinity) return;
+      await kv.reclaim(from, to, Infinity);
+      await rewriter.pause(0);
+    }
+  }
+}
