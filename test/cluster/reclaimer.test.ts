@@ -106,7 +106,12 @@ test("H49h: after a step, archiving waits and starts slow down until its room is
   assert.deepEqual([archiving.command(0, 5), reclaimer.mayFile, reclaimer.startsMax(1_000)], [undefined, false, 16]);
   cold.totalBytes += MIB;
   assert.deepEqual([reclaimer.startsMax(1_499), reclaimer.startsMax(1_500)], [0, 16]);
-  assert.deepEqual([await member.round(80), archiving.isReady(0), reclaimer.startsMax(0)], [["checkpoint", "compaction"], true, Infinity]);
+  assert.deepEqual(
+    [await member.round(80), archiving.isReady(0), reclaimer.startsMax(0) > 200],
+    [["checkpoint", "compaction"], true, true],
+  );
+  for (const node of play.machine.state.nodes.rows) node.running = 1_000;
+  assert.deepEqual([reclaimer.startsMax(1_999), reclaimer.startsMax(2_000)], [0, 16], "a step of payloads is running");
 });
 
 test("H49h: a compaction that doesn't fit waits for room, and so does all work but runs", async () => {
@@ -114,7 +119,7 @@ test("H49h: a compaction that doesn't fit waits for room, and so does all work b
   const { reclaimer, cold } = member;
   cold.oldCopies.add("x/def/1", 10 * MIB);
   for (const freeMib of [20, 35])
-    assert.deepEqual([await member.round(freeMib), reclaimer.mustWait, reclaimer.startsMax(0)], [[], true, Infinity]);
+    assert.deepEqual([await member.round(freeMib), reclaimer.mustWait, reclaimer.startsMax(0) > 16], [[], true, true]);
   assert.deepEqual([await member.round(45), reclaimer.mustWait], [["compaction"], false]);
 });
 

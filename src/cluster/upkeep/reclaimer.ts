@@ -82,11 +82,24 @@ export class Reclaimer {
 
   /** How many runs the next entry may start. Their ends can move payloads too, but due jobs must run, so starts only slow down. */
   startsMax(nowMs: number): number {
-    if (!this.isAnyBehind) return Infinity;
-    const pauseMs = ((this.writtenBytes - this.started.bytes) / this.stepBytes) * spaceLimits.slowStepMs;
+    const jobs = this.typicalJobsPerEntry();
+    if (jobs === Infinity) return Infinity;
+    // All running jobs may end at once, so their payloads should fit into a step.
+    const isCrowded = this.parts.state.nodes.rows.reduce((sum, { running }) => sum + running, 0) >= 2 * jobs;
+    if (!isCrowded && !this.isAnyBehind) return jobs;
+    const pauseMs = isCrowded ? Infinity : ((this.writtenBytes - this.started.bytes) / this.stepBytes) * spaceLimits.slowStepMs;
     if (nowMs < this.started.atMs + Math.min(pauseMs, spaceLimits.slowPauseMaxMs)) return 0;
     this.started = { atMs: nowMs, bytes: this.writtenBytes };
-    return spaceLimits.slowStartsMax;
+    return Math.min(spaceLimits.slowStartsMax, Math.ceil(jobs / 4));
+  }
+
+  /** By the smaller of two jobs, so that a single large one slows nothing. */
+  private typicalJobsPerEntry(): number {
+    const { state } = this.parts;
+    const { pool } = state.jobs;
+    if (this.stepBytes === Infinity || pool.count === 0) return Infinity;
+    const samples = [1, 2].map((thirds) => pool.nextUsed(Math.floor((pool.end * thirds) / 3)) || pool.nextUsed(0));
+    return Math.max(...samples.map((job) => jobsPerEntry(state, job, this)));
   }
 
   /** Called in every turn. */
