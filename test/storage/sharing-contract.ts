@@ -115,6 +115,32 @@ export const sharingContract: Readonly<Record<string, (fixture: { readonly store
     assert.equal((await namesIn(store)).length, 2);
   },
 
+  "a deletion that arrives late takes nothing from a later backup": async ({ store }) => {
+    for (const [at, successors] of [["a"], ["b", "a"]].entries()) {
+      let index = 10 * at;
+      await take(store, ++index, ["a"]);
+      const [object] = await namesIn(store);
+      const remove = async (name: string): Promise<void> => {
+        if (name === object) for (const text of successors) await take(store, ++index, [text], { laterMs: TIMEOUT_MS });
+        await store.remove(name);
+      };
+      await take({ ...store, remove }, ++index, undefined);
+      await assertWhole(store);
+    }
+  },
+
+  "an attempt that has lost its marker fails, and leaves its objects to the next, even if an earlier one prunes": async ({ store }) => {
+    await overwrite(store, `${FOLDER}notes`, Uint8Array.of(1));
+    const unmarked = pausing(store, async () => {
+      for (const name of await namesIn(store, `${FOLDER}attempt-`)) await store.remove(name);
+    });
+    await assert.rejects(take(unmarked, 2, ["a"]), /went missing/);
+    await take(store, 1, undefined);
+    assert.equal((await take(store, 3, ["a"])).result.shared?.uploadedBytes, 0);
+    await take(store, 4, ["a", "b"]);
+    await assertWhole(store);
+  },
+
   "an attempt that pauses at any step, and wakes after its successor, leaves only whole backups": async ({ store }) => {
     let index = 1;
     await take(store, index, ["old"]);

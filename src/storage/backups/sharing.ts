@@ -8,13 +8,13 @@ import { ignoreErrors } from "../../base/fallbacks.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import type { System } from "../../system.ts";
 import { framesIn } from "../bodies/bodyframe.ts";
-import { folderOf, ObjectDigest, readObject } from "../copies/shared-object.ts";
-import { listBackups, objectsOf } from "./catalog.ts";
+import { folderOf, ObjectDigest, parseObjectName, readObject } from "../copies/shared-object.ts";
+import { listBackups, objectsOf, type StoredBackup } from "./catalog.ts";
 import { untilListed } from "./latest.ts";
 import { markerName } from "./names.ts";
 import { ArchivedError, type BackupStore, type StoreUpload } from "./store.ts";
 
-/** The file names of objects, by the stamps of this member's segments. It saves reading them all for each backup. */
+/** The digests of objects, by the stamps of this member's segments. It saves reading them all for each backup. */
 export type KnownDigests = Map<string, string>;
 
 type SharingParts = { readonly system: System; readonly signal: AbortSignal; readonly timeoutMs: number; readonly digests: KnownDigests };
@@ -26,6 +26,8 @@ export class Sharing {
   replaced = 0;
   marker: string | undefined;
   private folder = "";
+  /** The names that this attempt may use again, by their digests. */
+  private reusable = new Map<string | undefined, string>();
   private readonly id: string;
   private readonly store: BackupStore;
   private readonly parts: SharingParts;
@@ -42,7 +44,11 @@ export class Sharing {
     this.folder = folderOf(bodies.clusterId);
     this.marker = this.folder + markerName(system.wallMs() + timeoutMs, this.id);
     await this.write(this.marker, (file) => file.write(utf8Bytes("A backup is in progress.\n")).then(() => true));
-    const [sizes, last] = [await this.sizes(), await this.lastObjects(bodies.clusterId)];
+    const backups = (await listBackups(this.store)).filter(({ clusterId }) => clusterId === bodies.clusterId);
+    const [sizes, last] = [await this.sizes(), await this.lastObjects(backups)];
+    // The deletion of any other object may be on its way (unshared.ts).
+    const unpruned = [...sizes.keys()].filter((name) => (parseObjectName(name)?.index ?? 0) > (backups[0]?.index ?? 0));
+    this.reusable = new Map([...unpruned, ...last.map(({ name }) => name)].map((name) => [parseObjectName(name)?.digest, name]));
     const due = Math.ceil(last.length / storeLimits.rereadBackups);
     const byAge = last.toSorted((a, b) => a.readIndex - b.readIndex);
     const trusted = new Map(byAge.slice(due).map((object) => [object.name, object]));
@@ -50,7 +56,7 @@ export class Sharing {
     for (const stamp of digests.keys()) if (!stamps.has(stamp)) digests.delete(stamp);
     for (const segment of bodies.segments) {
       if (!digests.has(segment.stamp)) digests.set(segment.stamp, await this.pass(bodies, segment));
-      const name = this.folder + digests.get(segment.stamp);
+      const name = this.nameOf(bodies, digests.get(segment.stamp) as string);
       const [bytes, known, facts] = [sizes.get(name), trusted.get(name), { places: segment.places, readIndex: bodies.index }];
       if (known !== undefined && known.bytes === bytes) this.objects.push(known);
       else if (bytes !== undefined && (await this.isIntact(name))) this.objects.push({ name, bytes, ...facts });
@@ -62,11 +68,11 @@ export class Sharing {
     return this.objects;
   }
 
-  /** Throws unless a listing shows every object. They can be pruned if this attempt has outlived its marker. */
+  /** Throws unless a listing shows every object, and the marker: once that has been pruned, the objects may follow. */
   async confirm(): Promise<void> {
     const areListed = await untilListed(this.parts.system, async () => {
       const sizes = await this.sizes();
-      return this.objects.every(({ name }) => sizes.has(name)) || undefined;
+      return (sizes.has(this.marker ?? "") && this.objects.every(({ name }) => sizes.has(name))) || undefined;
     });
     if (!areListed) throw new PawlError("io", `objects in ${this.store.locationOf(this.folder)} went missing during the backup`);
   }
@@ -81,9 +87,20 @@ export class Sharing {
     return new Map(files.filter(({ isArchived }) => isArchived !== true).map(({ name, bytes }) => [name, bytes]));
   }
 
-  private async lastObjects(clusterId: string): Promise<readonly SharedObject[]> {
-    const last = (await listBackups(this.store)).find((backup) => backup.clusterId === clusterId);
-    return (last && (await objectsOf(this.store, last.name).catch(ignoreErrors()))) ?? [];
+  private nameOf({ index }: ClosedBodies, digest: string): string {
+    return this.reusable.get(digest) ?? `${this.folder}${index}-${digest}`;
+  }
+
+  /** Those of the newest backup that has any. An outage fails the attempt, which would otherwise upload them all again. */
+  private async lastObjects(backups: readonly StoredBackup[]): Promise<readonly SharedObject[]> {
+    for (const { name } of backups) {
+      const objects = await objectsOf(this.store, name).catch((error: unknown) => {
+        if (!(error instanceof PawlError) || error.code === "unavailable") throw error;
+        return [];
+      });
+      if (objects.length > 0) return objects;
+    }
+    return [];
   }
 
   private async isIntact(name: string): Promise<boolean> {
@@ -100,7 +117,7 @@ export class Sharing {
   private async upload(bodies: ClosedBodies, segment: ClosedSegment, expected: string): Promise<Pick<SharedObject, "name" | "bytes">> {
     for (let [name, attempt] = [expected, 0]; attempt < storeLimits.objectAttemptsMax; attempt++) {
       const [begunAs, bytesBefore] = [name, this.uploadedBytes];
-      await this.write(begunAs, async (file) => (name = this.folder + (await this.pass(bodies, segment, file))) === begunAs);
+      await this.write(begunAs, async (file) => (name = this.nameOf(bodies, await this.pass(bodies, segment, file))) === begunAs);
       if (name !== begunAs) continue;
       if (await this.isIntact(name)) return { name, bytes: this.uploadedBytes - bytesBefore };
       throw new PawlError("io", `${this.store.locationOf(name)} was damaged or missing when Pawl read it back; check the storage`);
@@ -119,7 +136,7 @@ export class Sharing {
     }
   }
 
-  /** Reads a segment from this member's disk, and returns its object's file name. */
+  /** Reads a segment from this member's disk, and returns its digest. */
   private async pass(bodies: ClosedBodies, { places }: ClosedSegment, file?: StoreUpload): Promise<string> {
     const digest = new ObjectDigest();
     for (const { from: first, to } of places) {

@@ -1,9 +1,10 @@
 // Deletes a cluster's shared objects that no backup names any more (H32). Every scheduled backup does that last, incremental or not.
+// A deletion can arrive at any later time. So this leaves the objects of later attempts, the only unnamed ones that a backup may adopt.
 
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { System } from "../../system.ts";
-import { folderOf, isObjectName } from "../copies/shared-object.ts";
+import { folderOf, parseObjectName } from "../copies/shared-object.ts";
 import { listBackups, objectsOf, type StoredBackup } from "./catalog.ts";
 import { expiryOf, MARKER_PREFIX } from "./names.ts";
 import type { BackupStore } from "./store.ts";
@@ -30,11 +31,14 @@ export async function pruneObjects(store: BackupStore, written: StoredBackup, { 
   const isAlone = async (): Promise<boolean> => {
     const markers = await store.list(folder + MARKER_PREFIX);
     if (markers.some(({ name }) => name !== marker && (expiryOf(name) ?? 0) > system.wallMs())) return false;
+    // If such an attempt is still running, it then fails.
+    for (const { name } of markers) if (name !== marker && expiryOf(name) !== undefined) await store.remove(name);
     for (const { name, clusterId } of await listBackups(store)) if (clusterId === written.clusterId) await readList(name);
     return !signal.aborted;
   };
   await readList(written.name);
-  const isLeftover = (name: string): boolean => name !== marker && (isObjectName(name) || expiryOf(name) !== undefined);
+  const isLeftover = (name: string): boolean => 
+    name !== marker && ((parseObjectName(name)?.index ?? Infinity) <= written.index || expiryOf(name) !== undefined);
   const leftovers = files.filter(({ name }) => isLeftover(name)).map(({ name }) => ({ name, remove: () => store.remove(name) }));
   const uploads = (await store.unfinished(folder)).map(({ name, remove }) => ({ name: `the unfinished ${name}`, remove }));
   for (const { name, remove } of [...leftovers, ...uploads]) {

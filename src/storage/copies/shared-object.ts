@@ -1,5 +1,6 @@
 // An object that incremental backups share: the frames of one closed segment, in the order of their places. Its name has a digest of the
-// places and the decoded bodies, so members that framed them differently agree on it.
+// places and the decoded bodies, so members that framed them differently agree on it. Before that comes the log index of the
+// attempt that first uploaded it, so a name that was pruned never returns.
 
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
@@ -21,7 +22,12 @@ export function folderOf(clusterId: string): string {
 }
 
 export function isObjectName(name: string): boolean {
-  return /^shared-bodies\/[\w-]+\/\d{10}-[\da-f]{64}$/.test(name);
+  return parseObjectName(name) !== undefined;
+}
+
+export function parseObjectName(name: string): { readonly index: number; readonly digest: string } | undefined {
+  const [, index, digest] = /^shared-bodies\/[\w-]+\/(\d+)-(\d{10}-[\da-f]{64})$/.exec(name) ?? [];
+  return digest === undefined ? undefined : { index: Number(index), digest };
 }
 
 export class ObjectDigest {
