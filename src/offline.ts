@@ -11,6 +11,7 @@ import { formatAddress } from "./base/address.ts";
 import { PawlError } from "./base/errors.ts";
 import { fingerprintOf } from "./cluster/members/clusterkey.ts";
 import type { DiskUse, Heir } from "./cluster/recovery/heir.ts";
+import { mend } from "./cluster/recovery/mend.ts";
 import { beginBlank } from "./cluster/recovery/offlineblank.ts";
 import { clearRestore, inspectBackup, restoreBackup } from "./cluster/recovery/offlinerestore.ts";
 import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
@@ -178,6 +179,7 @@ async function recoverRebuilt(dataDir: string, use: DiskUse, heir: Heir, aside: 
   let isForced = false;
   try {
     const rowsDiffer = await rebuild(dataDir, use.disk.databases(), disk).catch(beyondRepair);
+    if (heir.acceptDamage === true) await mend({ ...use, disk }).catch(beyondRepair);
     const remains = await Remains.open({ ...use, disk }, heir).catch(beyondRepair);
     if (rowsDiffer && heir.acceptDamage !== true) {
       throw new PawlError("quarantined", `${ROWS_DIFFER}. Nothing was changed. Restore a backup, or add ${ACCEPT_DAMAGE}`);

@@ -226,6 +226,17 @@ export class RaftLog implements LogReader {
     return { position, write };
   }
 
+  /** Begins the log anew with its entries after `index`. It fits its state again only once a checkpoint has seen this write (G5). */
+  rebase(index: number, done: (error?: Error) => void): void {
+    const entries = index < this.last ? this.entries(index + 1, this.last, Infinity) : [];
+    const start = this.startAt({ index, write: this.newest + 1, seal: this.seal, bytes: 0 });
+    const place = { number: start.write, previousSeal: this.seal, start, truncateFrom: 0, lastIndex: this.last };
+    const hardState = { ...this.state, commit: Math.max(this.state.commit, index) };
+    const stored: StoredWrite = { ...place, lastTerm: this.terms.at(this.last) as number, hardState, entries };
+    const value = encodeWrite(writeKey(stored.number), stored);
+    this.put(stored.number, value, done, () => this.replace(stored, value));
+  }
+
   private put(number: number, value: Uint8Array, done: (error?: Error) => void, laid: () => void): void {
     assert(!this.inFlight, "one write of the log is in flight");
     this.inFlight = true;

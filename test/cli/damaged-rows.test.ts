@@ -4,17 +4,23 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { introducedIn } from "../../src/base/state-versions.ts";
+import { applyAll } from "../../src/cluster/recovery/outlook.ts";
 import { claimIdentity } from "../../src/config/identity.ts";
 import { readStandstill, writeStandstill } from "../../src/config/standstill.ts";
+import { refOfJob } from "../../src/jobs/everynode.ts";
+import { coldKeys } from "../../src/jobs/tables/cold.ts";
+import { findJob } from "../../src/jobs/tables/job-ids.ts";
 import { limits } from "../../src/limits.ts";
 import { BackupFile, writeBackup } from "../../src/storage/copies/backup.ts";
 import { StateCopy } from "../../src/storage/copies/statecopy.ts";
+import { written } from "../../src/storage/copies/statestage.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
 import { sealed } from "../../src/storage/quarantine.ts";
 import type { Chunk } from "../../src/storage/state/copychunk.ts";
 import { StateScrub } from "../../src/storage/state/scrub.ts";
 import { Kept } from "../cluster/kept.ts";
-import { hourly, spec } from "../jobs/machine.ts";
+import { fieldsOf, hourly, spec } from "../jobs/machine.ts";
 import { atOnce } from "../storage/bench.ts";
 import { flipBit, regionOf, type BlockKind } from "../support/table-damage.ts";
 import { folder, NOW_MS, ranWith } from "./helpers.ts";
@@ -86,6 +92,36 @@ test("recover gives rows up only with the option, and never entries of the log",
   assert.ok(rows < ROWS && rows > ROWS - 300, `${rows}`);
   damage(dataDir, "log-1", "data");
   await expect(dataDir, `${RECOVER} --accept-damage`, 74, /has lost entries of the log; .*restore a backup/);
+});
+
+test("after accepted damage, finished jobs are counted and expire, and no new member can replay the old log", async (t) => {
+  const dataDir = await soleNode(t);
+  const keysUnder = async ({ stored }: Kept, gte: string): Promise<string[]> =>
+    (await stored.cold.page({ gte, lt: `${gte}~`, limit: ROWS })).map(([key]) => key);
+  await opened(dataDir, async (kept) => {
+    await kept.entry([{ kind: "raiseVersion", to: introducedIn.endedCounts }]);
+    for (const jobId of ["a", "b", "c"]) {
+      await kept.entry([{ kind: "create", key: undefined, jobId, nextDueMs: NOW_MS, ...fieldsOf(spec(hourly)) }]);
+      const ref = refOfJob(kept.stored.state, findJob(kept.stored.state, jobId));
+      await kept.entry([{ kind: "cancel", key: undefined, ref, jobId, cancelRunning: true }]);
+    }
+    kept.stored.state.segments.closeAll();
+    await kept.checkpoint();
+    await kept.entry([{ kind: "create", key: undefined, jobId: "late", nextDueMs: NOW_MS, ...fieldsOf(spec(hourly)) }]);
+    const lost = [coldKeys.ended("a"), coldKeys.endedBy("cancelled", "b"), ...(await keysUnder(kept, coldKeys.idLists))];
+    await written(kept.stored.store.kv, lost.map((key) => ({ del: `x/${key}` })));
+  });
+  await expect(dataDir, `${RECOVER} --accept-damage --json`, 0, /"jobs": ?3/);
+  await rowsAfterScrub(dataDir);
+  await opened(dataDir, async (kept) => {
+    const { state, log } = kept.stored;
+    const found = [state.endedJobs, state.endedCounts.total, await keysUnder(kept, "by/"), log.firstIndex];
+    assert.deepEqual(found, [2, 2, ["by/cancelled/b", "by/cancelled/c"], state.appliedIndex + 1]);
+    applyAll(state, log.entries(log.firstIndex, log.lastIndex, Infinity));
+    kept.term++;
+    await kept.entry([{ kind: "dropHistory", beforeDay: 1e6 }, { kind: "forget", keys: await keysUnder(kept, coldKeys.idLists) }]);
+    assert.deepEqual([state.endedJobs, await keysUnder(kept, coldKeys.ended(""))], [0, []]);
+  });
 });
 
 test("recover finishes a swap that a crash interrupted", async (t) => {

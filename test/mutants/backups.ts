@@ -104,6 +104,16 @@ export const backups: readonly Mutant[] = [
     find: "if (rowsDiffer && heir.acceptDamage !== true)",
     put: "if (false)",
   }),
+  mutant("H10g", "a new member can replay the log from before accepted damage", "test/cli/damaged-rows.test.ts", {
+    file: "src/cluster/recovery/mend.ts",
+    find: "log.firstIndex === 1",
+    put: "false",
+  }),
+  mutant("H32e", "a backup adopts an object whose deletion is on its way", stores, {
+    file: "src/storage/backups/sharing.ts",
+    find: "> (backups[0]?.index ?? 0)",
+    put: "> 0",
+  }),
   mutant("H32e", "pruning ignores another attempt's marker", stores, {
     file: "src/storage/backups/unshared.ts",
     find: "> system.wallMs())) return false",

@@ -22,6 +22,7 @@ import { Wheel } from "../../wheel/wheel.ts";
 import { readKeySetting } from "../members/clusterkey.ts";
 import { beginning, checkClock } from "./heir.ts";
 import type { DiskUse, Heir } from "./heir.ts";
+import { mend } from "./mend.ts";
 import { Tally, outlookOf } from "./outlook.ts";
 import type { Outlook } from "./outlook.ts";
 import { openStored } from "./stored.ts";
@@ -72,6 +73,7 @@ export async function restoreBackup(
   await new Promise<void>((resolve, reject) => disk.files.sync(bodies.flush(), (error) => (error ? reject(error) : resolve())));
   await install(log, stage, verified, { ...noHistory, bodies: bodies.marks() }, { term, vote: heir.self.id, entries });
   await log.close();
+  if (backup.rowsDiffer && heir.acceptDamage) await mend(use);
   const stored = await openStored(disk, capacity, use.soon, () => new Tally());
   bodies.attach(stored.state.segments);
   const missing = sizeOf(difference(bodies.missing(), lostBodies));

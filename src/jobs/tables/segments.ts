@@ -274,6 +274,20 @@ export class Segments {
     return place - skipped === rangeOf(segment).to - ids.length ? ids.slice(skipped) : [];
   }
 
+  /** Puts an id back on its list, if damage took that. The other places of a new list have empty ids. */
+  relist(jobId: string, place: number, endedAtMs: number): void {
+    if (this.idsFrom(place)[0] === jobId) return;
+    const segment = this.all.get(segmentOf(place));
+    const first = place - ((place - firstPlaceOf(segmentOf(place))) % this.listIds);
+    const key = coldKeys.idList(segment?.day ?? Math.floor(endedAtMs / DAY_MS), first);
+    const stored = this.cold.get(key);
+    const length = Math.min(this.listIds, segment === undefined ? 0 : rangeOf(segment).to - first);
+    const ids = stored === undefined ? Array.from({ length }, () => "") : idsIn(stored);
+    if (ids[place - first] === jobId) return;
+    ids[place - first] = jobId;
+    this.cold.put(key, utf8Bytes(ids.join(SEPARATOR)));
+  }
+
   /** Includes the number of finished jobs, because its field among the older scalars has only 32 bits. */
   encode(out: ByteWriter, endedJobs: number): void {
     out.f64(endedJobs);
