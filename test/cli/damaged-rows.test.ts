@@ -109,7 +109,10 @@ test("after accepted damage, finished jobs are counted and expire, and no new me
     await kept.checkpoint();
     await kept.entry([{ kind: "create", key: undefined, jobId: "late", nextDueMs: NOW_MS, ...fieldsOf(spec(hourly)) }]);
     const lost = [coldKeys.ended("a"), coldKeys.endedBy("cancelled", "b"), ...(await keysUnder(kept, coldKeys.idLists))];
-    await written(kept.stored.store.kv, lost.map((key) => ({ del: `x/${key}` })));
+    await written(
+      kept.stored.store.kv,
+      lost.map((key) => ({ del: `x/${key}` })),
+    );
   });
   await expect(dataDir, `${RECOVER} --accept-damage --json`, 0, /"jobs": ?3/);
   await rowsAfterScrub(dataDir);
@@ -119,7 +122,10 @@ test("after accepted damage, finished jobs are counted and expire, and no new me
     assert.deepEqual(found, [2, 2, ["by/cancelled/b", "by/cancelled/c"], state.appliedIndex + 1]);
     applyAll(state, log.entries(log.firstIndex, log.lastIndex, Infinity));
     kept.term++;
-    await kept.entry([{ kind: "dropHistory", beforeDay: 1e6 }, { kind: "forget", keys: await keysUnder(kept, coldKeys.idLists) }]);
+    await kept.entry([
+      { kind: "dropHistory", beforeDay: 1e6 },
+      { kind: "forget", keys: await keysUnder(kept, coldKeys.idLists) },
+    ]);
     assert.deepEqual([state.endedJobs, await keysUnder(kept, coldKeys.ended(""))], [0, []]);
   });
 });

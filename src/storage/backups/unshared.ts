@@ -37,7 +37,7 @@ export async function pruneObjects(store: BackupStore, written: StoredBackup, { 
     return !signal.aborted;
   };
   await readList(written.name);
-  const isLeftover = (name: string): boolean => 
+  const isLeftover = (name: string): boolean =>
     name !== marker && ((parseObjectName(name)?.index ?? Infinity) <= written.index || expiryOf(name) !== undefined);
   const leftovers = files.filter(({ name }) => isLeftover(name)).map(({ name }) => ({ name, remove: () => store.remove(name) }));
   const uploads = (await store.unfinished(folder)).map(({ name, remove }) => ({ name: `the unfinished ${name}`, remove }));
