@@ -108,6 +108,9 @@ test("after accepted damage, finished jobs are counted and expire, and no new me
     kept.stored.state.segments.closeAll();
     await kept.checkpoint();
     await kept.entry([{ kind: "create", key: undefined, jobId: "late", nextDueMs: NOW_MS, ...fieldsOf(spec(hourly)) }]);
+    // A lost deletion brings back the row of an id that is in use again.
+    const put = `x/${coldKeys.ended("at_most_once")}`;
+    await written(kept.stored.store.kv, [{ put, value: sealed(put, kept.stored.cold.get(coldKeys.ended("a")) ?? assert.fail()) }]);
     const lost = [coldKeys.ended("a"), coldKeys.endedBy("cancelled", "b"), ...(await keysUnder(kept, coldKeys.idLists))];
     await written(
       kept.stored.store.kv,

@@ -1,8 +1,10 @@
 // After damage was accepted, derives the counts and lists of finished jobs again from the rows that are left, and checkpoints them (H10).
 
+import { hashText } from "../../base/checksum.ts";
 import { supports } from "../../base/state-versions.ts";
 import { decodeRow } from "../../jobs/definition.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
+import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { isListedByStatus, noteRow, storedEnded } from "../../jobs/tables/endedrows.ts";
 import { limits } from "../../limits.ts";
 import { COLD } from "../../storage/copies/row-ledger.ts";
@@ -36,10 +38,13 @@ export async function mend({ disk, capacity, soon }: DiskUse): Promise<void> {
 
 async function recount(stored: Stored<Tally>): Promise<void> {
   const { state } = stored;
-  const { endedCounts, segments, cold } = state;
+  const { endedCounts, segments, cold, jobs } = state;
   endedCounts.clear();
-  segments.unplaced = 0;
-  state.endedJobs = await eachRow(stored, coldKeys.ended(""), (jobId, value) => {
+  segments.unplaced = state.endedJobs = 0;
+  await eachRow(stored, coldKeys.ended(""), (jobId, value) => {
+    // A lost deletion can bring back the row of an id that is in use again.
+    if (jobs.ids.find(hashText(jobId), (job) => definitionOf(state, job).jobId === jobId) !== 0) return cold.del(coldKeys.ended(jobId));
+    state.endedJobs++;
     const row = decodeRow(value);
     const byStatus = coldKeys.endedBy(row.status, jobId);
     if (isListedByStatus(row.status) && cold.get(byStatus, "once") === undefined) cold.put(byStatus, new Uint8Array(0));
