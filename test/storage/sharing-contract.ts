@@ -63,7 +63,9 @@ function pausing(store: BackupStore, before: () => Promise<void>): BackupStore {
   };
 }
 
-export const sharingContract: Readonly<Record<string, (fixture: { readonly store: BackupStore }) => Promise<void>>> = {
+type Contract = Readonly<Record<string, (fixture: { readonly store: BackupStore }) => Promise<void>>>;
+
+const alone: Contract = {
   "a segment is uploaded once, however it is framed, and goes with the last backup that names it": async ({ store }) => {
     await take(store, 1, ["a", "b"]);
     const first = await namesIn(store);
@@ -114,7 +116,9 @@ export const sharingContract: Readonly<Record<string, (fixture: { readonly store
     assert.match((await take(store, 2, ["b"])).warnings.join(), /shared objects stay until .*-1\.pawl can be read/);
     assert.equal((await namesIn(store)).length, 2);
   },
+};
 
+const overlapping: Contract = {
   "a deletion that arrives late takes nothing from a later backup": async ({ store }) => {
     for (const [at, successors] of [["a"], ["b", "a"]].entries()) {
       let index = 10 * at;
@@ -158,3 +162,5 @@ export const sharingContract: Readonly<Record<string, (fixture: { readonly store
     assert.deepEqual([(await namesIn(store)).length, await store.unfinished(FOLDER)], [1, []]);
   },
 };
+
+export const sharingContract: Contract = { ...alone, ...overlapping };
