@@ -2,10 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { usualPace } from "../../src/cluster/time/pace.ts";
 import { buildFilters } from "../../src/cluster/upkeep/filter-builder.ts";
-import type { ColdRows } from "../../src/storage/state/coldrows.ts";
 import { TestSystem } from "../api/harness.ts";
 
 const TICK_MS = usualPace.archiveCalmMs;
@@ -14,11 +12,11 @@ async function firstReadMs(isComplete: boolean, lookupsPerTick: number): Promise
   const system = new TestSystem();
   let [isRead, passedMs] = [false, 0];
   const filter = { isComplete, lookups: 0, step: () => Promise.resolve((isRead = true)) };
-  const stop = buildFilters(system, usualPace, { filters: [filter] } as unknown as ColdRows, assert.ifError);
+  const stop = buildFilters(system, usualPace, { filters: [filter], storedKeys: () => Promise.resolve([]) }, assert.ifError);
   for (; passedMs < 2 * usualPace.archiveDelayMaxMs; passedMs += TICK_MS) {
     filter.lookups += lookupsPerTick;
     system.advance(TICK_MS);
-    await nextTurn();
+    await new Promise(setImmediate);
     if (isRead) break;
   }
   await stop();

@@ -2,12 +2,15 @@
 // A complete filter is only read again to shrink it, so that waits out a peak, as archiving does.
 
 import { limits } from "../../limits.ts";
+import type { KeyFilter } from "../../storage/filter/key-filter.ts";
 import type { ColdRows } from "../../storage/state/coldrows.ts";
 import type { System, Timer } from "../../system.ts";
 import type { Pace } from "../time/pace.ts";
 
+type FilteredRows = Pick<ColdRows, "storedKeys"> & { readonly filters: readonly Pick<KeyFilter, "isComplete" | "lookups" | "step">[] };
+
 /** Returns a function that stops it, and resolves once nothing is being read. */
-export function buildFilters(system: System, pace: Pace, cold: ColdRows, failed: (error: unknown) => void): () => Promise<void> {
+export function buildFilters(system: System, pace: Pace, cold: FilteredRows, failed: (error: unknown) => void): () => Promise<void> {
   let timer: Timer | undefined;
   let reading = Promise.resolve();
   const isPeak = peakWatch(system, pace, cold);
@@ -29,7 +32,7 @@ export function buildFilters(system: System, pace: Pace, cold: ColdRows, failed:
 }
 
 /** The returned function judges the time since its last call. Load that has lasted for long is no peak. */
-function peakWatch(system: System, pace: Pace, cold: ColdRows): () => boolean {
+function peakWatch(system: System, pace: Pace, cold: FilteredRows): () => boolean {
   let [lookups, askedAtMs, peakMs] = [0, system.monotonicMs(), 0];
   return () => {
     const [before, elapsedMs] = [lookups, system.monotonicMs() - askedAtMs];
