@@ -55,7 +55,9 @@ async function drop(through: string, options: Options, { connect, out }: Context
   const freed = await freeSpace(connect(options), { through, dry_run: options.dryRun });
   if (options.json) return out.json(freed);
   const [verb, frees] = freed.status === "dry_run" ? ["would drop", "would free"] : ["dropped", "is freeing"];
-  out.line(`${verb} the payloads and results of up to ${counted(freed.jobs, "job")} that finished through ${freed.through}`);
+  // Payloads that reached the files after their jobs did aren't counted as jobs.
+  const jobs = freed.jobs === 0 && freed.bytes > 0 ? "jobs" : `up to ${counted(freed.jobs, "job")}`;
+  out.line(`${verb} the payloads and results of ${jobs} that finished through ${freed.through}`);
   if (freed.jobs + freed.bytes > 0) out.line(`each member ${frees} about ${formatBytes(freed.bytes)}`);
   if (freed.kept > 0) out.line(`those of ${counted(freed.kept, "job")} stay, because waiting or redrivable jobs need them`);
   if (freed.moving) out.line(MOVING);
