@@ -13,7 +13,7 @@ const FIRST_BYTES = 256;
 const NOTHING = new Uint8Array(0);
 const NO_VIEW = new DataView(NOTHING.buffer);
 /** Up to here a text of ASCII is written faster byte by byte than by a call of the encoder, which needs a view made for it. */
-const SHORT_TEXT_CHARS = 48;
+const SHORT_TEXT_CHARS = 80;
 /** Of a text up to here the largest room that its UTF-8 form may need is kept free, so that it is encoded in its place. */
 const PLACED_TEXT_CHARS = 4_096;
 const UTF8_MAX_BYTES = 3;
@@ -209,14 +209,15 @@ export class ByteWriter {
   }
 }
 
+/** A view for each reader would cost more than reading a small row. */
+const float = new DataView(new ArrayBuffer(8));
+
 export class ByteReader {
-  private readonly view: DataView;
   private readonly data: Uint8Array;
   at: number;
 
   constructor(data: Uint8Array, at = 0) {
     this.data = data;
-    this.view = new DataView(data.buffer, data.byteOffset, data.byteLength);
     this.at = at;
   }
 
@@ -237,20 +238,31 @@ export class ByteReader {
   }
 
   u16(): number {
-    return this.view.getUint16(this.need(2), true);
+    return this.u16At(this.need(2));
   }
 
   u32(): number {
-    return this.view.getUint32(this.need(4), true);
+    return this.u32At(this.need(4));
   }
 
   u48(): number {
     const at = this.need(6);
-    return this.view.getUint32(at, true) + this.view.getUint16(at + 4, true) * TWO_32;
+    return this.u32At(at) + this.u16At(at + 4) * TWO_32;
   }
 
   f64(): number {
-    return this.view.getFloat64(this.need(8), true);
+    const at = this.need(8);
+    float.setUint32(0, this.u32At(at), true);
+    float.setUint32(4, this.u32At(at + 4), true);
+    return float.getFloat64(0, true);
+  }
+
+  private u16At(at: number): number {
+    return (this.data[at] as number) | ((this.data[at + 1] as number) << 8);
+  }
+
+  private u32At(at: number): number {
+    return (this.u16At(at) | (this.u16At(at + 2) << 16)) >>> 0;
   }
 
   skip(count: number): void {
@@ -268,7 +280,10 @@ export class ByteReader {
   }
 
   string(): string {
-    const length = this.u32();
+    return this.text(this.u32());
+  }
+
+  text(length: number): string {
     const at = this.need(length);
     return shortAscii(this.data, at, length) ?? text.decode(this.data.subarray(at, at + length));
   }

@@ -65,6 +65,7 @@ export function termOf(field: "namespace" | "type" | "queue" | "owner" | "label"
 const TERMS_KEPT = 256;
 const namespaceTerm = memoized(TERMS_KEPT, (name) => termOf("namespace", name));
 const typeTerm = memoized(TERMS_KEPT, (name) => termOf("type", name));
+const labelTerm = memoized(TERMS_KEPT, (key) => termOf("label", key));
 
 /** The terms that a job's row can confirm. The default queue has none, because nearly every job would have it. */
 export function rowTerms({ namespace, class: { jobType, queue = DEFAULT_QUEUE } }: SpecSettings): number[] {
@@ -76,7 +77,7 @@ export function rowTerms({ namespace, class: { jobType, queue = DEFAULT_QUEUE } 
 /** The terms that only a job's whole definition can confirm. */
 export function traitTerms({ labels, owner }: SpecSettings): number[] {
   const terms = owner === undefined ? [] : [termOf("owner", owner)];
-  for (const [key, value] of Object.entries(labels)) terms.push(termOf("label", key), termOf("label", `${key}=${value}`));
+  for (const [key, value] of Object.entries(labels)) terms.push(labelTerm(key), termOf("label", `${key}=${value}`));
   return terms;
 }
 

@@ -1,7 +1,8 @@
 // The row of a finished job from state version 5 on (H34). It is what every finished job costs a snapshot, so times are stored as short
 // distances. The row holds either the job's whole definition or an outline, which is all that apply needs of a job whose body is in a file.
 
-import { ByteReader, ByteWriter, utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { ByteReader, ByteWriter, utf8Bytes } from "../base/bytes.ts";
+import { memoized } from "../base/kept.ts";
 import type { SpecSettings } from "../definition/spec.ts";
 import type { Removal } from "./bodies.ts";
 import { endings } from "./history.ts";
@@ -162,22 +163,15 @@ function readOutline(
   const body = readNumber(input, place);
   const detailsOf = (flags & HAS_DETAILS) === 0 ? 0 : readNumber(input, ordinal);
   const resultsAfter = (flags & HAS_RESULTS_AFTER) === 0 ? undefined : readNumber(input, 0);
-  const [namespace = "", queue, ...type] = utf8Text(input.raw(input.left)).split(" ");
+  const { namespace, queue, jobType } = namesIn(input.text(input.left));
   const keepsResult = (flags & KEEPS_RESULT) !== 0;
-  return {
-    uid,
-    createdAtMs,
-    atMs,
-    jobType: type.join(" "),
-    namespace,
-    queue: queue || undefined,
-    keepsResult,
-    resultsAfter,
-    body,
-    detailsOf,
-    listHash,
-  };
+  return { uid, createdAtMs, atMs, jobType, namespace, queue, keepsResult, resultsAfter, body, detailsOf, listHash };
 }
+
+const namesIn = memoized(256, (text): Pick<Outline, "namespace" | "queue" | "jobType"> => {
+  const [namespace = "", queue, ...type] = text.split(" ");
+  return { namespace, queue: queue || undefined, jobType: type.join(" ") };
+});
 
 /** The stored spec that stands in for a job's own. Every field that the outline lacks has its default. */
 export function outlineSpec({ atMs, jobType, namespace, queue, keepsResult, listHash }: Outline): Uint8Array {
