@@ -7,9 +7,10 @@
 import { parseStoreAddress, type BackupStream, type SharedObject } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { storeLimits } from "../../limits/stores.ts";
-import { passBackup, readHeader, verifyBackup, type BackupHeader, type BackupSource, type BackupSummary } from "../copies/backup.ts";
+import { passBackup, readHeader, type BackupHeader, type BackupSource } from "../copies/backup.ts";
 import { folderStore } from "./folder.ts";
 import { NAME_PREFIX, nameOf, parseName, type Named } from "./names.ts";
+import { WrittenBytes } from "./read-back.ts";
 import type { StoreOptions } from "./s3-client.ts";
 import { ArchivedError, type BackupStore } from "./store.ts";
 
@@ -63,7 +64,7 @@ export async function addBackupTo(store: BackupStore, source: BackupStream, conf
     return {
       name,
       location: store.locationOf(name),
-      bytes: sent.fileBytes,
+      bytes: sent.length,
       index: source.index,
       clusterId,
       takenAtMs,
@@ -80,13 +81,13 @@ async function upload(
   name: string,
   pieces: AsyncIterable<Uint8Array>,
   confirm?: () => Promise<void>,
-): Promise<BackupSummary> {
-  const file = await store.create(name);
+): Promise<WrittenBytes> {
+  const [file, sent] = [await store.create(name), new WrittenBytes()];
   try {
-    const summary = await passBackup(pieces, (bytes) => file.write(bytes), "bytes");
+    await passBackup(pieces, (bytes) => file.write(sent.add(bytes)), "bytes");
     await confirm?.();
     await file.finish();
-    return summary;
+    return sent;
   } catch (error) {
     // Report the first error. If the cleanup fails too, the next pruning repeats it.
     await Promise.allSettled([file.abandon()]);
@@ -94,9 +95,8 @@ async function upload(
   }
 }
 
-async function readBack(store: BackupStore, name: string, sent: BackupSummary): Promise<void> {
-  const read = await verifyBackup(sourceIn(store, name), undefined, "bytes").catch(ignoreUnusable);
-  if (read?.fileBytes === sent.fileBytes && read.end.index === sent.end.index && read.header.clusterId === sent.header.clusterId) return;
+async function readBack(store: BackupStore, name: string, sent: WrittenBytes): Promise<void> {
+  if (await sent.areIn(store, name)) return;
   await Promise.allSettled([store.remove(name)]);
   throw new PawlError("io", `${store.locationOf(name)} was damaged or missing when Pawl read it back; check the storage`);
 }

@@ -12,6 +12,7 @@ import { folderOf, ObjectDigest, parseObjectName, readObject } from "../copies/s
 import { listBackups, objectsOf, type StoredBackup } from "./catalog.ts";
 import { untilListed } from "./latest.ts";
 import { markerName } from "./names.ts";
+import { WrittenBytes } from "./read-back.ts";
 import { ArchivedError, type BackupStore, type StoreUpload } from "./store.ts";
 
 /** The digests of objects, by the stamps of this member's segments. It saves reading them all for each backup. */
@@ -116,10 +117,15 @@ export class Sharing {
   /** An erasure can rewrite the segment meanwhile. Its bytes then never get the old name. */
   private async upload(bodies: ClosedBodies, segment: ClosedSegment, expected: string): Promise<Pick<SharedObject, "name" | "bytes">> {
     for (let [name, attempt] = [expected, 0]; attempt < storeLimits.objectAttemptsMax; attempt++) {
-      const [begunAs, bytesBefore] = [name, this.uploadedBytes];
-      await this.write(begunAs, async (file) => (name = this.nameOf(bodies, await this.pass(bodies, segment, file))) === begunAs);
+      const [begunAs, sent] = [name, new WrittenBytes()];
+      await this.write(begunAs, async (file) => {
+        name = this.nameOf(bodies, await this.pass(bodies, segment, (bytes) => file.write(sent.add(bytes))));
+        return name === begunAs;
+      });
+      this.uploadedBytes += sent.length;
       if (name !== begunAs) continue;
-      if (await this.isIntact(name)) return { name, bytes: this.uploadedBytes - bytesBefore };
+      // Another member may have stored the same bodies in other frames.
+      if ((await sent.areIn(this.store, name)) || (await this.isIntact(name))) return { name, bytes: sent.length };
       throw new PawlError("io", `${this.store.locationOf(name)} was damaged or missing when Pawl read it back; check the storage`);
     }
     throw new PawlError("unavailable", "the bodies of finished jobs kept changing during the backup; start a new one");
@@ -137,15 +143,14 @@ export class Sharing {
   }
 
   /** Reads a segment from this member's disk, and returns its digest. */
-  private async pass(bodies: ClosedBodies, { places }: ClosedSegment, file?: StoreUpload): Promise<string> {
+  private async pass(bodies: ClosedBodies, { places }: ClosedSegment, write?: StoreUpload["write"]): Promise<string> {
     const digest = new ObjectDigest();
     for (const { from: first, to } of places) {
       for (let from = first; from < to;) {
         this.parts.signal.throwIfAborted();
         const bytes = await bodies.read({ from, to });
         const frames = framesIn(bytes, (what) => new PawlError("io", `a batch of bodies ${what}`));
-        await Promise.all([digest.add(frames), file?.write(bytes)]);
-        if (file !== undefined) this.uploadedBytes += bytes.length;
+        await Promise.all([digest.add(frames), write?.(bytes)]);
         from = frames.at(-1)?.head.to ?? to;
       }
     }

@@ -121,10 +121,8 @@ export async function* backupBytes(header: BackupHeader, source: ChunkSource): A
 type Depth = "rows" | "bytes";
 
 /** Reads all of a backup and checks it (V2). `progress` is told the bytes read so far. Throws PawlError("quarantined"). */
-export async function verifyBackup(
-  source: BackupSource, progress: (bytes: number) => void = () => undefined, depth: Depth = "rows",
-): Promise<BackupSummary> {
-  return summaryOf(readBackup(source, progress), depth);
+export async function verifyBackup(source: BackupSource, progress: (bytes: number) => void = () => undefined): Promise<BackupSummary> {
+  return summaryOf(readBackup(source, progress), "rows");
 }
 
 /** The same for a backup that only passes by; `name` says which one. */
