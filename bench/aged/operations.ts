@@ -22,7 +22,7 @@ import { PRELOAD_MS, until, type Rig } from "./rig.ts";
 
 const MIB = 2 ** 20;
 const NEW_MEMBER = "bench-2";
-const JOBS_PER_SECOND = 200;
+const JOBS_PER_SECOND = 100;
 const JOBS_PER_REQUEST = 50;
 const COPY_MAX_HOURS = 12;
 const TRIES_MAX = 60;
