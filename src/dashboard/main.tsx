@@ -6,7 +6,7 @@ import { signedOut } from "./app/api.ts";
 import { cliCallbackUrl } from "./access/oidc.ts";
 import { installSanitizer } from "./app/sanitize-hook.ts";
 import { badgesOf } from "./overview/headline.ts";
-import { count } from "./format/humanize.ts";
+import { count } from "../descriptions/humanize.ts";
 import { listenToKeys } from "./app/keyboard.ts";
 import { lazyPage } from "./app/lazy-page.tsx";
 import { live, lostSinceMs, startClock } from "./app/live-stats.ts";

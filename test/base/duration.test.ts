@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { parseDuration } from "../../src/base/time.ts";
 import { typedDuration } from "../../src/cli/durations.ts";
 import { toIsoDuration } from "../../src/dashboard/editor/draft.ts";
-import { isoMs } from "../../src/dashboard/format/humanize.ts";
+import { isoMs } from "../../src/descriptions/humanize.ts";
 
 const spellings = [
   [0, ["0s", "0 days"]],

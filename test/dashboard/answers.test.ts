@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { cancelText } from "../../src/dashboard/actions/consequences.ts";
+import { cancelText } from "../../src/descriptions/consequences.ts";
 import { Problem, fetchApi, change } from "../../src/dashboard/app/api.ts";
 
 function mockFetch(t: TestContext, response: () => Response): void {

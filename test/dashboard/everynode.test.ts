@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
 import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
-import { scheduleSummary } from "../../src/dashboard/format/humanize.ts";
+import { scheduleSummary } from "../../src/descriptions/humanize.ts";
 
 test("the dashboard describes an at-boot job, sums up its copies, and shows its flags", () => {
   const schedule = { at_boot: true };

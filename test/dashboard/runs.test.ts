@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Client } from "../../src/client/index.ts";
-import { duration } from "../../src/dashboard/format/humanize.ts";
+import { duration } from "../../src/descriptions/humanize.ts";
 import { layOut, until } from "../support/processes.ts";
 import { BrowserPage, WITHIN_MS } from "./browsing.ts";
 import { withChromium, launch } from "./chromium.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobTypeSummary } from "../../src/client/types.ts";
-import { asideText, bulkRedriveText, cancelText, effectsOfDeleting } from "../../src/dashboard/actions/consequences.ts";
+import { asideText, bulkRedriveText, cancelText, effectsOfDeleting } from "../../src/descriptions/consequences.ts";
 import type { DeadLetter, Execution, Job, ListedJob } from "../../src/dashboard/app/types.ts";
 import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
 import { hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";

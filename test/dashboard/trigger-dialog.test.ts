@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { jobSpecOf } from "../../src/api/parse.ts";
 import { presentListedJob } from "../../src/api/present.ts";
-import { overlapText } from "../../src/dashboard/actions/consequences.ts";
+import { overlapText } from "../../src/descriptions/consequences.ts";
 import type { ListedJob } from "../../src/dashboard/app/types.ts";
 import { FakeBackend } from "../api/fakebackend.ts";
 

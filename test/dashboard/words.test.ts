@@ -17,7 +17,7 @@ import {
 import { plain } from "../../src/dashboard/format/sanitize.ts";
 import { scaleOf, stepsOf } from "../../src/dashboard/ui/time-scale.ts";
 import type { Operation } from "../../src/dashboard/app/types.ts";
-import { cronSummary, duration, fromNow, formatIsoDuration, scheduleSummary } from "../../src/dashboard/format/humanize.ts";
+import { cronSummary, duration, fromNow, formatIsoDuration, scheduleSummary } from "../../src/descriptions/humanize.ts";
 import { clusterHeadline } from "../../src/dashboard/cluster/headline.ts";
 
 const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From, To])[]): void => {

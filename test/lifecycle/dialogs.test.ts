@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as words from "../../src/dashboard/actions/consequences.ts";
+import * as words from "../../src/descriptions/consequences.ts";
 import type { DeadLetter, Execution, ListedJob } from "../../src/dashboard/app/types.ts";
 import {
   familyMoves,

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { presentTimes, scheduleSpecOf } from "../../src/api/job-input/schedule.ts";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { scheduleSummary } from "../../src/dashboard/format/humanize.ts";
+import { scheduleSummary } from "../../src/descriptions/humanize.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { readPhrase } from "../../src/schedule/phrase.ts";
 import { sameTimes } from "../../src/schedule/fields.ts";

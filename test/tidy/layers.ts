@@ -8,12 +8,12 @@ import type { Import, SourceFile } from "./files.ts";
 export type Finding = { readonly path: string; readonly line: number; readonly advice: string };
 
 /** Pure rooms take plain values and return what should happen: no clock, no randomness, no waiting, no Node. */
-export const pureRooms = ["definition", "raft", "wheel", "schedule", "jobs", "planner"];
+export const pureRooms = ["definition", "raft", "wheel", "schedule", "jobs", "planner", "descriptions"];
 
 const everywhere = ["limits", "system"];
 const below = [
   "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", "cluster", "client", "api",
-  "protocol",
+  "protocol", "descriptions",
 ];
 const top = [...below, "handler", "limitchecks", "cli", "config", "threads", "node", "core", "embed", "workernode", ...everywhere];
 
@@ -32,26 +32,29 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   schedule: ["base", "definition", ...everywhere],
   jobs: ["base", "definition", ...everywhere],
   planner: ["base", "definition", "jobs", "schedule", ...everywhere],
+  descriptions: [
+    "definition", "protocol:types", "api:types", "base/duration.ts", "base/values.ts", "schedule/cronwords.ts", "schedule/expression.ts",
+  ],
   storage: ["base", "definition", "raft", "jobs", ...everywhere],
   net: ["base", "raft", ...everywhere],
   handler: ["base", "definition", "jobs", ...everywhere],
   kubernetes: ["base", "definition", ...everywhere],
-  worker: ["base", "definition", "jobs", "kubernetes", "handler", "config/admin-token.ts", ...everywhere],
+  worker: ["base", "definition", "jobs", "kubernetes", "handler", "descriptions", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
   protocol: ["base", "definition", "jobs", ...everywhere],
   client: ["base", "definition", "jobs", "protocol", "api:types", ...everywhere],
-  api: ["base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "net/connections.ts", ...everywhere],
+  api: ["base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "descriptions", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
-    "storage/disk/hold.ts", "testing/remote.ts", "kubernetes", "protocol", ...everywhere,
+    "storage/disk/hold.ts", "testing/remote.ts", "kubernetes", "protocol", "descriptions", ...everywhere,
     "worker/kubernetes/executor.ts", "worker/kubernetes/api.ts", "worker/kubernetes/sweep.ts", "threads/restarts.ts",
   ],
   library: ["base", "client", "config", "handler", "protocol", "jobs/access.ts", "definition/steps.ts", "definition:types", ...everywhere],
   config: ["base", ...everywhere],
   packed: ["base:types"],
   dashboard: [
-    "definition", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts", "base/clock-header.ts",
+    "definition", "descriptions", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts", "base/clock-header.ts",
     "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts", "base/abilities.ts",
   ],
   threads: top,

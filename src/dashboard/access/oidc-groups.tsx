@@ -10,7 +10,7 @@ import type { Notice } from "../actions/run-action.ts";
 import { whyCannotGrant, describeGrant, parseGrants } from "./permissions.ts";
 import { rights } from "../app/session.ts";
 import type { MappedGroup } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Text } from "../editor/text-field.tsx";

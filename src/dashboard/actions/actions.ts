@@ -11,10 +11,10 @@ import { editedSettings, queueChange, queueOptions, queueFormValues, type Dialog
 import type { Permission } from "../access/permissions.ts";
 import { to } from "../app/router.ts";
 import type { Execution, Queue } from "../app/types.ts";
-import { duration } from "../format/humanize.ts";
+import { duration } from "../../descriptions/humanize.ts";
 import type { WaitKind } from "../../definition/actions.ts";
 import { fetchJobs, nameOf } from "../app/job-names.ts";
-import { cancelText, effectsOfDeleting, effectsText } from "./consequences.ts";
+import { cancelText, effectsOfDeleting, effectsText } from "../../descriptions/consequences.ts";
 import { awaitedEvent } from "../format/wait-reason.ts";
 
 export type ActionResult = {

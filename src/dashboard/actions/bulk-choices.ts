@@ -2,7 +2,7 @@
 
 import { waitKinds } from "../../definition/actions.ts";
 import type { ListedJob } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { managedWarning } from "../jobs/badges.ts";
 import { redriveMany, type SeenFailures } from "../runs/dead-letters.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";

@@ -10,9 +10,9 @@ import { actionWords, bulkCommand, bulkRequest, describeSelection, type BulkVerb
 import type { OperationPreview } from "../../client/index.ts";
 import { useParts } from "../app/use-list.ts";
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { FormDialog } from "../ui/form-dialog.tsx";
-import { effectsText, sumOfEffects } from "./consequences.ts";
+import { effectsText, sumOfEffects } from "../../descriptions/consequences.ts";
 
 const PARTS_MAX = 10_000;
 const LITERAL_SEARCH = "Deleting matches the search as one text, and not in types, keys or errors, so the list may show jobs that stay.";

@@ -2,7 +2,7 @@
 
 import { typeable } from "../../base/values.ts";
 import type { Operation } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import type { Shape } from "../../protocol/derive.ts";
 import type { newOperation } from "../../api/schemas.ts";
 import { nameOf } from "../app/job-names.ts";

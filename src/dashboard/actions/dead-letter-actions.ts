@@ -4,7 +4,7 @@ import { change } from "../app/api.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
-import { asideText, bulkRedriveText, redriveText, runsInBulk } from "./consequences.ts";
+import { asideText, bulkRedriveText, redriveText, runsInBulk } from "../../descriptions/consequences.ts";
 import type { DeadLetter } from "../app/types.ts";
 
 const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;

@@ -4,7 +4,7 @@
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
-import { overlapText } from "./consequences.ts";
+import { overlapText } from "../../descriptions/consequences.ts";
 import { deadLetterActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 

@@ -6,7 +6,7 @@ import { pendingAction, run, stillHolds, submit, type PendingAction } from "./ru
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
 import { needsTyping } from "./confirmation-level.ts";
 import type { DialogValues } from "../cluster/queues.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { Text } from "../editor/text-field.tsx";
 import { FormDialog } from "../ui/form-dialog.tsx";
 import { nameOf } from "../app/job-names.ts";

@@ -9,7 +9,7 @@ import { lostSinceMs, leaderStatus } from "../app/live-stats.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { ALL_NAMESPACES, missingPermission, type Spaces } from "../access/permissions.ts";
 import { me, rights } from "../app/session.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 
 const CONCURRENCY = 4;

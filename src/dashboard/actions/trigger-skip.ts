@@ -4,7 +4,7 @@ import { startedRun, jobPath, type Action } from "./actions.ts";
 import { change } from "../app/api.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import type { Job } from "../app/types.ts";
-import { formatIsoDuration } from "../format/humanize.ts";
+import { formatIsoDuration } from "../../descriptions/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 
 export function setOptions(values: readonly (readonly [string, string])[]): readonly string[] {

@@ -5,7 +5,7 @@ import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import type { Action } from "./actions.ts";
 import { nameOf } from "../app/job-names.ts";
-import { signalText } from "./consequences.ts";
+import { signalText } from "../../descriptions/consequences.ts";
 
 /** Whether a plain wake would be refused, because it could end a deadline. */
 export function needsNamedWake({ waits = [] }: Execution): boolean {

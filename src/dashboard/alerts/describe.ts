@@ -5,7 +5,7 @@ import { alertForms } from "../../protocol/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
 import { toIsoDuration, shellScriptOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";
-import { formatIsoDuration } from "../format/humanize.ts";
+import { formatIsoDuration } from "../../descriptions/humanize.ts";
 
 export const EVENTS: Readonly<Record<string, string>> = {
   failed: "fails its last attempt",

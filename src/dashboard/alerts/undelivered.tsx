@@ -3,7 +3,7 @@
 
 import { to } from "../app/router.ts";
 import type { Alert } from "../app/types.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { Time } from "../ui/timestamp.tsx";
 
 export function Undelivered({ alerts }: { readonly alerts: readonly Alert[] }) {

@@ -8,7 +8,7 @@ import { SEARCH_MAX_CHARS, DEBOUNCE_MS } from "../jobs/search.ts";
 import { generalCommands, lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
 import { refreshCount } from "./live-stats.ts";
 import { navigate, to } from "./router.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { State } from "../ui/status-badge.tsx";
 

@@ -2,7 +2,7 @@
 
 import { joinWithAnd } from "../../base/values.ts";
 import type { Cluster } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 type Member = Pick<Cluster["members"][number], "id" | "role" | "healthy">;
 

@@ -4,7 +4,7 @@ import type { Action } from "../actions/actions.ts";
 import { change } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
 import type { Namespace } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Section, QueryStatus } from "../ui/page-layout.tsx";

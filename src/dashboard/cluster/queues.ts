@@ -3,7 +3,7 @@
 
 import { toIsoDuration } from "../editor/draft.ts";
 import type { Queue } from "../app/types.ts";
-import { count, formatIsoDuration, spellUnits } from "../format/humanize.ts";
+import { count, formatIsoDuration, spellUnits } from "../../descriptions/humanize.ts";
 
 export type DialogValues = Readonly<Record<string, string>>;
 type Reason = { readonly reason: string; readonly count: number };

@@ -7,7 +7,7 @@ import { ActionButton } from "../actions/buttons.tsx";
 import { change } from "../app/api.ts";
 import { rights } from "../app/session.ts";
 import { useQuery } from "../app/use-query.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";

@@ -5,7 +5,7 @@ import { useStableList } from "../app/stable-list.ts";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { WorkerNode } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";

@@ -4,7 +4,7 @@
 import { codeFields } from "../../definition/codes.ts";
 import { textIn, type Fields } from "./draft.ts";
 import type { Job } from "../app/types.ts";
-import { formatIsoDuration } from "../format/humanize.ts";
+import { formatIsoDuration } from "../../descriptions/humanize.ts";
 import type { FactRow } from "../ui/description-list.tsx";
 import { Text, type Change } from "./text-field.tsx";
 

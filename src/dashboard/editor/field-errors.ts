@@ -1,6 +1,6 @@
 // Maps the server's validation errors to form fields, and rewords them using the form's labels.
 
-import { formatIsoDuration } from "../format/humanize.ts";
+import { formatIsoDuration } from "../../descriptions/humanize.ts";
 
 export type FieldRefusal = { readonly field: string; readonly detail: string };
 /** Maps each visible field's API name to its label, in display order. */

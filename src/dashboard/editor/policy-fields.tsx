@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
 import { isObject } from "../../base/values.ts";
 import { toIsoDuration, formatLabels, parseLabels, textIn, type Fields } from "./draft.ts";
-import { formatIsoDuration } from "../format/humanize.ts";
+import { formatIsoDuration } from "../../descriptions/humanize.ts";
 import { Codes } from "./exit-code-fields.tsx";
 import { Field, Fold, NumberField, Text, useFieldText, type Change, type TextProps } from "./text-field.tsx";
 

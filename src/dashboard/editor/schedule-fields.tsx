@@ -3,7 +3,7 @@
 import { useQuery } from "../app/use-query.ts";
 import { toIsoDuration, isZone, scheduleOf } from "./draft.ts";
 import type { Job, ListedCalendar } from "../app/types.ts";
-import { formatIsoDuration } from "../format/humanize.ts";
+import { formatIsoDuration } from "../../descriptions/humanize.ts";
 import { Choice, DurationField } from "./policy-fields.tsx";
 import { Instant, NumberField, Text, useFieldText } from "./text-field.tsx";
 import { CountedFrom } from "../jobs/upcoming-runs.tsx";

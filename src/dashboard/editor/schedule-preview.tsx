@@ -9,7 +9,7 @@ import { nowMs, refreshCount } from "../app/live-stats.ts";
 import type { FieldRefusal } from "./field-errors.ts";
 import { zoneName as chosen } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
-import { duration, fromNow } from "../format/humanize.ts";
+import { duration, fromNow } from "../../descriptions/humanize.ts";
 import { fieldErrorsOf, showPreviewErrors } from "./text-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { nodeNowMs } from "../app/node-time.ts";

@@ -10,7 +10,7 @@ import { to } from "../app/router.ts";
 import { useTimedJobs } from "../runs/fetch-durations.ts";
 import type { Graph } from "../app/types.ts";
 import { isSlow } from "../runs/usual-duration.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import type { ComponentChildren } from "preact";
 import { Time } from "../ui/timestamp.tsx";
 import { Section, JobLink } from "../ui/page-layout.tsx";

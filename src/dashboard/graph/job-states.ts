@@ -4,7 +4,7 @@
 import { capitalize } from "../../base/values.ts";
 import { isFailing } from "./collapse.ts";
 import type { Graph } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 export type GraphStatus = { readonly state: string; readonly word: string };
 type GraphNode = Graph["nodes"][number];

@@ -7,7 +7,7 @@ import { shellScriptOf, methodOf, textIn, type Fields } from "../editor/draft.ts
 import { describeKeyRate, describeLimit } from "../cluster/queues.ts";
 import { to } from "../app/router.ts";
 import type { Job } from "../app/types.ts";
-import { count, cronSummary, isoMs, formatIsoDuration, scheduleSummary } from "../format/humanize.ts";
+import { count, cronSummary, isoMs, formatIsoDuration, scheduleSummary } from "../../descriptions/humanize.ts";
 import { Copy } from "../ui/copy-command.tsx";
 import { outcomeRows } from "../editor/exit-code-fields.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";

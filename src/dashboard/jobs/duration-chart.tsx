@@ -5,7 +5,7 @@ import { isBad } from "./last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { runSteps, scaleOf, spanFor, medianDurationMs, type SpanName } from "../ui/time-scale.ts";
 import type { Execution, Occurrences } from "../app/types.ts";
-import { count, duration, outcomeText } from "../format/humanize.ts";
+import { count, duration, outcomeText } from "../../descriptions/humanize.ts";
 import { Bars, TimeChart, spanName } from "../ui/time-axis.tsx";
 import { nodeNowMs } from "../app/node-time.ts";
 

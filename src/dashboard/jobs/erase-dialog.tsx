@@ -8,7 +8,7 @@ import { disabledReason, notice } from "../actions/run-action.ts";
 import { change, errorMessage, fetchApi } from "../app/api.ts";
 import { nameOf } from "../app/job-names.ts";
 import type { Job } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { DialogButton, FormDialog } from "../ui/form-dialog.tsx";
 
 type EraseProps = { readonly job: Job; readonly again: () => void };

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { askPages } from "../app/api.ts";
 import type { DeadLetter, Execution, Job } from "../app/types.ts";
 import { useQuery } from "../app/use-query.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { Time } from "../ui/timestamp.tsx";
 import { Changes } from "./diff.tsx";
 import { isBad } from "./last-run.ts";

@@ -7,7 +7,7 @@ import { zone } from "../app/preferences.ts";
 import { to } from "../app/router.ts";
 import type { Execution, Graph, Job, Why } from "../app/types.ts";
 import { useQuery, type QueryResult } from "../app/use-query.ts";
-import { fromNow } from "../format/humanize.ts";
+import { fromNow } from "../../descriptions/humanize.ts";
 import { atMoment } from "../format/timestamps.ts";
 import { waitText } from "../format/wait-reason.ts";
 import { graphStatuses } from "../graph/job-states.ts";

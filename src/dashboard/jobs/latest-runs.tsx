@@ -10,7 +10,7 @@ import { nowMs } from "../app/live-stats.ts";
 import { useRunTimes } from "../runs/fetch-durations.ts";
 import type { Execution } from "../app/types.ts";
 import { sleepText, waitText } from "../format/wait-reason.ts";
-import { duration, outcomeText } from "../format/humanize.ts";
+import { duration, outcomeText } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { Attempts, foldAttempts, wasRetried } from "../runs/attempts.tsx";
 import { QueryStatus } from "../ui/page-layout.tsx";

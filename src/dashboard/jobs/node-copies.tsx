@@ -7,7 +7,7 @@ import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import { useTimedJobs } from "../runs/fetch-durations.ts";
 import type { Job, ListedJob } from "../app/types.ts";
-import { duration } from "../format/humanize.ts";
+import { duration } from "../../descriptions/humanize.ts";
 import { Empty, Section, JobLink } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { State } from "../ui/status-badge.tsx";

@@ -1,7 +1,7 @@
 // A small bar chart of a job's recent runs, oldest on the left. Height shows duration, and failures hang below the line.
 
 import type { Execution, RecentRun } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 const SLOTS = 24;
 const LINE = 14;

@@ -7,7 +7,7 @@ import { to } from "../app/router.ts";
 import { useFreeze, useFrozenRows } from "../app/stable-list.ts";
 import type { Execution, Job } from "../app/types.ts";
 import type { QueryResult } from "../app/use-query.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { LastLine } from "../runs/last-line.tsx";
 import { explainRun, runId } from "../runs/run-table.tsx";
 import { SlowBadge } from "../runs/slow-badge.tsx";

@@ -5,7 +5,7 @@ import { areStatsForbidden, nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { Query } from "../app/url.ts";
 import { useQuery, type QueryResult } from "../app/use-query.ts";
-import { duration } from "../format/humanize.ts";
+import { duration } from "../../descriptions/humanize.ts";
 import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";

@@ -6,7 +6,7 @@ import type { Fields } from "../editor/draft.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { inputLines, parseInputs, skipRun, undoSkip } from "../actions/trigger-skip.ts";
 import type { Job } from "../app/types.ts";
-import { fromNow } from "../format/humanize.ts";
+import { fromNow } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { Choice } from "../editor/policy-fields.tsx";
 import type { Change } from "../editor/text-field.tsx";

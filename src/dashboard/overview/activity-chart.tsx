@@ -7,7 +7,7 @@ import { nowMs } from "../app/live-stats.ts";
 import { navigate, to } from "../app/router.ts";
 import { scaleOf, stepsOf, medianDurationMs, type Scale, type SpanName, type Step } from "../ui/time-scale.ts";
 import type { Activity, Execution, Forecast } from "../app/types.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { barUrl, barsOf, openBarMs } from "./bar-details.tsx";
 import { Bars, TimeChart, percent, positionOn, spanName, type BarNote } from "../ui/time-axis.tsx";
 import { Time } from "../ui/timestamp.tsx";

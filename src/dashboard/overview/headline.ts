@@ -4,7 +4,7 @@ import { joinWithAnd } from "../../base/values.ts";
 import type { JobTypeSummary } from "../../client/types.ts";
 import type { Live } from "../app/types.ts";
 import { to } from "../app/url.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { ELECTING, isLate, isMajority, problemSentence } from "./health.ts";
 import { typeName } from "../jobs/type-rows.ts";
 

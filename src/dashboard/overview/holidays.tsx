@@ -3,7 +3,7 @@
 import { joinWithAnd } from "../../base/values.ts";
 import { useQuery } from "../app/use-query.ts";
 import type { ListedCalendar } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { Section } from "../ui/page-layout.tsx";
 

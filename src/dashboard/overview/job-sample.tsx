@@ -1,7 +1,7 @@
 // Shows a sample of the jobs that are due together, and how many more there are.
 
 import type { Forecast } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { Link } from "../ui/page-layout.tsx";
 import { nameOf } from "../app/job-names.ts";
 

@@ -4,7 +4,7 @@ import { DAY_MS, HOUR_MS } from "../../base/duration.ts";
 import { parseLocalTime, offsetMinutes } from "../format/timestamps.ts";
 import { isBad } from "../jobs/last-run.ts";
 import type { Execution, ListedJob } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 const EVENING = "18:00";
 const MORNING = "08:00";

@@ -17,7 +17,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { Undelivered } from "../alerts/undelivered.tsx";
 import { describeEvents, describeMatch, alertStatus, describeRecipient } from "../alerts/describe.ts";
 import type { Alert } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { DialogButton } from "../ui/form-dialog.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { to } from "../app/router.ts";

@@ -16,7 +16,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
 import { zone, zoneLabel } from "../app/preferences.ts";
 import type { AuditRecord } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { usePages } from "../app/use-pages.ts";
 
 /** Downloads use the largest page size that the API allows. */

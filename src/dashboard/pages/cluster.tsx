@@ -16,7 +16,7 @@ import { Workers, capacity } from "../cluster/workers.tsx";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { Cluster as Members, WorkerNode } from "../app/types.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { BackupPanel } from "../cluster/backup-panel.tsx";
 import { clusterHeadline } from "../cluster/headline.ts";
 import { useRef } from "preact/hooks";

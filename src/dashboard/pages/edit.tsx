@@ -16,7 +16,7 @@ import { Managed } from "../jobs/managed-banner.tsx";
 import { navigateAfterSave, currentRoute, to } from "../app/router.ts";
 import { localZone } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
 import { jobPath, type Action } from "../actions/actions.ts";

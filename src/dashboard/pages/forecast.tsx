@@ -11,7 +11,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { navigate, currentRoute, to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
 import type { Forecast as Coming, Queue } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 const lengths = { "6": "6 h", "24": "24 h", "72": "3 days", "168": "7 days" } as const;
 

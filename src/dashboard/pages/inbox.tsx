@@ -9,7 +9,7 @@ import { FactList } from "../ui/description-list.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, to } from "../app/router.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 
 type ListedMails = Static<typeof listedMails>;

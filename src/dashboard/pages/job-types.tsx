@@ -2,7 +2,7 @@
 
 import { Commands } from "../actions/buttons.tsx";
 import { areStatsForbidden } from "../app/live-stats.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { TypeTable, useJobTypes } from "../jobs/type-table.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
 import { splitAbilityType } from "../../base/abilities.ts";

@@ -22,7 +22,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
 import type { ListedJob } from "../app/types.ts";
 import { awaitedText, waitText } from "../format/wait-reason.ts";
-import { scheduleSummary } from "../format/humanize.ts";
+import { scheduleSummary } from "../../descriptions/humanize.ts";
 import { SelectAllHeader } from "../ui/data-table.tsx";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { nextStartOf } from "../../protocol/next-start.ts";

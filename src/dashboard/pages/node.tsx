@@ -17,7 +17,7 @@ import { currentRoute } from "../app/router.ts";
 import { latestFirst } from "../ui/row-order.ts";
 import { versionLabel } from "../cluster/workers.tsx";
 import type { Execution, WorkerNode } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { leaderStatus } from "../app/live-stats.ts";
 
 const POLL_MS = 2_000;

@@ -31,7 +31,7 @@ import { Head, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { EraseButton } from "../jobs/erase-dialog.tsx";
 import { Trail } from "../jobs/family.tsx";
-import { resumingAncestor } from "../actions/consequences.ts";
+import { resumingAncestor } from "../../descriptions/consequences.ts";
 
 type OneOffProps = Omit<HistoryProps, "times" | "rollBack"> & { readonly graph: Graph | undefined; readonly again: () => void };
 

@@ -35,7 +35,7 @@ import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../app/types.ts";
 import { LATE_MS, latenessMs } from "../overview/health.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { JobName } from "../ui/list-parts.tsx";
 import type { JobTypeSummary } from "../../client/types.ts";

@@ -16,7 +16,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { whyCannotGrant, describeGrant } from "../access/permissions.ts";
 import { me, rights } from "../app/session.ts";
 import type { AccessToken, User } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { DialogButton } from "../ui/form-dialog.tsx";
 
 export function People() {

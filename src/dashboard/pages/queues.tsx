@@ -18,7 +18,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { describeRate, describeReasons, hasOwnersLimits, reasonsIn, waitingIn } from "../cluster/queues.ts";
 import { to } from "../app/router.ts";
 import type { Queue } from "../app/types.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 
 const QUEUES_MAX = 1000;
 const POLL_MS = 2_000;

@@ -18,7 +18,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { currentRoute } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import type { Secret } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { DialogButton } from "../ui/form-dialog.tsx";
 import { usePages } from "../app/use-pages.ts";
 

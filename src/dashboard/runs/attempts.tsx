@@ -2,7 +2,7 @@
 
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";
-import { duration } from "../format/humanize.ts";
+import { duration } from "../../descriptions/humanize.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";

@@ -3,7 +3,7 @@
 import { useQuery } from "../app/use-query.ts";
 import { blockedBy } from "../graph/job-states.ts";
 import type { DeadLetter, Execution, Graph, Job } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { JobSample } from "../overview/job-sample.tsx";
 import { Attempts } from "./attempts.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";

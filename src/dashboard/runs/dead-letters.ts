@@ -7,7 +7,7 @@ import { askPages, change, errorMessage } from "../app/api.ts";
 import { to } from "../app/url.ts";
 import type { DeadLetter } from "../app/types.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 export type LetterFilters = Readonly<Record<string, string>>;
 

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { foreignLines, isErrorLine, matchingLines, paintLines, type LogLine } from "./log-lines.ts";
 
 const PAGE_LINES = 1_000;

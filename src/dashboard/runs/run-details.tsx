@@ -3,7 +3,7 @@
 import { SECOND_MS } from "../../base/duration.ts";
 import { to } from "../app/router.ts";
 import type { DeadLetter, Execution } from "../app/types.ts";
-import { duration, outcomeText } from "../format/humanize.ts";
+import { duration, outcomeText } from "../../descriptions/humanize.ts";
 import { awaitedEvent, waitText } from "../format/wait-reason.ts";
 import { isOpen } from "../jobs/last-run.ts";
 import type { FactRow } from "../ui/description-list.tsx";

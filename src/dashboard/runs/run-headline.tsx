@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { nowMs } from "../app/live-stats.ts";
 import { zone } from "../app/preferences.ts";
 import type { Execution, Job } from "../app/types.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { atMoment } from "../format/timestamps.ts";
 import { awaitedEvent, sleepText } from "../format/wait-reason.ts";
 import { tookMs } from "../jobs/last-run.ts";

@@ -7,7 +7,7 @@ import { isForPast, unstartedBefore } from "./describe.ts";
 import type { Execution } from "../app/types.ts";
 import type { TimedRun } from "./usual-duration.ts";
 import { awaitedEvent, sleepText, waitText } from "../format/wait-reason.ts";
-import { duration, outcomeText } from "../format/humanize.ts";
+import { duration, outcomeText } from "../../descriptions/humanize.ts";
 import { LastLine } from "./last-line.tsx";
 import { SlowBadge } from "./slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";

@@ -8,7 +8,7 @@ import { areStatsForbidden, nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { DeadErrors, Queue } from "../app/types.ts";
 import { useQuery } from "../app/use-query.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { useJobTypes } from "../jobs/type-table.tsx";
 import { useDeadLetter } from "./use-run.ts";
 

@@ -5,7 +5,7 @@ import { tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";
 import { isSlow, typicalDuration, type TimedRun } from "./usual-duration.ts";
-import { duration } from "../format/humanize.ts";
+import { duration } from "../../descriptions/humanize.ts";
 import { State } from "../ui/status-badge.tsx";
 
 type SlowBadgeProps = { readonly run: Execution; readonly times: readonly TimedRun[] | undefined };

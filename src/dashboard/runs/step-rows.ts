@@ -2,7 +2,7 @@
 
 import { orElse } from "../../base/values.ts";
 import type { Execution } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 export type StepRow = {
   readonly key: string;

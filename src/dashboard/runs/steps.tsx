@@ -6,7 +6,7 @@ import { withNames } from "../app/job-names.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
-import { count, duration } from "../format/humanize.ts";
+import { count, duration } from "../../descriptions/humanize.ts";
 import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";

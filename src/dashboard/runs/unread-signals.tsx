@@ -1,7 +1,7 @@
 // The signals that a workflow's run hasn't read.
 
 import type { Execution } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { Section } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { NamedValue } from "./steps.tsx";

@@ -2,7 +2,7 @@
 
 import type { ExecutionCounts, JobCounts } from "../../client/index.ts";
 import type { Query } from "../app/url.ts";
-import { count } from "../format/humanize.ts";
+import { count } from "../../descriptions/humanize.ts";
 import type { JobTypeSummary } from "../../client/types.ts";
 
 /** `filter` is the URL parameter and value that narrow the list to what the note counts. Or `page` lists them. */

@@ -3,7 +3,7 @@
 import { atMoment, moment } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { zone } from "../app/preferences.ts";
-import { fromNow } from "../format/humanize.ts";
+import { fromNow } from "../../descriptions/humanize.ts";
 
 type TimeProps = {
   readonly at: string | null | undefined;

@@ -1,14 +1,14 @@
 // The sentences in which a dialog says what its action will do. They are pure functions of the API's responses, so the life-cycle tests can
 // hold them against what then happens.
 
-import { triggersOverlap } from "../../definition/overlap.ts";
-import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/actions.ts";
-import { STEP_TOO_LARGE } from "../../definition/large-values.ts";
-import type { DeadLetter, ListedJob } from "../app/types.ts";
-import { count } from "../format/humanize.ts";
+import { triggersOverlap } from "../definition/overlap.ts";
+import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../definition/actions.ts";
+import { STEP_TOO_LARGE } from "../definition/large-values.ts";
+import { count } from "./humanize.ts";
+import type { DescribedJob, DescribedLetter } from "./responses.ts";
 
-type Letter = Partial<DeadLetter>;
-export type RedriveSteps = "resume" | "fresh" | undefined;
+type Letter = Partial<DescribedLetter>;
+type RedriveSteps = "resume" | "fresh" | undefined;
 
 const sentences = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
 
@@ -19,7 +19,7 @@ export function sumOfEffects(parts: readonly Pick<Letter, "cancel_effects">[]): 
 }
 
 /** A job that goes with one of its ancestors is already part of that one's effects. */
-export function effectsOfDeleting(jobs: readonly ListedJob[]): CancelEffects {
+export function effectsOfDeleting(jobs: readonly DescribedJob[]): CancelEffects {
   const ids = new Set(jobs.flatMap(({ job_id: id, cancel_effects: effects }) => (effects?.descendants ? id : [])));
   return sumOfEffects(jobs.filter(({ ancestors = [] }) => !ancestors.some(({ job_id: id }) => ids.has(id))));
 }
@@ -110,7 +110,7 @@ export function asideText(letters: readonly Letter[]): string {
 }
 
 /** The outermost workflow that would run this failed child again, if it were resumed. */
-export function resumingAncestor({ ancestors = [] }: Pick<ListedJob, "ancestors">): string | undefined {
+export function resumingAncestor({ ancestors = [] }: Pick<DescribedJob, "ancestors">): string | undefined {
   const end = ancestors.findIndex(({ resumes }) => !resumes);
   return ancestors[(end < 0 ? ancestors.length : end) - 1]?.job_id;
 }
@@ -120,7 +120,7 @@ export function signalText(topic: string, awaited: readonly string[]): string {
 }
 
 /** What to ask before a trigger, if its run would overlap another. */
-export function overlapText(job: Pick<ListedJob, "running" | "overlap" | "max_concurrent" | "concurrency_key">): string | undefined {
+export function overlapText(job: Pick<DescribedJob, "running" | "overlap" | "max_concurrent" | "concurrency_key">): string | undefined {
   const { running, overlap, max_concurrent: maxConcurrent, concurrency_key: concurrencyKey } = job;
   if (running === 0 || !triggersOverlap({ overlap, maxConcurrent, concurrencyKey })) return undefined;
   return "Another run hasn't finished, and the new one can run beside it. To make it wait, first set the job's concurrency limit to 1.";

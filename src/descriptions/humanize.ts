@@ -1,9 +1,9 @@
 // Formats durations, counts and schedules as readable text.
 
-import { cronInWords } from "../../schedule/cronwords.ts";
-import { parseFields } from "../../schedule/expression.ts";
-import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, typedDurationMs } from "../../base/duration.ts";
-import type { Execution, Job } from "../app/types.ts";
+import { cronInWords } from "../schedule/cronwords.ts";
+import { parseFields } from "../schedule/expression.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, typedDurationMs } from "../base/duration.ts";
+import type { DescribedJob, DescribedRun } from "./responses.ts";
 
 /** Two units at most: "8 min 30 s". */
 export function duration(ms: number): string {
@@ -47,7 +47,7 @@ const reasons: Readonly<Record<string, string>> = {
   "its node was lost": "its node was lost during the run, so the outcome is unknown",
 };
 
-export function outcomeText({ error, reason, warning }: Pick<Execution, "error" | "reason" | "warning">): string {
+export function outcomeText({ error, reason, warning }: Pick<DescribedRun, "error" | "reason" | "warning">): string {
   return error ?? warning ?? (reason === null ? "" : (reasons[reason] ?? reason));
 }
 
@@ -55,7 +55,7 @@ export function count(n: number, one: string, many = `${one}s`): string {
   return `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 }
 
-type Schedule = NonNullable<Job["schedule"]>;
+type Schedule = NonNullable<DescribedJob["schedule"]>;
 
 const UNITS: Readonly<Record<string, string>> = { d: "day", h: "hour", min: "minute", s: "second", ms: "millisecond" };
 
@@ -65,7 +65,7 @@ export function spellUnits(short: string, hasOne = false): string {
   return hasOne ? words : words.replace(/^1 (?=[a-z]+$)/, "");
 }
 
-export function scheduleSummary(job: Pick<Job, "schedule" | "schedule_warning" | "depends_on" | "alert">): string {
+export function scheduleSummary(job: Pick<DescribedJob, "schedule" | "schedule_warning" | "depends_on" | "alert">): string {
   const { schedule, depends_on: upstreams, alert } = job;
   if (alert !== undefined) return "Alert";
   if (upstreams !== undefined) return `After ${upstreams[0]?.job_id}${upstreams.length > 1 ? ` and ${upstreams.length - 1} more` : ""}`;
