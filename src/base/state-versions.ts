@@ -164,6 +164,8 @@ export const introducedIn = {
   childRoom: 7,
   /** Scheduled backups can share the bodies of closed segments. */
   incrementalBackups: 7,
+  /** A segment counts a finished job whose body came from another, which then no longer does. */
+  movedBodies: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

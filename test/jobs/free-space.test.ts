@@ -153,6 +153,27 @@ test("H49a: a group keeps its results between an item's redrive and the next sum
   assert.deepEqual(await shown(play, good, bad), ["expired", "expired"]);
 });
 
+test("H49: a drop counts each job once, when it takes its payload", async () => {
+  const play = new BodyPlay(7);
+  play.create("running");
+  play.machine.fire("running", 0, 1);
+  const slot = play.machine.only("running");
+  play.cancel("running");
+  play.machine.result(slot, "completed", 0, "");
+  finish(play, "dead", "failed");
+  play.cancel("dead");
+  finish(play, "again", "failed");
+  play.cancel("again");
+  finish(play, "again");
+  await play.file();
+  assert.equal((await drop(play)).jobs, 3);
+  finish(play, "late", "failed");
+  play.cancel("late");
+  await drop(play);
+  await play.file();
+  assert.deepEqual([(await drop(play)).jobs, await shown(play, "late"), (await drop(play)).jobs], [1, ["expired"], 0]);
+});
+
 test("a drop doesn't count bodies that are lost", async () => {
   const play = new BodyPlay(6);
   finish(play, "lost");

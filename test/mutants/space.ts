@@ -18,6 +18,11 @@ export const space: readonly Mutant[] = [
     find: " || note(needs, decodeDefinition(ended.definition))",
     put: "",
   }),
+  mutant("H49i", "a drop counts a job where it was listed, and not where its payload is", stateTest, {
+    file: "src/cluster/bodies/drop-plan.ts",
+    find: " + (segment.moved ?? 0)",
+    put: "",
+  }),
   mutant("H49b", "a restart forgets a drop", combined, {
     file: "src/jobs/tables/segments.ts",
     find: "if (segment.dropped !== undefined) this.withDrops.add(segment);",

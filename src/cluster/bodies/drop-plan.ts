@@ -10,7 +10,7 @@ import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { storedEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
-import { listsJobs, undropped, type Segment } from "../../jobs/tables/segments.ts";
+import { heldIn, listsJobs, type Segment } from "../../jobs/tables/segments.ts";
 import { limits } from "../../limits.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { eachRow, findNeeds, pageOf, type PageRows, type PagedSteps } from "../../planner/needs.ts";
@@ -58,7 +58,7 @@ export async function planDrop(sources: Sources, throughDay: number): Promise<Dr
 }
 
 function partsThrough({ segments }: State, day: number): Part[] {
-  const parts = segments.list().map((segment) => ({ segment, ranges: difference(undropped(segment), segment.lost) }));
+  const parts = segments.list().map((segment) => ({ segment, ranges: heldIn(segment) }));
   return parts.filter(({ segment, ranges }) => segment.day <= day && ranges.length > 0);
 }
 
@@ -66,10 +66,10 @@ function useOf(parts: readonly Part[], bodies: Sizes): BodyUse {
   let [jobs, bytes] = [0, 0];
   for (const { segment, ranges } of parts) {
     // A job in a timed or extra segment has a second place in a plain one.
-    if (listsJobs(segment)) jobs += sizeOf(ranges);
+    jobs += (listsJobs(segment) ? sizeOf(ranges) : 0) + (segment.moved ?? 0);
     bytes += freedBytes(segment, ranges, bodies);
   }
-  return { jobs, bytes };
+  return { jobs: Math.max(0, jobs), bytes };
 }
 
 /**

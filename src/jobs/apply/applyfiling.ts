@@ -21,7 +21,7 @@ import { findDeleted } from "../tables/deletedrows.ts";
 import { changeEnded, findEnded, storedEnded } from "../tables/endedrows.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { decodeLeftovers, keepEndOf, type RunLeftovers } from "../tables/leftovers.ts";
-import { dayOf, detailsPlace, dropKeep, isFixedJob } from "../tables/placing.ts";
+import { dayOf, detailsPlace, dropKeep, isFixedJob, noteMove } from "../tables/placing.ts";
 import { decodeWaitingRuns, hasLapsed, listJob, listWaitingRuns, noteFiling, unlistJob } from "../tables/unfiled.ts";
 import { dropValues, isKept, mayRun } from "./applyleftovers.ts";
 import { hasAged } from "./applyretention.ts";
@@ -74,6 +74,7 @@ function fileJob(state: State, jobId: string, ordinal: number): void {
   const other = spec.schedule.kind === "at" ? undefined : { schedule: spec.schedule, digest };
   const outline = { ...outlineOf(definition, spec, place, details === undefined ? 0 : lastRun, state.version), other };
   dropKeep(state, jobId, ended);
+  noteMove(state, ended, place);
   changeEnded(state, jobId, ended, { ...ended, outline, keptUntilMs: undefined, lastRun: undefined });
   state.removals.filed++;
 }

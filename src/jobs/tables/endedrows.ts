@@ -14,7 +14,7 @@ import { decodeDefinition, decodeEnded, decodeRow, encodeDefinition, encodeEnded
 import type { Definition, Ended, EndedFacts } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf, dropDefinition } from "./definitionrows.ts";
-import { dropKeep, place, rememberEarlier } from "./placing.ts";
+import { dropKeep, noteMove, place, rememberEarlier } from "./placing.ts";
 import type { Leaving } from "./placing.ts";
 import { supports } from "../../base/state-versions.ts";
 import { ENDING_MASK, jobFlags } from "./jobtable.ts";
@@ -142,6 +142,7 @@ export function changeEnded(state: State, jobId: string, before: Ended, ended: E
 /** Gives a row that holds its definition a new place. The definition leaves the state, unless it `isNeeded`. */
 export function moveEnded(state: State, jobId: string, ended: Ended, isNeeded: boolean): void {
   dropKeep(state, jobId, ended);
+  noteMove(state, ended);
   const leaving = { isNeeded, isEarlier: ended.place === undefined };
   replaceRow(state, jobId, place(state, ended, decodeDefinition(ended.definition), leaving));
   if (ended.place === undefined) countPlaced(state);
@@ -158,6 +159,7 @@ export function forgetEnded(state: State, jobId: string, isBack = false): void {
   const earlier = findEnded(state, jobId);
   if (!earlier) return;
   if (!isBack || earlier.outline !== undefined) rememberEarlier(state, jobId, earlier);
+  noteMove(state, earlier);
   removeEnded(state, jobId, earlier, isBack);
 }
 

@@ -100,6 +100,13 @@ export function dropKeep({ cold }: State, jobId: string, { keptUntilMs }: EndedF
   if (keptUntilMs !== undefined) cold.del(coldKeys.keep(keptUntilMs, jobId));
 }
 
+/** Called when a row leaves its place, or its definition goes `to` another. A drop then counts the job once, where its body is (H49). */
+export function noteMove(state: State, { place: from, outline }: EndedFacts, to?: number): void {
+  if (from === undefined || outline !== undefined || !supports(state, "movedBodies")) return;
+  state.segments.countMove(from, -1);
+  if (to !== undefined) state.segments.countMove(to, 1);
+}
+
 /** Called when a row is removed before it expires. */
 export function rememberEarlier(state: State, jobId: string, ended: Ended): void {
   const { place: listed, outline, ordinal } = ended;

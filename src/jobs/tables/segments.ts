@@ -7,7 +7,7 @@
 
 import { utf8Bytes, utf8Text, type ByteReader, type ByteWriter } from "../../base/bytes.ts";
 import { DAY_MS } from "../../base/duration.ts";
-import { difference, intersection, union, type Range, type Ranges } from "../../base/ranges.ts";
+import { difference, intersection, rangeAt, union, type Range, type Ranges } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import { firstPlaceOf, MemoryBodies, segmentOf, type Body, type BodySink } from "../bodies.ts";
 import type { EndedFacts } from "../endedrow.ts";
@@ -28,6 +28,8 @@ export type Segment = {
   /** Since state version 6. */
   readonly isExtra?: true;
   count: number;
+  /** The jobs that count here although they are listed elsewhere, less those that left, since the last drop. Since state version 7. */
+  moved?: number;
   /** The places whose bodies an operator has given up. */
   lost: Ranges;
   /** The places whose bodies an operator has dropped to free space, and how many entries did so (H49). Since state version 6. */
@@ -61,7 +63,7 @@ export class Segments {
   /** In the order in which they were opened. */
   private open: OpenSegment[] = [];
   private last = 0;
-  /** Those whose zones this entry has changed. */
+  /** Those whose zones or `moved` this entry has changed. */
   private readonly widened = new Set<Segment>();
   private readonly cold: ColdRows;
   private readonly jobsMax: number;
@@ -205,6 +207,14 @@ export class Segments {
     this.widened.add(segment);
   }
 
+  /** A job's body has come to this place, or never will. */
+  countMove(place: number, change: 1 | -1): void {
+    const segment = this.all.get(segmentOf(place));
+    if (segment === undefined || rangeAt(heldIn(segment), place) === undefined) return;
+    segment.moved = (segment.moved ?? 0) + change;
+    this.widened.add(segment);
+  }
+
   /** The zones that may have a job with this status. */
   zonesOf(segment: Segment, status?: string): PlaceZone[] {
     const { zones = [], day } = segment;
@@ -256,6 +266,7 @@ export class Segments {
       const added = segment === undefined ? [] : intersection(undropped(segment), own);
       if (segment === undefined || added.length === 0) continue;
       segment.dropped = { ranges: union(segment.dropped?.ranges ?? [], added), times: (segment.dropped?.times ?? 0) + 1 };
+      if (segment.moved !== undefined) segment.moved = 0;
       this.withDrops.add(segment);
       const open = this.open.find((each) => each.segment === segment);
       if (open === undefined) this.store(segment);
@@ -325,6 +336,11 @@ export function listsJobs({ untilMs, isExtra }: Segment): boolean {
 
 export function undropped(segment: Segment): Range[] {
   return difference([rangeOf(segment)], segment.dropped?.ranges ?? []);
+}
+
+/** The places whose bodies are neither dropped nor lost. */
+export function heldIn(segment: Segment): Ranges {
+  return difference(undropped(segment), segment.lost);
 }
 
 export function idsIn(list: Uint8Array): string[] {
