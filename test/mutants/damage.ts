@@ -75,6 +75,11 @@ export const damage: readonly Mutant[] = [
     find: "if (reverify) this",
     put: "if (reverify && at < 0) this",
   }),
+  mutant("H60a", "the lookup of an id trusts an earlier check", tablesTest, {
+    file: "src/storage/state/coldrows.ts",
+    find: "this.kv.get(PREFIX + key, filter !== undefined)",
+    put: "this.kv.get(PREFIX + key)",
+  }),
   mutant("H60a", "a lookup doesn't verify its data block", tablesTest, {
     file: tableChecks,
     find: "!index.wasVerified(at)",

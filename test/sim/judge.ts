@@ -12,6 +12,7 @@
 //   I12                  places.ts: limits of jobs, keys and queues at each start
 //   I110                 places.ts: only a member exceeds its slots, by two HTTP or email alerts
 //   I111                 targets.test.ts: a run that waits for its target uses no attempt, and causes no writes
+//   I120                 afterTurn(): no snapshot is sent whole unless its rows have their sum
 //   I11                  rejected()
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down
@@ -265,6 +266,7 @@ export class Judge {
 
   private afterTurn(node: SimNode, watched: Watched): void {
     this.invariants.observe(this.observed.get(node.id) as Observed, this.observed);
+    demand(node.damaged || !node.wasSentWrongRows, "I120", `${node.id} got a snapshot whose rows differ from its checkpoint`);
     if (node.assembled === undefined) return;
     const { state, raft } = node.assembled.replica;
     while (this.reference.state.appliedIndex < state.appliedIndex) {

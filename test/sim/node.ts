@@ -16,6 +16,7 @@ import type { Versions } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import type { Circle } from "../../src/raft/types.ts";
 import type { Capabilities } from "../../src/net/identity.ts";
+import { ROWS_DIFFER } from "../../src/storage/copies/row-ledger.ts";
 import type { RaftLog } from "../../src/storage/log.ts";
 import type { CallMessage, CallReply } from "../../src/worker/remote/calls.ts";
 import type { System } from "../../src/system.ts";
@@ -125,6 +126,7 @@ export class SimNode {
   heldVersion: number | undefined;
   /** Its data was damaged; an open must find it, that of the log before it votes, or what serves it may; found so, it stays down. */
   damaged = false;
+  wasSentWrongRows = false;
   mustBeFound: "no" | "before it votes" | "before it opens" = "no";
   /** Damage that no open sees: what is stored under these keys now, until something else is. */
   unread: { readonly store: string; readonly values: ReadonlyMap<string, string> } | undefined;
@@ -288,7 +290,7 @@ export class SimNode {
         },
         members: (at) => this.membersAre(at),
         events: () => undefined,
-        alarm: () => undefined,
+        alarm: (message) => void (this.wasSentWrongRows ||= message.includes(ROWS_DIFFER)),
         replaced: () => void this.replace(process, system, disk),
       },
       logBounds,

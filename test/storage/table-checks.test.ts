@@ -10,7 +10,9 @@ import type { Kv, KvOp } from "../../src/storage/disk.ts";
 import { correctBit, crc32c, masked } from "../../src/storage/disk/crc32c.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
 import { pathOf } from "../../src/storage/disk/table-format.ts";
+import type { KeyFilter } from "../../src/storage/filter/key-filter.ts";
 import { sealed, unsealed } from "../../src/storage/quarantine.ts";
+import { ColdRows } from "../../src/storage/state/coldrows.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { SEED } from "../support/seeds.ts";
 import { blockKinds, flipBit, regionOf, type BlockKind } from "../support/table-damage.ts";
@@ -124,6 +126,15 @@ test("H60a: a filter that goes bad after its rows were read neither denies them 
     zeroFilter(paths[0] as string);
     for (const key of early) assert.throws(() => kv.get(key, true), isNamed, key);
   }
+});
+
+test("H60a: the state verifies again whenever it looks up a taken id", async (t) => {
+  const { kv, paths } = await databaseOf(t, rows("only", keys.map((key) => `x/e/${key}`)));
+  const filter = { prefix: "e/", mayHave: () => true } as Pick<KeyFilter, "prefix" | "mayHave"> as KeyFilter;
+  const cold = new ColdRows(kv, [filter]);
+  assert.ok(cold.get("e/order-0", "once"));
+  zeroFilter(paths[0] as string);
+  assert.throws(() => cold.get("e/order-0", "once"), isNamed);
 });
 
 test("H60a: any lookup verifies a block that hasn't been verified yet", async (t) => {
