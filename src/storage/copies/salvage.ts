@@ -41,14 +41,10 @@ export async function salvage(name: string, from: string, to: string, disk: Disk
 function tablesOf(folder: string): format.Table[] {
   // A crash can leave a database that was only begun.
   if (!readdirSync(folder).some((name) => name === "CURRENT" || name.endsWith(".ldb"))) return [];
-  let manifest: Manifest | undefined;
   try {
-    manifest = new Manifest(folder);
-    return manifest.tables();
+    return Manifest.tablesIn(folder);
   } catch (error) {
     throw new PawlError("quarantined", `the list of tables in ${folder} can't be read (${messageOf(error)})`, { cause: error });
-  } finally {
-    manifest?.close();
   }
 }
 

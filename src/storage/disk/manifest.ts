@@ -29,6 +29,16 @@ export class Manifest {
     this.file = openSync(join(folder, readFileSync(join(folder, "CURRENT"), "utf8").trim()), "r");
   }
 
+  /** The tables of a database that isn't open. */
+  static tablesIn(folder: string): Table[] {
+    const manifest = new Manifest(folder);
+    try {
+      return manifest.tables();
+    } finally {
+      manifest.close();
+    }
+  }
+
   /** Of two tables that have a key, the one with the newer version comes first. */
   tables(): Table[] {
     this.follow();

@@ -5,6 +5,7 @@
 
 import { closeSync, openSync } from "node:fs";
 import { Kept } from "../../base/kept.ts";
+import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { KvRange, Soon } from "../disk.ts";
 import { quarantined } from "../quarantine.ts";
@@ -37,7 +38,8 @@ export class TableChecks {
 
   /** Verifies the newest tables, which LevelDB compacts first. Those are all of a small database. */
   async beforeOpen(): Promise<void> {
-    const tables = tablesAtRest(this.folder);
+    // A manifest that is missing or damaged is left to LevelDB, which does check that file.
+    const tables = orElse(() => Manifest.tablesIn(this.folder), []);
     for (const { number } of tables) this.unverified.add(number);
     let bytes = 0;
     await this.verifyOnce(tables.filter((table) => (bytes += table.bytes) <= limits.verifiedAtOpenBytes));
@@ -132,19 +134,6 @@ export class TableChecks {
     } finally {
       if (file !== undefined) closeSync(file);
     }
-  }
-}
-
-/** A manifest that is missing or damaged is left to LevelDB, which does check that file. */
-export function tablesAtRest(folder: string): Table[] {
-  let manifest: Manifest | undefined;
-  try {
-    manifest = new Manifest(folder);
-    return manifest.tables();
-  } catch {
-    return [];
-  } finally {
-    manifest?.close();
   }
 }
 
