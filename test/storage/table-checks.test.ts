@@ -129,7 +129,13 @@ test("H60a: a filter that goes bad after its rows were read neither denies them 
 });
 
 test("H60a: the state verifies again whenever it looks up a taken id", async (t) => {
-  const { kv, paths } = await databaseOf(t, rows("only", keys.map((key) => `x/e/${key}`)));
+  const { kv, paths } = await databaseOf(
+    t,
+    rows(
+      "only",
+      keys.map((key) => `x/e/${key}`),
+    ),
+  );
   const filter = { prefix: "e/", mayHave: () => true } as Pick<KeyFilter, "prefix" | "mayHave"> as KeyFilter;
   const cold = new ColdRows(kv, [filter]);
   assert.ok(cold.get("e/order-0", "once"));
