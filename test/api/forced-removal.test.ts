@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { PawlError } from "../../src/base/errors.ts";
+import { soleRecords, withLastAnswers, type hasAnswered } from "../../src/jobs/health/holders-view.ts";
 import { limits } from "../../src/limits.ts";
 import { fakeCluster } from "./fakebackend.ts";
 import { ask, face } from "./harness.ts";
@@ -120,4 +121,29 @@ test("a silent member still lacks the history that it last lacked, and the answe
     await pass(STALL_SECONDS);
     assert.equal((await answer).runs_lost, 8_000);
   }
+});
+
+test("a retry without force joins the wait for history", async () => {
+  const { backend, copy, force, pass, begin } = await copyingFrom("n2");
+  Object.assign(copy, { missing: 0, records: 8_000 });
+  await begin(false);
+  await pass(15);
+  const answer = force("", false);
+  await pass(STALL_SECONDS - 10);
+  assert.deepEqual([backend.membership.length, (await answer).runs_lost], [1, 8_000]);
+});
+
+test("only the records that all the others lack are lost, and silence is no answer where there are no bodies", () => {
+  const lacking = (id: string, from: number) => ({ id, missing: 0, missingRecords: 100, recordHoles: [{ from, to: from + 100 }] });
+  const [whole, silent] = [{ id: "a", missing: 0 }, { id: "b", missing: 0, isSilent: true } as const];
+  const cases = [
+    [lacking("a", 1), lacking("b", 201)],
+    [whole, lacking("b", 1), lacking("c", 201)],
+    [whole, silent],
+    withLastAnswers<Parameters<typeof hasAnswered>[0]>([whole, silent], [whole, lacking("b", 1)]),
+  ];
+  assert.deepEqual(
+    cases.map((members) => soleRecords(members, "a")),
+    [100, 0, undefined, 100],
+  );
 });

@@ -107,7 +107,7 @@ export const bodies: readonly Mutant[] = [
   }),
   mutant("H34i", "each retry of a forced removal waits anew", "test/api/forced-removal.test.ts", {
     file: "src/api/routes/forced-removal.ts",
-    find: "this.waits.get(id) ?? ",
+    find: "waits.get(id) ?? ",
     put: "",
   }),
   mutant("H34h", "a member counts as a copy before its checkpoint", storageTest, {

@@ -46,11 +46,18 @@ export function removalCluster(backend: Backend): RemovalCluster {
   };
 }
 
+function joined(waits: Map<string, Promise<RemovalLoss>>, id: string, begin: () => Promise<RemovalLoss>): Promise<RemovalLoss> {
+  const wait = waits.get(id) ?? begin().finally(() => waits.delete(id));
+  waits.set(id, wait);
+  return wait;
+}
+
 export class ForcedRemovals {
   private readonly cluster: RemovalCluster;
   private readonly system: System;
   private readonly warn: Warn;
   private readonly waits = new Map<string, Promise<RemovalLoss>>();
+  private readonly historyWaits = new Map<string, Promise<RemovalLoss>>();
   private readonly closing = new AbortController();
 
   constructor(cluster: RemovalCluster, system: System, warn: Warn) {
@@ -67,17 +74,18 @@ export class ForcedRemovals {
       await (revoke?.() ?? this.cluster.remove(id));
       return this.reportLoss(holders, id);
     }
-    const wait = this.waits.get(id) ?? this.removeAfterCopy(id, holders).finally(() => this.waits.delete(id));
-    this.waits.set(id, wait);
-    return wait;
+    return joined(this.waits, id, () => this.removeAfterCopy(id, holders));
   }
 
   /** A removal without force, which is refused for the sake of bodies, but not of history. */
   async removeAfterHistory(id: string, remove: () => Promise<void>): Promise<RemovalLoss> {
     if ((await this.cluster.member(id))?.healthy !== true) return remove().then(() => ({}));
-    const holders = await this.whileGaining(await this.cluster.holders(), ({ members }) => hasSoleHistory(members, id));
-    await remove();
-    return { runs: this.reportLostRuns(holders, id) };
+    const afterCopy = async (): Promise<RemovalLoss> => {
+      const holders = await this.whileGaining(await this.cluster.holders(), ({ members }) => hasSoleHistory(members, id));
+      await remove();
+      return { runs: this.reportLostRuns(holders, id) };
+    };
+    return joined(this.historyWaits, id, afterCopy);
   }
 
   close(): void {

@@ -120,9 +120,11 @@ export class Holdings {
   async view(): Promise<HoldersView> {
     const { state } = this.parts;
     // Even without any bodies, another member may lack history.
-    const reports =
-      this.hasNothingToAsk && !(supports(state, "lostHistory") && state.lastOrdinal > 0) ? this.reported() : await this.poll();
-    return holdersView(state, this.hasNothingToAsk ? { ...reports, missing: new Map(reports.members.map((id) => [id, []])) } : reports);
+    const mustAsk = !this.hasNothingToAsk || (supports(state, "lostHistory") && state.lastOrdinal > 0);
+    const reports = mustAsk ? await this.poll() : this.reported();
+    if (!this.hasNothingToAsk) return holdersView(state, reports);
+    const silent = reports.members.filter((id) => mustAsk && !reports.missing.has(id));
+    return holdersView(state, { ...reports, silent, missing: new Map(reports.members.map((id) => [id, []])) });
   }
 
   private poll(): Promise<HolderReports> {

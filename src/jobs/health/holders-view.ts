@@ -1,7 +1,7 @@
 // What operators are told about the copies of finished jobs' bodies. holders.ts judges them.
 
 import { DAY_MS } from "../../base/duration.ts";
-import type { Ranges } from "../../base/ranges.ts";
+import { difference, intersection, sizeOf, type Ranges } from "../../base/ranges.ts";
 import { formatInstant } from "../../base/time.ts";
 import { formatCount } from "../../base/values.ts";
 
@@ -17,6 +17,9 @@ type Holder = {
   /** What it may have, and all the others that answered lack. */
   readonly sole?: JobSpan;
   readonly missingRecords?: number;
+  readonly recordHoles?: Ranges;
+  /** It didn't answer, although it can't lack a body, since there are none. */
+  readonly isSilent?: true;
   /** It has a damaged file, and doesn't know yet what it lacks. */
   readonly isRepairing?: boolean;
 };
@@ -51,29 +54,39 @@ export function isBeingCopied({ members }: HoldersView, id: string): boolean {
   return source?.isNeeded === true && members.some((other) => other !== source && (source.sole !== undefined || (other.missing ?? 0) > 0));
 }
 
-type Lacks = { readonly id: string; readonly missing: number | null | undefined; readonly missingRecords?: number | undefined };
+type Lacks = Pick<Holder, "id" | "recordHoles" | "isSilent"> & {
+  readonly missing: number | null | undefined;
+  readonly missingRecords?: number | undefined;
+};
 
-/** Whether all the others lack more of the history than this member, or none of them has said what it lacks. */
+/** Whether this member has records that all the others lack, or none of them has said what it lacks. */
 export function hasSoleHistory(members: readonly Lacks[], id: string): boolean {
   return members.length > 1 && members.some((member) => member.id === id) && soleRecords(members, id) !== 0;
 }
 
-/** How many more records than this member the best of the others lacks. Undefined if none of them has answered. */
+/** How many records only this member has. Undefined if none of the others has answered. */
 export function soleRecords(members: readonly Lacks[], id: string): number | undefined {
-  const lacked = members.filter((other) => other.id !== id && hasAnswered(other)).map(({ missingRecords = 0 }) => missingRecords);
-  const own = members.find((member) => member.id === id)?.missingRecords ?? 0;
-  return lacked.length === 0 ? undefined : Math.max(0, Math.min(...lacked) - own);
+  const [first, ...rest] = members.filter((other) => other.id !== id && hasAnswered(other)).map(holesOf);
+  const own = members.filter((member) => member.id === id).flatMap(holesOf);
+  return first && sizeOf(difference(rest.reduce(intersection, first), own));
 }
 
-export function hasAnswered({ missing }: Lacks): boolean {
-  return typeof missing === "number";
+/** The API gives only their number. Those of a new member are the oldest. */
+function holesOf({ recordHoles, missingRecords = 0 }: Lacks): Ranges {
+  return recordHoles ?? (missingRecords === 0 ? [] : [{ from: 0, to: missingRecords }]);
+}
+
+export function hasAnswered({ missing, isSilent }: Lacks): boolean {
+  return typeof missing === "number" && isSilent !== true;
 }
 
 /** A silent member still lacks what it last lacked. */
 export function withLastAnswers<T extends Lacks>(members: readonly T[], before: readonly T[]): T[] {
   return members.map((member) => {
     const last = hasAnswered(member) ? undefined : before.find(({ id }) => id === member.id);
-    return last === undefined ? member : { ...member, missing: last.missing, missingRecords: last.missingRecords };
+    if (last === undefined) return member;
+    const { missing, missingRecords, recordHoles, isSilent } = last;
+    return { ...member, missing, missingRecords, recordHoles, isSilent };
   });
 }
 
@@ -83,7 +96,7 @@ export class CopyProgress {
 
   /** Whether a member lacks fewer bodies and records than in all earlier calls. */
   hasGained(members: readonly Lacks[]): boolean {
-    const lacked = ({ missing, missingRecords = 0 }: Lacks): number => (missing ?? Infinity) + missingRecords;
+    const lacked = (member: Lacks): number => (hasAnswered(member) ? (member.missing ?? 0) + (member.missingRecords ?? 0) : Infinity);
     const gainers = members.filter((member) => lacked(member) < (this.fewest.get(member.id) ?? Infinity));
     for (const member of gainers) this.fewest.set(member.id, lacked(member));
     return gainers.length > 0;

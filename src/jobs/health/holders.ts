@@ -15,6 +15,8 @@ export type HolderReports = {
   /** The same for history records. */
   readonly records?: ReadonlyMap<string, Ranges>;
   readonly repairing?: readonly string[];
+  /** Those that are in `missing` without having answered. */
+  readonly silent?: readonly string[];
 };
 
 function majorityOf(voters: readonly string[]): number {
@@ -64,8 +66,12 @@ export function holdersView(state: State, reports: HolderReports): HoldersView {
     const isNeeded = neededOf(state, reports, id) !== undefined;
     // Without voters, a majority is one copy.
     const sole = neededOf(state, { ...reports, voters: [] }, id);
-    const missingRecords = sizeOf(reports.records?.get(id) ?? []);
-    const damage = { ...(missingRecords > 0 && { missingRecords }), ...(reports.repairing?.includes(id) && { isRepairing: true }) };
+    const recordHoles = reports.records?.get(id) ?? [];
+    const damage = {
+      ...(recordHoles.length > 0 && { missingRecords: sizeOf(recordHoles), recordHoles }),
+      ...(reports.repairing?.includes(id) && { isRepairing: true }),
+      ...(reports.silent?.includes(id) && { isSilent: true as const }),
+    };
     return { id, missing: holes && sizeOf(intersection(all, holes)), isNeeded, ...(sole && { sole }), ...damage };
   });
   const [lost, givenUp] = [lostRecords(state, reports), sizeOf(givenUpRecords(state))];
