@@ -3,13 +3,13 @@
 // Where possible, they come before the read, because LevelDB aborts the process on some damage, and gives the rest new checksums when it
 // compacts.
 
-import { closeSync, openSync } from "node:fs";
 import { Kept } from "../../base/kept.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { KvRange, Soon } from "../disk.ts";
 import { quarantined } from "../quarantine.ts";
 import { Manifest } from "./manifest.ts";
+import { keepSpareFile, withOpenFile } from "./spare-file.ts";
 import { pathOf, type KeySpan, type Table } from "./table-format.ts";
 import { bloomHash, TableIndex } from "./table-index.ts";
 
@@ -47,6 +47,7 @@ export class TableChecks {
 
   opened(): void {
     this.manifest = new Manifest(this.folder);
+    keepSpareFile();
   }
 
   closed(): void {
@@ -122,17 +123,13 @@ export class TableChecks {
   /** Returns undefined if the file is gone. LevelDB itself reports a missing table that it still needs. */
   private withFile<T>(table: Table, use: (file: number) => T): T | undefined {
     const path = pathOf(this.folder, table);
-    let file: number | undefined;
     try {
-      file = openSync(path, "r");
-      return use(file);
+      return withOpenFile(path, use);
     } catch (error) {
       if (error instanceof RangeError) throw quarantined(`${path} is damaged`, error.message);
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
       this.manifest?.forgetRemoved();
       return undefined;
-    } finally {
-      if (file !== undefined) closeSync(file);
     }
   }
 }
