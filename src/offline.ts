@@ -132,18 +132,20 @@ function mustBeEmpty(dataDir: string): void {
 
 /** `aside` is where the old databases go, if they are rebuilt. */
 export type RecoveryCheck = { readonly rowsDiffer: boolean; readonly aside?: string };
+type RecoverOptions = CarryOptions & { readonly isDryRun?: boolean };
 type Decide = (remains: Remains, check: RecoveryCheck) => boolean;
 
 /**
  * Makes of this node the only voter of a new cluster, if `decide` says so to what is left of the old one. Damaged databases are rebuilt.
  * A node with other members needs `acceptDamage` even for that, since they may have better data.
  */
-export async function recover(config: Config, options: CarryOptions, system: System, decide: Decide): Promise<boolean> {
+export async function recover(config: Config, options: RecoverOptions, system: System, decide: Decide): Promise<boolean> {
   const { dataDir } = config.node;
   if (!isClaimed(dataDir)) throw new PawlError("config", `${dataDir} contains no node data; use the data directory of a surviving member`);
   return onDirectory(config, system, async (use) => {
     const [begun, heir] = [readStandstill(dataDir), heirOf(config, options, system)];
     if (begun?.by === "recover" && begun.aside !== undefined) {
+      if (options.isDryRun) throw new PawlError("conflict", "an earlier recovery didn't finish; to finish it, run this again with --yes");
       await swapRebuilt(dataDir, begun.aside);
       clearStandstill(dataDir);
     }

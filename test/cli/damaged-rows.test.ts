@@ -138,6 +138,8 @@ test("recover finishes a swap that a crash interrupted", async (t) => {
   mkdirSync(join(dataDir, "rebuilt"));
   renameSync(join(dataDir, "state-1"), join(dataDir, "rebuilt", "state-1"));
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "cut", by: "recover", aside: "damaged-1" });
+  await expect(dataDir, `${RECOVER} --dry-run`, 1, /didn't finish/);
+  assert.ok(existsSync(join(dataDir, "rebuilt", "state-1")));
   await expect(dataDir, RECOVER, 0, /recovered/);
   assert.equal(await rowsAfterScrub(dataDir), ROWS);
 });

@@ -128,8 +128,8 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   const config = configOf(options, context);
   const { io, out } = context;
   const offline = await import("../../offline.ts");
-  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false, acceptDamage: options.acceptDamage };
   const isWanted = options.yes === true && options.dryRun !== true;
+  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false, acceptDamage: options.acceptDamage, isDryRun: !isWanted };
   const isDone = await offline.recover(config, carry, io.system, (remains, check) => {
     if (options.json) out.json({ ...remainsJson(config, remains), ...checkJson(check), done: isWanted });
     else tellRemains(config, remains, context);
