@@ -28,11 +28,11 @@ class Member {
   private freeBytes = Infinity;
   private nowMs = 0;
   private task: (() => Promise<void>) | undefined;
-  private readonly space = new DiskSpace({
+  readonly space = new DiskSpace({
     self: "a",
     system: { ...realSystem, after: () => ({ cancel: () => undefined }) },
     freeSpace: async () => ({ bytes: this.freeBytes, inodes: Infinity }),
-    membership: () => ({ voters: [["a"]] }),
+    membership: () => ({ voters: [["a", "b", "c"]] }),
     alarm: () => undefined,
   });
 
@@ -100,18 +100,35 @@ test("H49h: after a step, archiving waits and starts slow down until its room is
   cold.totalBytes += 100 * MIB;
   assert.deepEqual([await member.round(1_000), archiving.isReady(0), reclaimer.startsMax(0)], [[], true, Infinity]);
   await member.round(80);
+  reclaimer.planned(Uint32Array.from({ length: 16 }, (_, at) => 2 + at));
   assert.equal(Math.round((archiving.command(0, 0)?.most ?? 0) / 50), 5, "a quarter of 10 MiB");
   cold.totalBytes += 10 * MIB;
   cold.oldCopies.add("x/def/1", 10 * MIB);
-  assert.deepEqual([archiving.command(0, 5), reclaimer.mayFile, reclaimer.startsMax(1_000)], [undefined, false, 16]);
+  assert.deepEqual([archiving.command(0, 5), reclaimer.mayFile, reclaimer.startsMax(1_000)], [undefined, false, 17]);
   cold.totalBytes += MIB;
-  assert.deepEqual([reclaimer.startsMax(1_499), reclaimer.startsMax(1_500)], [0, 16]);
+  assert.deepEqual([reclaimer.startsMax(1_499), reclaimer.startsMax(1_500)], [0, 17]);
   assert.deepEqual(
     [await member.round(80), archiving.isReady(0), reclaimer.startsMax(0) > 200],
     [["checkpoint", "compaction"], true, true],
   );
   for (const node of play.machine.state.nodes.rows) node.running = 1_000;
-  assert.deepEqual([reclaimer.startsMax(1_999), reclaimer.startsMax(2_000)], [0, 16], "a step of payloads is running");
+  assert.deepEqual([reclaimer.startsMax(1_999), reclaimer.startsMax(2_000)], [0, 17], "a step of payloads is running");
+});
+
+test("H49h: starts slow down only for the payloads that they move, and only if the cluster needs the low disk", async () => {
+  const member = new Member();
+  const { reclaimer, space, play } = member;
+  const plan = (job: number): void => reclaimer.planned(new Uint32Array(16).fill(job));
+  play.create("tick", play.specOf({ schedule: { kind: "every", everyMs: 1_000, anchorMs: 0 }, payload: PAYLOAD }));
+  for (const node of play.machine.state.nodes.rows) node.running = 1_000;
+  space.heard("b", [10 * MIB, true, false]);
+  await member.round(1_000);
+  plan(2);
+  assert.equal(reclaimer.startsMax(1_000), Infinity);
+  space.heard("c", [10 * MIB, true, false]);
+  assert.deepEqual([reclaimer.startsMax(1_000), reclaimer.startsMax(1_001)], [17, 0]);
+  plan(play.machine.job("tick"));
+  assert.ok(reclaimer.startsMax(1_001) > 200);
 });
 
 test("H49h: a compaction that doesn't fit waits for room, and so does all work but runs", async () => {

@@ -66,7 +66,7 @@ test("H49i: dead letters and waiting jobs are listed, and a drop reaches a dead 
   play.cancel("dead");
   play.run("one", "completed", "1");
   await drop(play);
-  const low = { stepBytes: 2 ** 20, mustWait: false, startsMax: () => 1 };
+  const low = { stepBytes: 2 ** 20, writtenBytes: 0, mustWait: false, startsMax: () => 1, planned: () => undefined };
   await play.file(0, { diskPace: { ...low, mayFile: false } });
   assert.deepEqual(await listed(), [1, 2, 0, 0, true]);
   await play.file(0, { diskPace: { ...low, mayFile: true } });

@@ -100,8 +100,23 @@ export const space: readonly Mutant[] = [
   }),
   mutant("H49h", "a bulk deletion outruns a low disk", "test/planner/operations.test.ts", {
     file: "src/cluster/upkeep/operations.ts",
-    find: "this.diskPace?.mustWait === true",
+    find: "this.waitsForRoom(number)",
     put: "false",
+  }),
+  mutant("H49h", "deleting a few small jobs waits for room", "test/planner/operations.test.ts", {
+    file: "src/cluster/upkeep/operations.ts",
+    find: " && writtenBytes - fromBytes >= spaceLimits.stepMinBytes",
+    put: "",
+  }),
+  mutant("H49h", "one low follower slows every start", lowTest, {
+    file: "src/cluster/upkeep/reclaimer.ts",
+    find: " || !(space.isLow || space.lacksMajority)",
+    put: "",
+  }),
+  mutant("H49h", "recurring runs slow down on a low disk", lowTest, {
+    file: "src/cluster/upkeep/reclaimer.ts",
+    find: "if (state.jobs.has(job, jobFlags.oneShot)) ",
+    put: "",
   }),
   mutant("H49i", "filing rests on a low disk", stateTest, {
     file: "src/cluster/upkeep/filing.ts",

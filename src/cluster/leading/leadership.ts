@@ -495,6 +495,7 @@ export class Leadership {
   private plan(out: EntryWriter, clockMs: number, nowMs: number, most: number, results: Uint8Array | undefined): Planned | undefined {
     this.planning = { atMs: nowMs, areAllUsable: this.desk.areAllUsable(nowMs) };
     const planned = this.planner.plan(clockMs, nowMs, most, results);
+    if (planned) this.members.diskPace?.planned(planned.items);
     if (planned?.timeouts) out.command({ kind: "results", items: planned.timeouts });
     if (planned?.plan) out.command({ kind: "plan", items: planned.plan });
     return planned;

@@ -162,8 +162,12 @@ export class DiskSpace {
     if (this.isLow) return full(`the disk of node ${this.parts.self} is nearly full (${this.shortage})`);
     // A small reserve is used up sooner. Looking more often only while jobs arrive lets an idle node sleep.
     if (this.scale < 1 && this.parts.system.monotonicMs() - this.seenAtMs > this.scale * spaceLimits.busyCheckMs) void this.watch();
-    const short = this.parts.membership().voters.some((set) => set.filter((id) => this.isShort(id)).length * 2 >= set.length);
-    return short ? full("too many disks are nearly full: the nodes with free space aren't a majority") : undefined;
+    return this.lacksMajority ? full("too many disks are nearly full: the nodes with free space aren't a majority") : undefined;
+  }
+
+  /** Whether the members with room are no majority. */
+  get lacksMajority(): boolean {
+    return this.parts.membership().voters.some((set) => set.filter((id) => this.isShort(id)).length * 2 >= set.length);
   }
 
   /** As far as it is known here. */

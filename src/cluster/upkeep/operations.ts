@@ -17,6 +17,7 @@ import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { selectsDeadLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
+import { spaceLimits } from "../../limits/space.ts";
 import { settleItems } from "../../planner/changes.ts";
 import type { Served } from "../../planner/misfire.ts";
 import { ResumedDue, refreshResumeStep } from "../../planner/operations.ts";
@@ -85,6 +86,8 @@ export class OperationRunner {
   private lookedMs = 0;
   /** The time at which each rate-limited or blocked operation may continue. */
   private readonly waits = new Map<number, number>();
+  /** What the node had written when each operation first met a low disk. */
+  private readonly writtenBefore = new Map<number, number>();
 
   constructor(
     { state, cold, history, diskPace }: RunnerParts,
@@ -106,7 +109,7 @@ export class OperationRunner {
   }
 
   get isIdle(): boolean {
-    return this.state.operations.running === 0 && this.waits.size === 0;
+    return this.state.operations.running === 0 && this.waits.size + this.writtenBefore.size === 0;
   }
 
   nextWakeMs(nowMs: number): number {
@@ -141,7 +144,8 @@ export class OperationRunner {
   /** Removes ended operations from `waits`. This also covers cancelled operations, which end without a final step. */
   private forgetEnded(): void {
     const { rows } = this.state.operations;
-    for (const number of this.waits.keys()) if (rows.get(number)?.endedAtMs !== 0) this.waits.delete(number);
+    for (const map of [this.waits, this.writtenBefore])
+      for (const number of map.keys()) if (rows.get(number)?.endedAtMs !== 0) map.delete(number);
   }
 
   /** Picks the next runnable operation, round-robin (P1). */
@@ -207,10 +211,19 @@ export class OperationRunner {
     const initiator = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
     const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
     if (makesWork && isDry !== true && isCrowded(this.state, operation)) return this.wait(operation, nowMs);
-    if (movesPayloads(operation) && this.diskPace?.mustWait === true) return this.wait(operation, nowMs);
+    if (movesPayloads(operation) && this.waitsForRoom(number)) return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
     if (selectsDeadLetters(action)) return this.readLetters(operation, initiator);
     return this.tableLot(operation, initiator, nowMs, clockMs);
+  }
+
+  /** An operation that writes little goes on, since deleting a few schedules can be what saves the disk. */
+  private waitsForRoom(number: number): boolean {
+    if (this.diskPace === undefined || this.diskPace.stepBytes === Infinity) return false;
+    const { mustWait, writtenBytes } = this.diskPace;
+    const fromBytes = this.writtenBefore.get(number) ?? writtenBytes;
+    this.writtenBefore.set(number, fromBytes);
+    return mustWait && writtenBytes - fromBytes >= spaceLimits.stepMinBytes;
   }
 
   private wait({ number }: OperationRow, nowMs: number): undefined {

@@ -5,6 +5,7 @@ import { supports } from "../../base/state-versions.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
+import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -24,7 +25,16 @@ export type ReclaimerParts = {
   readonly bodies: { readonly totalBytes: number };
   readonly space: Pick<
     DiskSpace,
-    "stepBytes" | "compactionBytes" | "scaledFreeBytes" | "free" | "isExhausted" | "isAnyExhausted" | "isAnyBehind" | "wrote"
+    | "stepBytes"
+    | "compactionBytes"
+    | "scaledFreeBytes"
+    | "free"
+    | "isLow"
+    | "lacksMajority"
+    | "isExhausted"
+    | "isAnyExhausted"
+    | "isAnyBehind"
+    | "wrote"
   >;
   readonly rewriter: Pick<Rewriter, "start" | "checkpoint" | "read" | "pause" | "until">;
   /** Gives the replica a turn. */
@@ -32,7 +42,7 @@ export type ReclaimerParts = {
 };
 
 /** What the leader's work asks before it moves payloads. */
-export type DiskPace = Pick<Reclaimer, "stepBytes" | "mustWait" | "mayFile" | "startsMax">;
+export type DiskPace = Pick<Reclaimer, "stepBytes" | "writtenBytes" | "mustWait" | "mayFile" | "startsMax" | "planned">;
 type Lead = { add(command: Command): void };
 
 /** How many jobs of this one's size an entry may move. It takes a quarter of a step, in case the others are larger. */
@@ -53,12 +63,14 @@ export class Reclaimer {
   private tidyAtMs = 0;
   /** When starts were last allowed, and `writtenBytes` then. */
   private started = { atMs: 0, bytes: 0 };
+  /** What the end of a run may move, by the runs that were planned lately. */
+  private runBytes = 0;
 
   constructor(parts: ReclaimerParts) {
     this.parts = parts;
   }
 
-  private get writtenBytes(): number {
+  get writtenBytes(): number {
     return this.parts.cold.totalBytes + this.parts.bodies.totalBytes;
   }
 
@@ -80,20 +92,39 @@ export class Reclaimer {
     return !this.mustWait && !this.parts.space.isAnyExhausted;
   }
 
-  /** How many runs the next entry may start. Their ends can move payloads too, but due jobs must run, so starts only slow down. */
+  /**
+   * How many runs the next entry may start. Their ends can move payloads too, but due jobs must run, so starts only slow down. They
+   * don't for a follower that the cluster can do without.
+   */
   startsMax(nowMs: number): number {
-    const jobs = this.typicalJobsPerEntry();
-    if (jobs === Infinity) return Infinity;
+    const { state, space } = this.parts;
+    if (this.stepBytes === Infinity || !(space.isLow || space.lacksMajority)) return Infinity;
+    const [perEntry, runs] = [this.typicalJobsPerEntry(), Math.ceil(this.stepBytes / 4 / this.runBytes)];
     // All running jobs may end at once, so their payloads should fit into a step.
-    const isCrowded = this.parts.state.nodes.rows.reduce((sum, { running }) => sum + running, 0) >= 2 * jobs;
-    if (!isCrowded && !this.isAnyBehind) return jobs;
+    const isCrowded = state.nodes.rows.reduce((sum, { running }) => sum + running, 0) >= 2 * runs;
+    if (runs === Infinity || (!isCrowded && !this.isAnyBehind)) return Math.min(perEntry, runs);
     const pauseMs = isCrowded ? Infinity : ((this.writtenBytes - this.started.bytes) / this.stepBytes) * spaceLimits.slowStepMs;
     if (nowMs < this.started.atMs + Math.min(pauseMs, spaceLimits.slowPauseMaxMs)) return 0;
     this.started = { atMs: nowMs, bytes: this.writtenBytes };
-    return Math.min(spaceLimits.slowStartsMax, Math.ceil(jobs / 4));
+    const atSlowRate = Math.floor((4 * runs * spaceLimits.slowPauseMaxMs) / spaceLimits.slowStepMs);
+    return Math.max(Math.min(spaceLimits.slowStartsMax, Math.ceil(runs / 4)), Math.min(perEntry, atSlowRate));
   }
 
-  /** By the smaller of two jobs, so that a single large one slows nothing. */
+  /** Takes the wheel's items of an entry. A recurring job keeps its payload where it is. */
+  planned(items: Uint32Array): void {
+    if (this.stepBytes === Infinity || items.length === 0) return;
+    const { state } = this.parts;
+    const stride = Math.ceil(items.length / spaceLimits.slowStartsMax);
+    let [bytes, count] = [0, 0];
+    for (let at = 0; at < items.length; at += stride, count++) {
+      const slot = state.liveOfItem(items[at] as number);
+      const job = slot === 0 ? (items[at] as number) : (state.live.job[slot] as number);
+      if (state.jobs.has(job, jobFlags.oneShot)) bytes += definitionOf(state, job).specJson.length;
+    }
+    this.runBytes += (bytes / count - this.runBytes) * Math.min(1, items.length / spaceLimits.slowStartsMax);
+  }
+
+  /** Bounds an entry before the size of its jobs is known, by the smaller of two in the table. */
   private typicalJobsPerEntry(): number {
     const { state } = this.parts;
     const { pool } = state.jobs;
