@@ -17,7 +17,7 @@ import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
 import { currentStep, itemCursor, jobDetails } from "../protocol/job-details.ts";
 import { countedStatuses } from "../jobs/places.ts";
 import { hookNames } from "../base/abilities.ts";
-import { ancestors, cancelEffects, changeWarning, children, jobWarnings, operationAdvice, redriveAdvice } from "../protocol/families.ts";
+import { cancelEffects, changeWarning, children, jobWarnings, operationAdvice, redriveAdvice, relatives } from "../protocol/families.ts";
 import { errorReason, jobRefusal } from "../protocol/schema-parts.ts";
 
 const text = Type.String();
@@ -289,7 +289,7 @@ const jobFields = {
   })),
   actions: Type.Optional(Type.Array(Type.Enum([...jobActionNames]), { description: "With actions=true. Ignores your permissions" })),
   trigger_repeats: repeats,
-  ancestors,
+  ...relatives,
   cancel_effects: cancelEffects,
   reschedule_warning: Type.Optional(Type.String({ description: "With actions=true, if a new time would repeat a workflow's steps" })),
   ...copyShapes,

@@ -21,6 +21,7 @@ import { changedWhenSaved } from "../schedule/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { presentCurrentStep, presentDetails } from "./responses/details-json.ts";
 import { presentTimes } from "./job-input/schedule.ts";
+import { presentRelatives } from "./responses/relatives-json.ts";
 import { newsForm } from "../worker/alerts/message.ts";
 import type { SkipView } from "../jobs/onerun.ts";
 import { presentEveryNode } from "./job-input/every-node.ts";
@@ -71,7 +72,7 @@ export function presentListedJob(view: JobView): Json {
     ...present("actions", view.actions),
     ...present("trigger_repeats", view.triggerRepeats),
     ...present("cancel_effects", view.cancelEffects),
-    ...present("ancestors", view.ancestors?.map(({ jobId, jobType, ...link }) => ({ job_id: jobId, job_type: jobType, ...link }))),
+    ...(view.relatives && presentRelatives(view.relatives)),
     ...present("reschedule_warning", view.rescheduleWarning),
     ...(spec.class.everyNode && presentEveryNode(view)),
     ...present("waiting_for", view.waitingFor),

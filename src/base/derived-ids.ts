@@ -12,7 +12,7 @@ const encoder = new TextEncoder();
  * part is empty, so no other id contains "::".
  */
 export async function derivedId(...parts: readonly string[]): Promise<string> {
-  const id = parts.map((part) => part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"))).join(":");
+  const id = parts.map(escaped).join(":");
   return id.length <= ID_MAX_CHARS ? id : `${id.slice(0, READABLE_CHARS)}::${await sha256(id)}`.slice(0, ID_MAX_CHARS);
 }
 
@@ -43,6 +43,17 @@ export function groupPrefix(id: string): string {
 
 export function summaryId(namespace: string, itemType: string, key: string, summaryType: string): Promise<string> {
   return derivedId(namespace, summaryType, key, "of", itemType);
+}
+
+/** What `summaryId` gives for this item's group. Undefined if either id is truncated. */
+export function readableSummaryId(item: string, summaryType: string): string | undefined {
+  const [namespace, itemType, key] = item.split(":");
+  const id = [namespace, escaped(summaryType), key, "of", itemType].join(":");
+  return item.includes("::") || id.length > ID_MAX_CHARS ? undefined : id;
+}
+
+function escaped(part: string): string {
+  return part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"));
 }
 
 export async function sha256(text: string): Promise<string> {

@@ -13,14 +13,23 @@ export type RepeatedWork = (typeof repeatedWorkKinds)[number];
 export const jobRoles = ["child", "hook", "item", "summary"] as const;
 export type JobRole = (typeof jobRoles)[number];
 
+/** A child's workflow, a hook's job, or an item's summary. */
+export type ParentView = {
+  /** What the job is to this parent. */
+  readonly role: Exclude<JobRole, "summary">;
+  /** Undefined if the parent's run has left the history. */
+  readonly jobId?: string | undefined;
+  readonly name: string;
+  /** How it ended, or "unfinished". That of a job that recurs would say nothing about this run, so it has none. */
+  readonly status?: string | undefined;
+};
+
 export type Relatives = {
-  readonly role?: JobRole | undefined;
-  /** A hook's job, an item's summary, or a child's parent while both are unfinished. */
-  readonly parentId?: string | undefined;
-  /** The run that a child or a hook belongs to. */
-  readonly parentRunId?: string | undefined;
-  /** How many of its children or items are unfinished. */
-  readonly unfinished: number;
+  /** The job's own name, which for a child or a hook depends on its parent. */
+  readonly name: string;
+  readonly parent?: ParentView | undefined;
+  readonly ancestors?: readonly AncestorView[] | undefined;
+  readonly unfinishedChildren: number;
 };
 
 /** What a cancellation sets off in other jobs. protocol/families.ts describes each count. */
@@ -37,7 +46,6 @@ export type OfferedActions = {
   readonly redriveWarning?: string | undefined;
   readonly rescheduleWarning?: string | undefined;
   readonly relatives?: Relatives | undefined;
-  readonly ancestors?: readonly AncestorView[] | undefined;
   readonly cancelEffects?: CancelEffects | undefined;
 };
 

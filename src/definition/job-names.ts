@@ -10,6 +10,8 @@ const DERIVED_ID = /^[^:]+:([^:]+):([^:]+)(?::(\d+)|:of:[^:]+)?$/;
 const TRUNCATED_ID = /^[^:]+:([^:]+):([^:]*?)(?:_[\da-f]?|:.*)?::([\da-f]+)$/;
 /** The first run of a child's parent, and then the name of its call, or a hash of that. */
 const CHILD_ID = /^([a-z\d]{1,16}-[a-z\d]{1,11}):([\w.-]+|:[\da-f]{32})$/;
+/** A child's id in a sentence. One in brackets or in a command is there to be copied. */
+const MENTIONS = /`[^`]*`|(?<![(\w])([a-z\d]{8}-[a-z\d]+::?[\w.-]*\w)(?![\w.-]*~)/g;
 const ESCAPES = /(?:_[\da-f]{2})+/g;
 const END_CHARS = 8;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -24,12 +26,31 @@ export function jobName(jobId: string, jobType: string): string {
 }
 
 type Typed = { readonly job_id: string; readonly job_type: string };
-type WithAncestors = Typed & { readonly ancestors?: readonly (Typed & { readonly call: string })[] | undefined };
+export type NamedJob = Typed & { readonly ancestors?: readonly (Typed & { readonly call: string })[] | undefined };
 
 /** Like "order 1009 / parcel / label". */
-export function fullJobName({ ancestors = [], ...job }: WithAncestors): string {
+export function fullJobName({ ancestors = [], ...job }: NamedJob): string {
   const first = ancestors.at(-1) ?? job;
   return [jobName(first.job_id, first.job_type), ...ancestors.map(({ call }) => call).reverse()].join(" / ");
+}
+
+/** Like "order 1009 / label onCancel". `ownerName` is the name of the hook's job. */
+export function hookName(hookId: string, ownerName: string): string {
+  return `${ownerName} ${hookId.slice(hookId.lastIndexOf("~") + 1, hookId.lastIndexOf("."))}`;
+}
+
+/** For a text that has no links. */
+export function nameWithId(name: string, jobId = name): string {
+  return name === jobId ? name : `${name} (${jobId})`;
+}
+
+/** The children that a message names by id, such as the error of a failed call. */
+export function childIdsIn(text: string): string[] {
+  return [...text.matchAll(MENTIONS)].flatMap(([, id]) => id ?? []);
+}
+
+export function withChildNames(text: string, nameOf: (jobId: string) => string | undefined): string {
+  return text.replace(MENTIONS, (found, id: string | undefined) => (id && nameOf(id)) || found);
 }
 
 /** Whether a job with this id can have another name, depending on its type. */

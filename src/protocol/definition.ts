@@ -12,7 +12,7 @@ type Submission = NewFields & { job_type: string; job_id?: string; depends_on?: 
 export const stateFields = [
   "status", "detail", "next_run", "last_run", "start_time", "end_time", "retries", "execution_id", "error", "running", "revision", "recent",
   "managed_by", "schedule_text", "schedule_warning", "waiting_for", "upstreams", "awaited_run",
-  "details", "cursor", "ancestors", "cancel_effects",
+  "details", "cursor", "display_name", "belongs_to", "ancestors", "cancel_effects",
   "executions_made", "skips", "warning", "copies", "copy_of", "traceparent", "actions", "trigger_repeats", "counted_as", "removed",
   "reschedule_warning", "kept_until",
 ] as const;

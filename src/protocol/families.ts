@@ -22,7 +22,7 @@ export const cancelEffects = Type.Optional(
   ),
 );
 
-export const ancestors = Type.Optional(
+const ancestors = Type.Optional(
   Type.Array(
     Type.Object({
       job_id: text,
@@ -33,6 +33,19 @@ export const ancestors = Type.Optional(
     { description: "The workflows above a child, nearest first. Like cancel_effects, only with actions=true for jobs that you name" },
   ),
 );
+
+export const relatives = {
+  display_name: Type.Optional(
+    Type.String({ description: 'For people, like "order 1009 / label". Only with actions=true for jobs that you name' }),
+  ),
+  belongs_to: Type.Optional(
+    Type.Object(
+      { job_id: text, display_name: text, role: Type.String({ description: "What this job is to that one: child, hook or item" }) },
+      { description: "A child's workflow, a hook's job, or the summary of an item's group. Only with display_name" },
+    ),
+  ),
+  ancestors,
+};
 
 export const children = Type.Optional(
   Type.Array(

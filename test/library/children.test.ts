@@ -73,7 +73,7 @@ test("a child that doesn't complete throws JobFailed, and a deadline cancels it"
   const waiting = await play.run();
   const childId = `${waiting.execution_id}:b`;
   assert.deepEqual([waiting.waits?.[0]?.job_id, waiting.steps?.[0]?.kind], [childId, "failure"]);
-  assert.match((await play.pawl.client.jobs.why(play.id)).text, new RegExp(`waiting for its child ${childId}, whose deadline is 01:00`));
+  assert.match((await play.pawl.client.jobs.why(play.id)).text, /waiting for its child b, whose deadline is 01:00/);
   await play.pawl.advance("1d");
   assert.deepEqual([play.notes, await statuses(play, sleeper)], [["3600 true,failed true,cancelled 1m"], "cancelled completed"]);
   const { error, failed_step: failed } = await play.run();

@@ -58,7 +58,7 @@ export const removal: readonly Mutant[] = [
     put: "for (const trace of [])",
   }),
   mutant("H50e", "an erasure takes a child's siblings", library, {
-    file: "src/cluster/answers/erasure-relatives.ts",
+    file: "src/cluster/answers/families/erasure-relatives.ts",
     find: 'relation !== "parent" && ',
     put: "",
   }),

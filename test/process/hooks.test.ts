@@ -161,7 +161,7 @@ async function withOldWorkers(shop: Shop, { client, folder }: RealCluster): Prom
   const prefix = `${id}~onFailure.`;
   const hook = await until("the hook has failed", WITHIN_MS, async () => (await listed(client.deadLetters, { prefix }))[0]);
   assert.match(await why(id), /hook has failed: the hook is broken[^]*pawl job redrive \S+~onFailure\S+ runs only the hook again/);
-  assert.match(await why(hook.job_id), new RegExp(`It is a hook of ${id}\\. Its last run failed`));
+  assert.match(await why(hook.job_id), new RegExp(`It is a hook of print …${id.slice(-8)} \\(${id}\\)\\. Its last run failed`));
   writeFileSync(brokenUnless, "");
   await shop.command("job", "redrive", hook.job_id);
   await until("the hook has completed", WITHIN_MS, async () => (await shop.pawl.status(hook.job_id)).status === "completed");

@@ -1,5 +1,6 @@
 // Adds to an explanation what became of the run's hook, whom the job belongs to, and what a redrive would risk.
 
+import { parentText } from "../../descriptions/parents.ts";
 import type { JobView, HookView } from "../../jobs/views.ts";
 import type { Cause } from "./facts.ts";
 import { afterWaiting } from "./run-outcome.ts";
@@ -27,21 +28,21 @@ function redriveStep(jobId: string): string {
 }
 
 /** Nobody can create a hook again, which is the advice for other jobs that have finished. */
-function asHook(cause: Cause, { jobId, endedAtMs, actions, relatives }: JobView): Cause {
-  const after = actions?.includes("redrive") === true ? redriveStep(jobId) : `\`pawl job history ${jobId}\` shows its runs`;
-  return { ...cause, text: `It is a hook of ${relatives?.parentId}. ${cause.text}`, next: endedAtMs === undefined ? cause.next : after };
+function hookStep({ next }: Cause, { jobId, endedAtMs, actions }: JobView): string {
+  if (endedAtMs === undefined) return next;
+  return actions?.includes("redrive") === true ? redriveStep(jobId) : `\`pawl job history ${jobId}\` shows its runs`;
 }
 
 export function withRelatives(cause: Cause, job: JobView): Cause {
   const { relatives, redriveWarning } = job;
-  const { role, parentId, parentRunId, unfinished = 0 } = relatives ?? {};
-  const own = role === "hook" ? asHook(cause, job) : cause;
+  const { parent, unfinishedChildren: unfinished = 0 } = relatives ?? {};
+  const isHook = parent?.role === "hook";
   const sentences = [
-    own.text,
-    role === "child" && `It is a child of ${parentId ?? `the run ${parentRunId}`}.`,
-    role === "item" && parentId !== undefined && `The summary ${parentId} waits for it.`,
+    isHook && parentText(parent),
+    cause.text,
+    parent && !isHook && parentText(parent),
     job.endedAtMs !== undefined && unfinished > 0 && `${unfinished} of its children ${unfinished === 1 ? "is" : "are"} unfinished.`,
     redriveWarning && `${redriveWarning}.`,
   ];
-  return { ...own, text: sentences.filter(Boolean).join(" ") };
+  return { ...cause, text: sentences.filter(Boolean).join(" "), next: isHook ? hookStep(cause, job) : cause.next };
 }

@@ -21,7 +21,7 @@ function sentenceOf(wait: WaitView, time: (atMs: number) => string): string {
   if (blocked !== undefined) return `Its call ${name} has no child yet, and is repeated at ${time(untilMs)}: ${blocked}.`;
   if (kind === "call" && jobId === undefined) return `It has stopped its work in ${name}, and is waiting for its descendants to end.`;
   if (kind === "call")
-    return `It is waiting for its child ${jobId}${deadlineMs === undefined ? "" : `, whose deadline is ${time(deadlineMs)}`}.`;
+    return `It is waiting for its child ${name}${deadlineMs === undefined ? "" : `, whose deadline is ${time(deadlineMs)}`}.`;
   const failed = tries === 0 ? "asked for a retry" : `has failed ${tries === 1 ? "once" : `${tries} times`}`;
   return `Its step ${name} ${failed}, and is retried at ${time(untilMs)}: ${error?.replace(/\.$/, "")}.`;
 }

@@ -12,7 +12,8 @@ import { digestsIn, leftOfDropped, traceDigest, traceTerm, type Trace } from "..
 import { bodiesIncomplete, removalOf, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planErasure, type ErasureSources } from "./erasure-plans.ts";
-import { lookUp, RelativeSearch, type Job, type Kin } from "./erasure-relatives.ts";
+import { RelativeSearch, type Kin } from "./families/erasure-relatives.ts";
+import { lookUp, type Job } from "./families/stored-jobs.ts";
 
 type Traced = Kin & { readonly place: number };
 type Relative = Kin & { readonly plan?: ErasurePlan };
@@ -94,7 +95,7 @@ async function findRelatives(
     }
   }
   if (search.hasLostParent) warnings.add(NO_PARENT);
-  if (search.hasSkippedGroups) warnings.add(UNSEARCHED_GROUPS);
+  if (search.summaries.hasSkippedGroups) warnings.add(UNSEARCHED_GROUPS);
   for (const id of reused)
     if (!seen.has(id)) warnings.add(`${id} is related only through an id that was used again, so it stays; check it, and erase it by id`);
   return { relatives, isCut: false };

@@ -71,10 +71,9 @@ import { countedAs } from "../../jobs/counted.ts";
 import { exactFirst } from "./search/exact-matches.ts";
 import { withoutErased } from "./erasure-plans.ts";
 import { planErasures } from "./erasure-scope.ts";
-import { relativesOf } from "../../jobs/families/relatives.ts";
 import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effects.ts";
 import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
-import { FamilyViews } from "./family-views.ts";
+import { FamilyViews } from "./families/family-views.ts";
 
 type JobQuery = Extract<Query, { kind: "job" }>;
 /** What a node answers from its state and history, without asking other members. */
@@ -144,7 +143,8 @@ export class Queries {
   private async detailed(answer: Answer, query: Query, caller?: Caller): Promise<Answer> {
     const [reader, run] = [query.reader ?? 0, query.kind === "job" ? query.awaited : undefined];
     const [lists, read] = [this.lists(), this.slices.begin(Number.POSITIVE_INFINITY, caller)];
-    const sources = { ...lists, progress: this.progress, families: new FamilyViews(lists, read), nowMs: this.system.wallMs(), reader };
+    const families = new FamilyViews({ ...lists, read });
+    const sources = { ...lists, progress: this.progress, families, nowMs: this.system.wallMs(), reader };
     if (answer.kind === "jobs") return { ...answer, page: { ...answer.page, items: await withDetails(sources, read, answer.page.items) } };
     return answer.kind === "job" && answer.job ? { ...answer, job: (await withDetails(sources, read, [answer.job], run))[0] } : answer;
   }
@@ -294,17 +294,17 @@ export class Queries {
     const sequence = parseExecutionId(state.idSpace, execution.executionId) ?? 0;
     const cancelEffects = execution.endAtMs === undefined ? (effectsOfRun(state, sequence) ?? {}) : undefined;
     const run = { ...execution, ...showStepLog(state, sequence, rights, execution.jobId), ...(cancelEffects && { cancelEffects }) };
-    const children = await new FamilyViews(this.lists(), read).childrenOf(run, sequence);
+    const children = await new FamilyViews({ ...this.lists(), read }).childrenOf(run, sequence);
     return children.length === 0 ? run : { ...run, children };
   }
 
   /** Only for jobs that were asked for by id, because it can take a search of the history. */
   private async withFamilies(read: Read, jobs: readonly JobView[]): Promise<JobView[]> {
-    const [families, shown] = [new FamilyViews(this.lists(), read), [] as JobView[]];
+    const [families, shown] = [new FamilyViews({ ...this.lists(), read }, jobs), [] as JobView[]];
     for (const job of jobs) {
-      const view = await families.withAncestors(job);
+      const relatives = await families.relativesOf(job);
       await read.runToEnd(() => {
-        shown.push({ ...view, cancelEffects: effectsOfDeletion(this.state, job.jobId) });
+        shown.push({ ...job, relatives, cancelEffects: effectsOfDeletion(this.state, job.jobId) });
         return true;
       });
     }
@@ -313,8 +313,7 @@ export class Queries {
 
   private withActions(job: JobView, { withActions }: { readonly withActions?: true }): JobView {
     if (!withActions) return job;
-    const relatives = relativesOf(this.state, job.jobId, job.spec);
-    return { ...job, ...offeredActions(this.state, job.jobId, this.system.wallMs()), relatives };
+    return { ...job, ...offeredActions(this.state, job.jobId, this.system.wallMs()) };
   }
 
   /** Leaves out a job that has left the wanted counts since it was found. */

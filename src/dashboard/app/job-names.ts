@@ -1,7 +1,7 @@
 // Gives every job one name, on every page. A name needs the job's type or its ancestors, so whatever a response lacks is looked up.
 
 import { signal } from "@preact/signals";
-import { fullJobName, mayHaveName, splitChildId } from "../../definition/job-names.ts";
+import { fullJobName, hookName, mayHaveName, splitChildId, withChildNames } from "../../definition/job-names.ts";
 import { askPages, Problem } from "./api.ts";
 import type { ListedJob } from "./types.ts";
 import { to } from "./url.ts";
@@ -11,7 +11,6 @@ type Typed = Pick<ListedJob, "job_id" | "job_type" | "ancestors">;
 
 const KEPT_MAX = 20_000;
 const IDS_PER_REQUEST = 50;
-const CHILD_IDS = /\b[a-z\d]{8}-[a-z\d]+::?[\w.-]*\w/g;
 /** By job id. The name is "" while it is being looked up, and for a job that the user can't see. */
 const names = new Map<string, string>();
 const wanted: string[] = [];
@@ -22,7 +21,7 @@ const arrivals = signal(0);
 export function nameOf(job: Typed | string): string {
   const id = typeof job === "string" ? job : job.job_id;
   const owner = hookedJobId(id);
-  if (owner !== undefined) return `${nameOf(owner)} ${id.slice(id.lastIndexOf("~") + 1, id.lastIndexOf("."))}`;
+  if (owner !== undefined) return hookName(id, nameOf(owner));
   const mayBeChild = splitChildId(id) !== undefined;
   if (!mayBeChild && !mayHaveName(id)) return id;
   if (typeof job !== "string" && (!mayBeChild || job.ancestors !== undefined)) remember(id, fullJobName(job));
@@ -36,7 +35,7 @@ export function nameOf(job: Typed | string): string {
 /** Puts names in place of the ids in a message: those of children, and that of the job which it is about. */
 export function withNames(text: string, about?: string): string {
   const id = about && (hookedJobId(about) ?? about);
-  return (id ? text.replaceAll(`${id} `, () => `${nameOf(id)} `) : text).replace(CHILD_IDS, (child) => nameOf(child));
+  return withChildNames(id ? text.replaceAll(`${id} `, () => `${nameOf(id)} `) : text, nameOf);
 }
 
 function remember(id: string, name: string): void {

@@ -1,12 +1,9 @@
 // Knows who belongs to whom: a workflow and its children, a run and its hook, a summary and its items (H44). Each has its own kind of
-// stored link, so actions and views ask here. Nothing in this file changes the state.
+// stored link, so actions ask here. Views ask cluster/answers/families/, which also knows finished jobs.
 
-import { hookedJobId, hookedSequence } from "../../base/abilities.ts";
 import { GROUP_LABEL } from "../../base/derived-ids.ts";
 import { supports } from "../../base/state-versions.ts";
-import { executionId } from "../../base/token.ts";
-import type { Relatives } from "../../definition/actions.ts";
-import type { JobSpec, SpecSettings, UpstreamSpec } from "../../definition/spec.ts";
+import type { SpecSettings, UpstreamSpec } from "../../definition/spec.ts";
 import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
@@ -14,7 +11,6 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { runKind } from "../tables/livetable.ts";
 import type { ParentLink } from "../tables/ties.ts";
 import { childId } from "../waits.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
@@ -91,29 +87,8 @@ export function summaryReleasedBy(state: State, item: number): number {
   return summary !== 0 && links.edgesOf(summary).every(isSettled) && isGroupItem(state, item) ? summary : 0;
 }
 
-/** Returns undefined for a job without relatives. An item loses its link when it finishes, and so does a child, unless it fails. */
-export function relativesOf(state: State, jobId: string, spec: JobSpec): Relatives | undefined {
-  const { jobs, live, links } = state;
-  const job = findJob(state, jobId);
+/** How many children a failed workflow has left behind. */
+export function unfinishedChildren(state: State, jobId: string): number {
   const letter = findDeadLetter(state, jobId);
-  const slot = jobs.liveHead[job] as number;
-  const sequence = slot !== 0 && live.kindOf(slot) !== runKind.plain ? live.sequence[slot] : letter?.steps && letter.sequence;
-  const children = sequence === undefined ? undefined : familyOf(state, sequence)?.children.length;
-  if (itemsOf(spec) !== undefined) {
-    return { role: "summary", unfinished: children ?? links.edgesOf(job).filter(({ upstream }) => upstream !== 0).length };
-  }
-  const above = parentOf(state, jobId, job);
-  return (above ?? children) === undefined ? undefined : { ...above, unfinished: children ?? 0 };
-}
-
-function parentOf(state: State, jobId: string, job: number): Omit<Relatives, "unfinished"> | undefined {
-  const { idSpace, links } = state;
-  const owner = hookedJobId(jobId);
-  if (owner !== undefined) return { role: "hook", parentId: owner, parentRunId: executionId(idSpace, hookedSequence(jobId)) };
-  const nameOf = (other: number): string | undefined =>
-    job !== 0 && other !== 0 && state.spaceOf(other) === state.spaceOf(job) ? definitionOf(state, other).jobId : undefined;
-  if (job !== 0 && isGroupItem(state, job)) return { role: "item", parentId: nameOf(links.followersOf(job).last() as number) };
-  const link = state.ties.of(job).parent ?? findDeadLetter(state, jobId)?.parent;
-  const [parent] = ancestorsFrom(state, link?.root ?? 0);
-  return parent && { role: "child", parentId: nameOf(parent.job), parentRunId: executionId(idSpace, parent.sequence || parent.root) };
+  return (letter?.steps && familyOf(state, letter.sequence)?.children.length) || 0;
 }

@@ -42,6 +42,10 @@ export class EndedCounts {
     return sum;
   }
 
+  typesIn(namespace: string): string[] {
+    return [...this.counters.values()].flatMap(({ place }) => (place.namespace === namespace ? place.jobType : []));
+  }
+
   add(row: Ended, change: 1 | -1): void {
     if (row.place === undefined || (row.place >= this.recount.from && row.place < this.recount.to)) return;
     const name = nameOf(row);

@@ -1,7 +1,7 @@
 // Gathers a job's details. They describe its newest unfinished run, or else the run whose result a caller would get. So a job that was set
 // again has no run yet, and what failed before is only in its `deadLetter`. A receipt selects its own run.
 
-import { hookedJobId, hookNames, splitAbilityType } from "../../../base/abilities.ts";
+import { hookNames, splitAbilityType } from "../../../base/abilities.ts";
 import { hashText } from "../../../base/checksum.ts";
 import { parseExecutionId } from "../../../base/token.ts";
 import { everything } from "../../../jobs/access.ts";
@@ -26,7 +26,7 @@ import { showHook } from "../../../jobs/views/hooks.ts";
 import { showLive, showRecord } from "../../../jobs/views/show.ts";
 import { showWaits } from "../../../jobs/views/steps.ts";
 import { recordOfRun } from "../erasure-plans.ts";
-import type { FamilyViews } from "../family-views.ts";
+import type { FamilyViews } from "../families/family-views.ts";
 import type { JobList } from "../joblist.ts";
 import { rightsOf } from "../namespaces/visibility.ts";
 import type { Read } from "../slices.ts";
@@ -47,7 +47,7 @@ const COUNTS_WITHOUT_RUN = ["waiting", "scheduled", "paused"] as const;
 export async function withDetails(sources: Sources, read: Read, jobs: readonly JobView[], awaited?: AwaitedJob): Promise<JobView[]> {
   const shown: JobView[] = [];
   for (const job of jobs) {
-    const parentId = hookedJobId(job.jobId) ?? (await sources.families.parentOf(job.jobId, job.spec.namespace))?.jobId;
+    const parentId = await sources.families.parentIdOf(job.jobId, job.spec.namespace);
     const search = detailsOf(sources, job, awaited);
     await read.runToEnd(() => {
       const { done, value } = search.next();

@@ -1,15 +1,15 @@
 // Finds the finished workflow that a run belonged to, when a restore or damage has taken the run's record (H50e). A job's row names its
 // last run, but nothing leads back from there. So this reads a bounded number of rows, and of the jobs that finished after the child.
 
-import { decodeRow, type EndedFacts } from "../../jobs/definition.ts";
-import type { State } from "../../jobs/state.ts";
-import { coldKeys } from "../../jobs/tables/cold.ts";
-import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
-import { storedEnded } from "../../jobs/tables/endedrows.ts";
-import { extrasOf } from "../../jobs/views/abouts.ts";
-import { limits } from "../../limits.ts";
-import { erasureLimits } from "../../limits/erasure.ts";
-import type { ErasureSources } from "./erasure-plans.ts";
+import { decodeRow, type EndedFacts } from "../../../jobs/definition.ts";
+import type { State } from "../../../jobs/state.ts";
+import { coldKeys } from "../../../jobs/tables/cold.ts";
+import { decodeDeadLetter } from "../../../jobs/tables/deadletters.ts";
+import { storedEnded } from "../../../jobs/tables/endedrows.ts";
+import { extrasOf } from "../../../jobs/views/abouts.ts";
+import { limits } from "../../../limits.ts";
+import { erasureLimits } from "../../../limits/erasure.ts";
+import type { ErasureSources } from "../erasure-plans.ts";
 
 /** A run, and those that it redrives. */
 export function redriveChain(state: State, jobId: string, last: number | undefined): number[] {
