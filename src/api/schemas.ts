@@ -116,7 +116,11 @@ export const alert = Type.Object(
   {
     on: eventsOf,
     after: optional(Type.String({ maxLength: 64, description: "How late a run can be before it is overdue, like PT30M" })),
-    match: optional(input({ namespace: optional(namespace), job_id: optional(Type.String(JOB_PATTERN)), labels: optional(labels) })),
+    match: optional(input({
+      namespace: optional(namespace), job_id: optional(Type.String(JOB_PATTERN)), labels: optional(labels),
+      job_type: optional(Type.String({ minLength: 1, maxLength: 80, description: "Jobs of this type, and their hooks" })),
+      skip_children: optional(Type.Boolean({ description: "Leaves out children, because their workflow is told how they end" })),
+    })),
     at_most_every: optional(Type.String({ maxLength: 64, description: "Events within this time share one message. Default: PT5M" })),
   },
   { ...closed, description: "Makes the job an alert, which reports on other jobs instead of running on a schedule" },

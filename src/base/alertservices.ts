@@ -5,7 +5,7 @@
 
 export const serviceBodies = {
   /**
-   * For a Slack incoming webhook. The text is sent as plain_text, so <, > and & need no escaping. Titles never contain these characters.
+   * For a Slack incoming webhook. The text is sent as plain_text, so <, > and & need no escaping. The sender escapes the title.
    */
   slack: () => ({ text: "{{title}}", blocks: [{ type: "section", text: { type: "plain_text", text: "{{text}}", emoji: false } }] }),
 

@@ -166,6 +166,8 @@ export const introducedIn = {
   incrementalBackups: 7,
   /** A segment counts a finished job whose body came from another, which then no longer does. */
   movedBodies: 7,
+  /** An alert can select a job type, and leave out children. */
+  alertFilters: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

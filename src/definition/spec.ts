@@ -99,6 +99,8 @@ export type JobMatch = {
   readonly namespace?: string | undefined;
   readonly jobId?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly jobType?: string | undefined;
+  readonly skipsChildren?: true | undefined;
 };
 
 /** Whether a job has due times of its own; others become due by what happens to other jobs. */

@@ -87,6 +87,9 @@ function needsOf(patch: JobPatch & Partial<Pick<JobSpec, "namespace">>): Need[] 
   const needs: Need[] = [];
   if (schedule !== undefined && !isTimed(schedule)) needs.push({ version: 2, field: schedule.kind === "alert" ? "alert" : "depends_on" });
   if (schedule?.kind === "alert" && schedule.on.includes("warned")) needs.push({ version: 3, field: "alert.on", value: "warned" });
+  if (schedule?.kind === "alert" && (schedule.match.jobType ?? schedule.match.skipsChildren) !== undefined) {
+    needs.push({ version: introducedIn.alertFilters, field: "an alert for one type, or without children" });
+  }
   if (schedule?.kind === "boot") needs.push({ version: 3, field: "schedule.at_boot" });
   needs.push(...newFields(propertyFields, patch, namespace));
   if ((shared?.jobType ?? "shell") === "shell" && isCommand(payload)) {

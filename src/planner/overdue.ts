@@ -76,7 +76,7 @@ function eventOf(state: State, { job, slot, dueAtMs }: OverdueRun, { spec }: Ale
   if (slot === 0 && state.skips.ofNext(job, dueAtMs) !== undefined) return undefined;
   const definition = definitionOf(state, job);
   const { jobId } = definition;
-  const subject = { jobId, spec: specOf(definition) };
+  const subject = { jobId, spec: specOf(definition), isChild: state.ties.has(job, "parent") };
   if (!matches(spec.match, subject)) return undefined;
   const { owner } = subject.spec;
   const waits = slot === 0 ? jobWaitsFor(state, job) : executionWaitsFor(state, slot);

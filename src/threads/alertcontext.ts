@@ -1,19 +1,24 @@
-// Fetches details for an alert message: where each failed run ran, and its last output. At the deadline, the message is sent with whatever
-// has arrived.
+// Fetches details for an alert message: what its jobs are called, where each failed run ran, and its last output. At the deadline, the
+// message is sent with whatever has arrived.
 // Output is included only for jobs in the alert's own namespace. Otherwise it could leak: the alert's target or command may echo the
 // message into the alert's logs, which anyone with log access in that namespace can read.
 
 import { PawlError } from "../base/errors.ts";
+import { childIdsIn } from "../definition/job-names.ts";
+import { subcommandOf } from "../descriptions/imported-commands.ts";
+import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { ExecutionView, JobView } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import { NOT_FETCHED, detailedEvents } from "../worker/alerts/context.ts";
-import type { FailedEvent, FailedRun, AlertFindings, Investigate } from "../worker/alerts/context.ts";
+import type { FailedEvent, FailedRun, AlertFindings, Investigate, ReportedJob } from "../worker/alerts/context.ts";
 import { tailOf } from "../worker/alerts/output-tail.ts";
 import { newestReplays } from "../worker/output/replays.ts";
 import { memberIds, type FoundOutput, type OutputSources } from "./outputsearch.ts";
 
 export type AlertSettings = Pick<AlertFindings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
 
+/** Of the children that one error mentions. */
+const CHILDREN_NAMED_MAX = 3;
 const OTHER_NAMESPACE = "isn't included: the job and the alert are in different namespaces";
 
 export function investigator(sources: OutputSources, settings: AlertSettings, system: Pick<System, "after">): Investigate {
@@ -25,8 +30,8 @@ export function investigator(sources: OutputSources, settings: AlertSettings, sy
     const expired = new Promise<undefined>((resolve) => (expire = () => resolve(undefined)));
     const timer = system.after(withinMs, expire);
     try {
-      const runs = await new Investigation(sources, includesOutput, expired).runsOf(executionId);
-      return { runs, dashboardUrl, timeZone };
+      const found = await new Investigation(sources, includesOutput, expired).of(executionId);
+      return { ...found, dashboardUrl, timeZone };
     } finally {
       timer.cancel();
     }
@@ -41,6 +46,11 @@ function attemptOf({ event, attempts = 1 }: FailedEvent, execution: ExecutionVie
   return Math.max(1, execution.attempt - Number(wasRetried));
 }
 
+function asReported({ jobId, spec, relatives, actions }: JobView): ReportedJob {
+  const { name = jobId, parent } = relatives ?? {};
+  return { jobId, jobType: spec.class.jobType, name, parent, isDeadLetter: actions?.includes("put_aside") === true };
+}
+
 class Investigation {
   private readonly sources: OutputSources;
   private readonly includesOutput: boolean;
@@ -52,12 +62,29 @@ class Investigation {
     this.expired = expired;
   }
 
-  /** Returns the failed runs to describe in an alert's message, or undefined if the alert's own execution can't be read. */
-  async runsOf(alertExecutionId: string): Promise<readonly FailedRun[] | undefined> {
+  /** Finds nothing if the alert's own execution can't be read. */
+  async of(alertExecutionId: string): Promise<Pick<AlertFindings, "runs" | "jobs">> {
     const execution = await this.execution(alertExecutionId);
-    if (execution?.news === undefined) return undefined;
+    if (execution?.news === undefined) return { runs: undefined };
+    const { news } = execution;
     const alert = await this.job(execution.jobId);
-    return Promise.all(detailedEvents(execution.news).map((event) => this.runOf(event, alert?.spec.namespace)));
+    const [runs, jobs] = await Promise.all([
+      Promise.all(detailedEvents(news).map((event) => this.runOf(event, alert?.spec.namespace))),
+      Promise.all([...Map.groupBy(news.events, ({ jobId }) => jobId).values()].map((events) => this.jobsIn(events, alert?.spec.namespace))),
+    ]);
+    return { runs, jobs: jobs.flat() };
+  }
+
+  /** The alert may read the namespace of these events' job. A later job with its id may be in another, and so may one in its error. */
+  private async jobsIn([event]: readonly StoredNewsEvent[], namespace: string | undefined): Promise<ReportedJob[]> {
+    if (event?.jobId === undefined) return [];
+    const ids = [event.jobId, ...childIdsIn(event.text).slice(0, CHILDREN_NAMED_MAX)];
+    const [job, ...children] = await Promise.all(ids.map((id) => this.job(id, { withActions: true })));
+    if (job === undefined || job.createdAtMs > event.atMs) return [];
+    // A command is as private as its output.
+    const command = this.includesOutput && job.spec.namespace === namespace ? subcommandOf(job.jobId, job.spec.payload) : undefined;
+    const own = children.flatMap((child) => (child?.spec.namespace === job.spec.namespace ? asReported(child) : []));
+    return [{ ...asReported(job), command }, ...own];
   }
 
   private async runOf(event: FailedEvent, namespace: string | undefined): Promise<FailedRun> {
@@ -93,8 +120,8 @@ class Investigation {
     return response?.kind === "execution" ? response.execution : undefined;
   }
 
-  private async job(jobId: string): Promise<JobView | undefined> {
-    const response = await this.inTime(this.sources.query({ kind: "job", jobId }));
+  private async job(jobId: string, options?: { readonly withActions: true }): Promise<JobView | undefined> {
+    const response = await this.inTime(this.sources.query({ kind: "job", jobId, ...options }));
     return response?.kind === "job" ? response.job : undefined;
   }
 

@@ -65,6 +65,11 @@ export const followers: readonly Mutant[] = [
     find: "alerts.rows.size === 0 || alerts.rows.has(job) || !alerts.hears(event)",
     put: "!alerts.hears(event)",
   }),
+  mutant("H18e", "an alert without children reports them", "test/library/parents.test.ts", {
+    file: "src/jobs/tables/alerts.ts",
+    find: "  if (skipsChildren && subject.isChild) return false;\n",
+    put: "",
+  }),
   mutant("H18e", "an alert repeats events that it has sent", SEEDS, {
     file: "src/jobs/tables/alerts.ts",
     find: "    this.set(job, { ...alert, ...nothingWaits, toldAtMs: nowMs });\n",

@@ -154,7 +154,7 @@ async function fetchDetails(cluster: Cluster): Promise<[FailedRun?, ...string[]]
       Object.assign({ kind: query.kind } as Answer, {
         cluster: { members: [{ id: "a" }, { id: "b" }, { id: "c" }] },
         execution: "executionId" in query && query.executionId === "x-9" ? { jobId: "page", news } : { nodeId: ranOn, ...execution },
-        job: "jobId" in query && query.jobId === "page" ? { spec: { namespace: "ops" } } : { spec: { namespace }, createdAtMs },
+        job: "jobId" in query && query.jobId === "page" ? { spec: { namespace: "ops" } } : { spec: { namespace, class: {} }, createdAtMs },
       }),
     own: async () => undefined,
     ask: (node) =>

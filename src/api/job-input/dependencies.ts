@@ -20,12 +20,12 @@ export function alertOf({ on, after, match = {}, at_most_every: every }: AlertBo
   if (isOverdue && after === undefined)
     throw unprocessable("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
   if (!isOverdue && after !== undefined) throw unprocessable("alert.after", "only applies to an alert on overdue");
-  const { job_id: jobId, ...rest } = match;
+  const { job_id: jobId, job_type: jobType, skip_children: skipsChildren, ...rest } = match;
   return {
     kind: "alert",
     on: [...new Set(on)],
     ...(after === undefined ? {} : { overdueMs: boundedDuration(after, "alert.after", limits.overdueMinMs) }),
-    match: { ...rest, ...(jobId === undefined ? {} : { jobId }) },
+    match: { ...rest, ...(jobId === undefined ? {} : { jobId }), ...(jobType && { jobType }), ...(skipsChildren && { skipsChildren }) },
     everyMs: every === undefined ? limits.alertEveryDefaultMs : boundedDuration(every, "alert.at_most_every", limits.alertEveryMinMs),
   };
 }
@@ -42,11 +42,13 @@ export function presentFollowing(when: WhenSpec): { depends_on?: DependsOnBody; 
   return when.kind === "alert" ? { alert: presentAlert(when) } : {};
 }
 
-function presentAlert({ on, overdueMs, match: { jobId, namespace, labels }, everyMs }: AlertSpec): AlertBody {
+function presentAlert({ on, overdueMs, match: { jobId, namespace, labels, jobType, skipsChildren }, everyMs }: AlertSpec): AlertBody {
   const match = {
     ...(namespace === undefined ? {} : { namespace }),
     ...(jobId === undefined ? {} : { job_id: jobId }),
     ...(labels === undefined ? {} : { labels: { ...labels } }),
+    ...(jobType === undefined ? {} : { job_type: jobType }),
+    ...(skipsChildren && { skip_children: true }),
   };
   const after = overdueMs === undefined ? {} : { after: formatDuration(overdueMs) };
   return { on: [...on], ...after, match, at_most_every: formatDuration(everyMs) };

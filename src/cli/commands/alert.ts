@@ -12,6 +12,7 @@ import { checkNamespace, pairs } from "../flags/payload.ts";
 import { plain } from "../output.ts";
 import { alertTable } from "../views.ts";
 import { collect } from "../flags/job-fields.ts";
+import { filterOption, once } from "../flags/job-filter.ts";
 import { showDeleted, showDone } from "../format/results.ts";
 
 type FormName = keyof typeof alertForms;
@@ -23,6 +24,8 @@ type AddOptions = GlobalOptions & { readonly [Name in FormName]?: string } & {
   readonly namespace?: string | undefined;
   readonly in?: string;
   readonly label?: readonly string[];
+  readonly type?: string;
+  readonly skipChildren?: boolean;
   readonly every?: string;
 };
 
@@ -30,6 +33,7 @@ const examples = `
 Examples:
   pawl alert add --on failed,missed --email ops@example.com
   pawl alert add nightly --on failed,recovered --match 'etl-*' --slack https://hooks.slack.com/services/...
+  pawl alert add orders --type order --email shop@example.com
   pawl alert add late --on overdue --after 30m --label tier=1 --pagerduty KEY`;
 
 const channels: readonly (readonly [FormName, string, string])[] = [
@@ -94,6 +98,8 @@ function addAdd(alert: Command, context: Context): void {
   }
   add
     .option("--match <pattern>", "only jobs whose id matches, like 'etl-*'")
+    .addOption(filterOption("type", "jobs", "of this type, and their hooks").argParser(once("--type")))
+    .option("--skip-children", "leave out children, because their workflow is told how they end")
     .option("--namespace <name>", "only jobs in this namespace")
     .option("--in <namespace>", "like --namespace, but the alert belongs to that namespace, so messages include its jobs' output")
     .option("--label <name=value>", "only jobs with this label", collect)
@@ -147,11 +153,13 @@ function pickChannel({ pagerdutyEu, ...others }: AddOptions): readonly [FormName
   return [given, options[given] ?? ""];
 }
 
-function alertOf({ on = "failed", after, match, namespace, label, every }: AddOptions): Alert {
+function alertOf({ on = "failed", after, match, namespace, label, type, skipChildren, every }: AddOptions): Alert {
   const matched = {
     ...(namespace === undefined ? {} : { namespace }),
     ...(match === undefined ? {} : { job_id: match }),
     ...(label === undefined ? {} : { labels: pairs(label, "=", "--label") }),
+    ...(type === undefined ? {} : { job_type: type }),
+    ...(skipChildren && { skip_children: true }),
   };
   return {
     // The server validates the event names.

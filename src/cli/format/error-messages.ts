@@ -66,6 +66,7 @@ const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
     "gap": ["--dst-gap"], "schedule.dst.overlap": ["--dst-overlap"], "schedule.calendar.name": ["--calendar"],
     "depends_on": ["--after"], "misfire": ["--misfire"], "headers": ["--header"], "node_id": ["--node"], "principal": ["--by"],
     "at_most_every": ["--every"], "alert.match.job_id": ["--match"], "alert.match.labels": ["--label"], "payload.to": ["--email"],
+    "alert.match.job_type": ["--type"],
     "rate_limit.count": ["--rate"], "rate_limit.per": ["--rate"], "grants": ["--grant"], "expires_in": ["--expires"],
     "select.labels": ["--select", "--label"], "label": ["--label", "--select"], "start_time": ["--next-run"],
     "inputs": ["--input", "--set"], "schedule.at_boot": ["--at-boot"],

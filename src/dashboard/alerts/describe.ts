@@ -38,10 +38,11 @@ export function describeRecipient(type: string, payload: unknown): string {
 }
 
 /** Like "etl-* in prod with tier=1". */
-export function describeMatch({ job_id: id, namespace, labels = {} }: NonNullable<Alert["match"]>): string {
+export function describeMatch(match: NonNullable<Alert["match"]>): string {
+  const { job_id: id, job_type: type, namespace, labels = {}, skip_children: skipsChildren } = match;
   const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
-  const parts = [id ?? "any job", namespace === undefined ? "" : `in ${namespace}`, pairs.length === 0 ? "" : `with ${pairs.join(", ")}`];
-  return parts.filter((part) => part !== "").join(" ");
+  const parts = [id ?? "any job", type && `of type ${type}`, namespace && `in ${namespace}`, pairs[0] && `with ${pairs.join(", ")}`];
+  return parts.filter(Boolean).join(" ") + (skipsChildren ? ", except children" : "");
 }
 
 export function describeEvents({ on, after }: Pick<Alert, "on" | "after">): string {

@@ -51,7 +51,7 @@ function keepStreak(state: State, slot: number, streak: Streak, newError?: strin
   const isNews = streak.reportedIn === undefined && streak.failures >= Math.max(spec.retry.maxAttempts, limits.streakReportedMin);
   if (!streaks.set(job, isNews ? { ...streak, reportedIn: space.name } : streak, error) || !isNews) return;
   streaks.reports++;
-  tellAlerts(state, definition, {
+  tellAlerts(state, job, definition, {
     event: "failed",
     atMs: state.clockMs,
     jobId: definition.jobId,

@@ -129,13 +129,18 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const text = event === "recovered" ? "" : note;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
   const ending = event === "failed" && supports(state, "countedAlertEvents") ? { isUnknown: record.ending === UNKNOWN } : {};
-  tellAlerts(state, definition, { event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text });
+  tellAlerts(state, job, definition, { event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text });
 }
 
 /** Passes an event to the alerts that watch this job. */
-export function tellAlerts(state: State, definition: Definition, news: StoredNewsEvent & { readonly event: AlertEvent }): void {
+export function tellAlerts(
+  state: State,
+  job: number,
+  definition: Definition,
+  news: StoredNewsEvent & { readonly event: AlertEvent },
+): void {
   const { event } = news;
-  const subject = { jobId: definition.jobId, spec: specOf(definition) };
+  const subject = { jobId: definition.jobId, spec: specOf(definition), isChild: state.ties.has(job, "parent") };
   const { owner } = subject.spec;
   for (const [alert, { spec }] of state.alerts.rows) {
     if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;

@@ -9,7 +9,7 @@ import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/
 import { mergeEvents, withEvent } from "./alertevents.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { hookedJobId } from "../../base/abilities.ts";
+import { hookedJobId, splitAbilityType } from "../../base/abilities.ts";
 
 export type AlertRow = {
   readonly spec: AlertSpec;
@@ -40,7 +40,12 @@ export type LateMessage = { readonly atMs: number; readonly waitedMs: number; re
 const nothingWaits = { events: [], more: 0, counted: undefined, sinceMs: 0, undelivered: undefined, resendAtMs: undefined } as const;
 
 /** The job that an alert's filter is matched against. */
-export type Subject = { readonly jobId: string; readonly spec: Pick<JobSpec, "namespace" | "labels"> };
+export type Subject = {
+  readonly jobId: string;
+  readonly spec: Pick<JobSpec, "namespace" | "labels" | "class">;
+  /** A workflow will be told how it ends. */
+  readonly isChild: boolean;
+};
 
 export class Alerts {
   /** Counts undeliverable messages since this process started. Not replicated. */
@@ -151,7 +156,11 @@ function encodeAlert({ undelivered, resendAtMs, late, dropped, counted, ...alway
   return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped, counted }));
 }
 
-export function matches({ namespace, jobId, labels = {} }: JobMatch, subject: Subject): boolean {
+export function matches({ namespace, jobId, labels = {}, jobType, skipsChildren }: JobMatch, subject: Subject): boolean {
+  if (skipsChildren && subject.isChild) return false;
+  // As with a pattern, a job's hooks match too. Whoever watches orders must hear of a failed refund.
+  const ownType = subject.spec.class.jobType;
+  if (jobType !== undefined && jobType !== ownType && jobType !== splitAbilityType(ownType)?.jobType) return false;
   if (namespace !== undefined && namespace !== subject.spec.namespace) return false;
   const ownerId = hookedJobId(subject.jobId) ?? subject.jobId;
   const { parentId = ownerId } = splitCopyId(ownerId) ?? {};

@@ -1,6 +1,7 @@
-// An alert's events plus the details gathered at send time: where the failed runs ran, their last output, and whether the message is late.
-// The details aren't replicated, so they can differ between delivery attempts.
+// An alert's events plus the details gathered at send time: the jobs' names, where the failed runs ran, their last output, and whether the
+// message is late. The details aren't replicated, so they can differ between delivery attempts.
 
+import type { ParentView } from "../../definition/actions.ts";
 import type { News, StoredNewsEvent } from "../../jobs/about.ts";
 import { limits } from "../../limits.ts";
 
@@ -13,9 +14,22 @@ export type FailedRun = {
   readonly outputError?: string | undefined;
 };
 
+/** A job that an event is about, or a child that its error mentions. */
+export type ReportedJob = {
+  readonly jobId: string;
+  readonly jobType: string;
+  readonly name: string;
+  readonly parent?: ParentView | undefined;
+  /** What tells it from the other lines of its crontab. */
+  readonly command?: string | undefined;
+  readonly isDeadLetter: boolean;
+};
+
 /** The details that a member adds to an alert's events. */
 export type AlertFindings = {
   readonly runs?: readonly FailedRun[] | undefined;
+  /** Lacks the jobs that couldn't be read in time. They go by their ids. */
+  readonly jobs?: readonly ReportedJob[] | undefined;
   /** Has no trailing slash. */
   readonly dashboardUrl?: string | undefined;
   /** The time zone for displayed times. Defaults to UTC. */
@@ -45,6 +59,10 @@ export function detailedEvents({ events }: News): readonly FailedEvent[] {
     })
     .sort((a, b) => Number(a.event === "warned") - Number(b.event === "warned"));
   return failed.filter(({ jobId }, at) => failed.findIndex((each) => each.jobId === jobId) === at).slice(0, limits.alertRunsMax);
+}
+
+export function reportedJob({ jobs }: AlertFindings, jobId: string | undefined): ReportedJob | undefined {
+  return jobs?.find((job) => job.jobId === jobId);
 }
 
 export const NOT_FETCHED = "couldn't be fetched";

@@ -4,10 +4,12 @@
 import { localTime, localTimeText, withTimes } from "../../base/local-time.ts";
 import { formatInstant } from "../../base/time.ts";
 import { formatCount } from "../../base/values.ts";
+import { withChildNames } from "../../definition/job-names.ts";
+import { parentText } from "../../descriptions/parents.ts";
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
-import { isRunProblem, type Briefing, type FailedRun } from "./context.ts";
-import { truncate, lineOf, linkTo, logsCommand, notesOf } from "./message.ts";
+import { isRunProblem, reportedJob, type Briefing, type FailedRun } from "./context.ts";
+import { truncate, lineOf, linkTo, logsCommand, notesOf, plain, withName } from "./message.ts";
 
 export type TextStyle = {
   readonly maxChars: number;
@@ -38,7 +40,10 @@ const RUN_MIN_CHARS = 1_400;
 /** The fraction of the message that is reserved for events without details. */
 const OTHERS_SHARE = 0.25;
 const LINE_MIN_CHARS = 160;
+const HEADLINE_MIN_CHARS = 120;
 const COUNT_CHARS = 40;
+/** A node on loopback has no address that a recipient could open. */
+const NO_LINK = "Dashboard: pawl dashboard prints its address; search for the job there";
 const GAP = "\n\n";
 
 export function detailedText(content: Briefing, style: TextStyle = plainStyle): string {
@@ -53,14 +58,23 @@ export function detailedText(content: Briefing, style: TextStyle = plainStyle): 
   const parts = events.flatMap((event) => {
     const block = blocks.get(event);
     if (block !== undefined) return [`\n${block}\n`];
-    const id = isRunProblem(event) && event.executionId !== undefined ? ` (run ${event.executionId})` : "";
-    const line = truncate(headline(event, content, style), lineMaxChars - id.length) + id;
+    const ids = idsOf(event, content, style);
+    const line = truncate(headline(event, content, style), Math.max(HEADLINE_MIN_CHARS, lineMaxChars - ids.length)) + ids;
     roomChars -= line.length + 1;
     return roomChars < 0 ? [] : [line];
   });
   const others = events.length - parts.length + more;
   const body = [...parts, ...(others === 0 ? [] : [`and ${formatCount(others)} more`])].join("\n").replaceAll("\n\n\n", GAP).trim();
   return notes === "" ? body : `${notes}${GAP}${body}`;
+}
+
+/** Like " (job default:order:7, run k3x9a2bq-7f)", for an event that gets only one line. */
+function idsOf(event: StoredNewsEvent, content: Briefing, style: TextStyle): string {
+  const ids = [
+    ...((reportedJob(content, event.jobId)?.name ?? event.jobId) === event.jobId ? [] : [style.escape(`job ${event.jobId}`)]),
+    ...(isRunProblem(event) && event.executionId !== undefined ? [`run ${event.executionId}`] : []),
+  ];
+  return ids.length === 0 ? "" : ` (${ids.join(", ")})`;
 }
 
 function blocksOf(content: Briefing, style: TextStyle, roomChars: number): ReadonlyMap<StoredNewsEvent, string> {
@@ -78,11 +92,18 @@ function blocksOf(content: Briefing, style: TextStyle, roomChars: number): Reado
 function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, style: TextStyle, maxChars: number): string {
   const { executionId, nodeId, output, outputError } = run;
   const url = linkTo(content, executionId);
+  const job = reportedJob(content, event.jobId);
+  const named = job?.name === job?.jobId ? undefined : job;
   const head = [
     truncate(headline(event, content, style), Math.floor(maxChars / 3)),
-    style.escape(`Run ${executionId}${nodeId === undefined ? "" : ` on node ${nodeId}`}`),
+    ...(job?.parent ? [truncate(style.escape(plain(parentText(job.parent))), Math.floor(maxChars / 4))] : []),
+    style.escape(`Run ${executionId}${named ? ` of job ${named.jobId}` : ""}${nodeId === undefined ? "" : ` on node ${nodeId}`}`),
   ];
-  const foot = [`Full output: ${logsCommand(executionId)}`, ...(url === undefined ? [] : [`Dashboard: ${style.link(url)}`])];
+  const foot = [
+    `Full output: ${logsCommand(executionId)}`,
+    ...(named?.isDeadLetter ? [style.escape(`What you can do: pawl dead-letter show ${named.jobId}`)] : []),
+    ...(url === undefined ? (named ? [NO_LINK] : []) : [`Dashboard: ${style.link(url)}`]),
+  ];
   const around = (middle: readonly string[]): string => [...head, ...middle, ...foot].join("\n");
   if (outputError !== undefined) return around([truncate(style.escape(`The output ${outputError}.`), LINE_MIN_CHARS)]);
   if (output === "") return around(["No output was found."]);
@@ -93,11 +114,11 @@ function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, styl
   return around([]);
 }
 
-function headline(event: StoredNewsEvent, { timeZone = "UTC" }: Briefing, style: TextStyle): string {
-  const time = (instant: string): string => readableTime(instant, timeZone);
-  // Only a cluster event's text is Pawl's own. A job's error stays as the job wrote it.
-  const shown = event.event === "cluster" ? { ...event, text: withTimes(event.text, time) } : event;
-  return style.escape(lineOf(shown, (atMs) => time(formatInstant(atMs))));
+function headline(event: StoredNewsEvent, content: Briefing, style: TextStyle): string {
+  const time = (instant: string): string => readableTime(instant, content.timeZone ?? "UTC");
+  // Only a cluster event's text is Pawl's own. The times in a job's error stay as the job wrote them.
+  const text = event.event === "cluster" ? withTimes(event.text, time) : withChildNames(event.text, (id) => reportedJob(content, id)?.name);
+  return style.escape(lineOf({ ...withName(event, content), text }, (atMs) => time(formatInstant(atMs))));
 }
 
 /** Falls back to UTC if this process doesn't recognize the time zone. */

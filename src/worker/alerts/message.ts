@@ -7,7 +7,7 @@ import { formatCount } from "../../base/values.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
 import { unlistedCount } from "../../jobs/tables/alertevents.ts";
 import { limits } from "../../limits.ts";
-import { isRunProblem, type Briefing } from "./context.ts";
+import { isRunProblem, reportedJob, type AlertFindings, type Briefing } from "./context.ts";
 
 export function severityOf(news: News): "error" | "warning" | "info" {
   // We only have a count of the unlisted events, so assume that some of them are failures.
@@ -18,6 +18,18 @@ export function severityOf(news: News): "error" | "warning" | "info" {
 }
 
 const CONTROLS = /[\p{Cc}\p{Zl}\p{Zp}\s]+/gu;
+
+/** The title of the messages that Pawl words itself. Programs read `alertTitle`, so that keeps the job's id. */
+export function alertSubject(news: Briefing): string {
+  return alertTitle({ ...news, events: news.events.map((event) => withName(event, news)) });
+}
+
+/** Puts the job's name in place of its id. A name has a user's key, which can contain anything. */
+export function withName(event: StoredNewsEvent, findings: AlertFindings): StoredNewsEvent {
+  const { jobId, name = "", command } = reportedJob(findings, event.jobId) ?? {};
+  if (command !== undefined) return { ...event, jobId: `${jobId} (${truncate(command, NAME_CHARS)})` };
+  return jobId === undefined || name === jobId ? event : { ...event, jobId: truncate(plain(name), NAME_CHARS) };
+}
 
 export function alertTitle(news: News): string {
   const [first] = news.events;
@@ -69,6 +81,7 @@ function ageText(ageMs: number): string {
 const GUARANTEED_LINES = 10;
 const LAST_LINE_CHARS = 40;
 const OWNER_CHARS = 40;
+const NAME_CHARS = 100;
 
 /** Describes the event without quoting the job's error. */
 function headline(news: StoredNewsEvent): string {
@@ -145,8 +158,16 @@ export function newsForm({ events, more, undelivered }: News): NewsForm {
 /** The JSON that a webhook or command receives, including details looked up at send time. */
 export function messageForm(news: Briefing): NewsForm & { readonly late?: object } {
   const { events, late } = news;
-  const detailed = events.map((event) => ({ ...eventForm(event), ...runForm(event, news) }));
+  const detailed = events.map((event) => ({ ...eventForm(event), ...jobForm(event, news), ...runForm(event, news) }));
   return { ...newsForm(news), events: detailed, ...(late && { late: { age_ms: late.ageMs, attempt: late.attempt } }) };
+}
+
+function jobForm({ jobId }: StoredNewsEvent, news: Briefing): object {
+  const job = reportedJob(news, jobId);
+  if (job === undefined) return {};
+  const { jobType, name, parent } = job;
+  const belongsTo = parent?.jobId !== undefined && { job_id: parent.jobId, display_name: parent.name, role: parent.role };
+  return { job_type: jobType, display_name: name, ...(belongsTo && { belongs_to: belongsTo }) };
 }
 
 function runForm(event: StoredNewsEvent, news: Briefing): object {

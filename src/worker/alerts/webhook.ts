@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 import type { Briefing } from "./context.ts";
 import { detailedText, discordStyle, plainStyle, slackStyle, type TextStyle } from "./details.ts";
 import { isJson } from "../request.ts";
-import { truncate, messageForm } from "./message.ts";
+import { alertSubject, truncate, messageForm } from "./message.ts";
 import { Template, wordsOf, type TemplateValues } from "./templates.ts";
 import { incidentEvents } from "./pagerduty.ts";
 
@@ -56,16 +56,22 @@ function urlFor(url: string, body: unknown, expected: unknown): string {
 }
 
 /**
- * Adapts the placeholder values to the receiver. If Pawl generated the body, {{text}} becomes the detailed message. A custom Discord body
- * may put the text in a code block, where escapes would be visible. So for such a body, the text isn't escaped, but its Markdown links are
- * disabled.
+ * Adapts the placeholder values to the receiver. If Pawl generated the body, {{text}} becomes the detailed message, and {{title}} has the
+ * job's name. A custom Discord body may put the text in a code block, where escapes would be visible. So for such a body, the text isn't
+ * escaped, but its Markdown links are disabled.
  */
 function valuesFor(url: string, body: unknown, news: Briefing, values: TemplateValues): TemplateValues {
   const service = serviceOf(body);
-  if (service !== undefined) return { ...values, text: detailedText(news, styles[service]) };
+  if (service !== undefined) return { ...values, title: subjectFor(service, news), text: detailedText(news, styles[service]) };
   if (!isDiscordUrl(url)) return values;
   const text = truncate(values.text.replaceAll("](", "] ("), limits.alertTextMaxChars);
   return { ...values, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
+}
+
+/** Slack reads markup in the title, so a key like <!channel> would mention everyone. */
+function subjectFor(service: Service, news: Briefing): string {
+  const subject = alertSubject(news);
+  return service === "slack" ? subject.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;") : subject;
 }
 
 /** Fills the body's placeholders. A JSON string is parsed first, so that a quote in an error message can't break the JSON. */

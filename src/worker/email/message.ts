@@ -7,6 +7,7 @@ import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { RunContext } from "../executor.ts";
 import { payloadFields, textOf, unprocessable } from "../payload.ts";
+import { alertSubject } from "../alerts/message.ts";
 import { Template, wordsOf } from "../alerts/templates.ts";
 
 export type Email = { readonly to: readonly MailAddress[]; readonly subject: string | undefined; readonly text: string | undefined };
@@ -50,7 +51,7 @@ function subjectAndText({ subject, text }: Email, context: RunContext): { subjec
   const { jobId, news, upstream, scheduledAtMs, executionId } = context;
   if (news !== undefined) {
     const template = new Template(wordsOf(news, executionId));
-    const line = template.fill(subject ?? "{{title}}", (word) => word.replaceAll("\n", "; "));
+    const line = subject === undefined ? alertSubject(news) : template.fill(subject, (word) => word.replaceAll("\n", "; "));
     return { subject: String(line), text: String(template.fill(text ?? "{{details}}")) };
   }
   const outcomes = upstream?.map((run) => `${run.jobId} ${run.status}`) ?? [];

@@ -65,6 +65,8 @@ class AlertMatch(TypedDict, total=False):
     namespace: str
     job_id: str
     labels: dict[str, str]
+    job_type: str
+    skip_children: bool
 
 
 class _AlertRequired(TypedDict):
@@ -282,6 +284,8 @@ class JobChangeAlertMatch(TypedDict, total=False):
     namespace: Optional[str]
     job_id: Optional[str]
     labels: Optional[dict[str, str]]
+    job_type: Optional[str]
+    skip_children: Optional[bool]
 
 
 class JobChangeAlert(TypedDict, total=False):
@@ -386,6 +390,12 @@ class JobMisfire(TypedDict):
 class JobPlacement(TypedDict):
     tags: list[str]
     mode: str
+
+
+class JobBelongsTo(TypedDict):
+    job_id: str
+    display_name: str
+    role: str
 
 
 class JobAncestorsItem(TypedDict):
@@ -609,6 +619,8 @@ class _JobOptional(TypedDict, total=False):
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
     trigger_repeats: Literal["job", "steps"]
+    display_name: str
+    belongs_to: JobBelongsTo
     ancestors: list[JobAncestorsItem]
     cancel_effects: JobCancelEffects
     reschedule_warning: str
@@ -690,6 +702,8 @@ class _JobSummaryOptional(TypedDict, total=False):
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
     trigger_repeats: Literal["job", "steps"]
+    display_name: str
+    belongs_to: JobBelongsTo
     ancestors: list[JobAncestorsItem]
     cancel_effects: JobCancelEffects
     reschedule_warning: str
