@@ -2,7 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failuresHeadline, jobsHeadline, runsHeadline, type ListHeadline } from "../../src/dashboard/ui/list-headlines.ts";
+import {
+  failuresHeadline,
+  jobsHeadline,
+  punctuationAfter,
+  runsHeadline,
+  type ListHeadline,
+} from "../../src/dashboard/ui/list-headlines.ts";
 import fc from "../support/fc.ts";
 
 type Row = Readonly<Record<string, string>>;
@@ -72,6 +78,14 @@ test("the headlines of jobs and runs are true, however far the node has counted,
       if (totals.complete && failed > 0 && !filters["last"]) assert.match(JSON.stringify(jobs), /\d failed/);
     }),
   );
+});
+
+test("the parts of one sentence add up to the total, although a failed job has finished too", () => {
+  const types = [{ sleeping: 8, scheduled: 30 }] as never;
+  const { text, notes = [] } =
+    jobsHeadline({ total: 238, complete: true, finished: 200, failed: 0, unknown: 0, paused: 0 }, {}, 21, types) ?? {};
+  const said = [text, ...notes.map((note, at) => note.text + punctuationAfter(notes, at))].join(" ");
+  assert.equal(said, "238 jobs. 21 of them need you. 8 sleeping, 30 scheduled, 200 finished.");
 });
 
 test("the headline of failures is true, and a filter never makes it say that nothing needs you", () => {

@@ -55,13 +55,18 @@ export function jobsHeadline(
   const unhandled =
     hasFilters(filters) || finished === 0
       ? []
-      : note(failures, failures === 1 ? "needs you" : "need you").map((each) => ({ ...each, page: "failures" }));
+      : note(failures, `of them ${failures === 1 ? "needs" : "need"} you`).map((each) => ({ ...each, page: "failures" }));
   // An application's jobs are told apart by their state, and recurring jobs by their last result.
   const states = types && !hasFilters({ ...filters, namespace: "", type: "", queue: "" }) ? stateNotes(types) : undefined;
   if (states !== undefined && finished > 0 && (unhandled.length > 0 || counts.failed + counts.unknown === 0))
     return counted(counts, "job", filters, [...unhandled, ...states, ...ended]);
   notes.push(...(states ?? []).filter(({ filter }) => filter?.[1] === "retrying"));
   return counted(counts, "job", filters, [...unhandled, ...ended, ...(finished > 0 && notes.length > 0 ? [unfinished] : []), ...notes]);
+}
+
+/** The jobs that need you are also among those of the other notes, so they get a sentence of their own. */
+export function punctuationAfter(notes: readonly Note[], at: number): string {
+  return notes[at]?.page !== undefined || (notes[at + 1]?.text.startsWith("Of ") ?? true) ? "." : ",";
 }
 
 export function runsHeadline(counts: ExecutionCounts, { status, ...others }: Query): ListHeadline | undefined {

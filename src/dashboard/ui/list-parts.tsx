@@ -4,7 +4,7 @@ import { Fragment, type ComponentChildren } from "preact";
 import { currentRoute, to } from "../app/router.ts";
 import type { List } from "../app/use-list.ts";
 import { searchIn } from "./facets.ts";
-import type { ListHeadline } from "./list-headlines.ts";
+import { punctuationAfter, type ListHeadline } from "./list-headlines.ts";
 import { Empty, Head } from "./page-layout.tsx";
 import { Time } from "./timestamp.tsx";
 import { nameOf } from "../app/job-names.ts";
@@ -19,14 +19,17 @@ type ListHeadProps = Readonly<{ title: string; says: ListHeadline | undefined; a
 export function ListHead({ says, asOfMs, ...head }: ListHeadProps) {
   const notes = says?.notes.map(({ text, filter, page }, i, all) => (
     <Fragment key={i}>
-      {filter || page ? (
-        <a class={filter?.[1] ?? "failed"} href={filter ? urlWith(...filter) : to([page ?? ""])}>
-          {text}
-        </a>
-      ) : (
-        text
-      )}
-      {i === all.length - 1 ? "." : all[i + 1]?.text.startsWith("Of ") ? ". " : ", "}
+      <span class="clause">
+        {filter || page ? (
+          <a class={filter?.[1] ?? "failed"} href={filter ? urlWith(...filter) : to([page ?? ""])}>
+            {text}
+          </a>
+        ) : (
+          text
+        )}
+        {punctuationAfter(all, i)}
+      </span>
+      {i === all.length - 1 ? "" : " "}
     </Fragment>
   ));
   return (
