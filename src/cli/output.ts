@@ -7,7 +7,8 @@
 import { styleText } from "node:util";
 import Table from "cli-table3";
 import type { System } from "../system.ts";
-import { timesFor } from "./format/timestamps.ts";
+import { fittedLines } from "./format/fit-table.ts";
+import { ownTime, timesFor } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
 
 export type Sink = {
@@ -16,6 +17,7 @@ export type Sink = {
   readonly isTTY?: boolean | undefined;
   readonly fd?: number | undefined;
   readonly rows?: number | undefined;
+  readonly columns?: number | undefined;
 };
 
 /** What a command may see of the process. */
@@ -84,7 +86,15 @@ export function statusText(paint: Paint, status: string): string {
 }
 
 /** How values look on this stdout. */
-export type Display = { readonly paint: Paint; readonly time: ShowTime };
+export type Display = {
+  readonly paint: Paint;
+  readonly time: ShowTime;
+  /** Only of a terminal. Without it, tables keep the layout that scripts know. */
+  readonly width?: number | undefined;
+};
+
+/** For a terminal that reports no size. */
+const WIDTH_DEFAULT = 100;
 
 export type Output = Display & {
   /** One value for programs: pretty-printed JSON. */
@@ -96,12 +106,19 @@ export type Output = Display & {
 export function output(io: Io): Output {
   const paint = painter(io);
   const line = (text = ""): void => void io.stdout.write(`${shownOn(io.stdout, text)}\n`);
+  const { isTTY, columns } = io.stdout;
+  const width = isTTY === true && columns !== undefined ? columns || WIDTH_DEFAULT : undefined;
+  const linesOf = (head: readonly string[], rows: readonly (readonly string[])[]): string[] => {
+    if (width === undefined) return tableLines(paint, head, rows);
+    return fittedLines(head, rows, { width, paint, now: ownTime(new Date(io.system.wallMs()).toISOString(), io.env) });
+  };
   return {
     paint,
+    width,
     time: timesFor(io.stdout.isTTY === true, io.env),
     line,
     json: (value) => line(JSON.stringify(value, undefined, 2)),
-    table: (head, rows) => tableLines(paint, head, rows).forEach((text) => line(text)),
+    table: (head, rows) => linesOf(head, rows).forEach((text) => line(text)),
   };
 }
 

@@ -37,6 +37,7 @@ export type Ran = { readonly code: number; readonly stdout: string; readonly std
 export type RunOptions = {
   readonly env?: Readonly<Record<string, string>>;
   readonly isTTY?: boolean;
+  readonly columns?: number;
   readonly input?: string;
   readonly encoding?: BufferEncoding;
   readonly parts?: Partial<ProcessParts>;
@@ -55,7 +56,7 @@ export async function ranWith(argv: readonly string[], options: RunOptions = {})
     done?.();
   };
   const io = {
-    stdout: { isTTY, write },
+    stdout: { isTTY, columns: options.columns, write },
     stderr: { isTTY, write: (text: string, done?: () => void) => ((said.stderr += text), done?.()) },
     env: { HOME: "/nonexistent", PAWL_SERVICE_ROOT: "/nonexistent", ...env },
     system,

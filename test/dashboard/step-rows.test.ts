@@ -6,7 +6,7 @@ import type { JobTypeSummary } from "../../src/client/types.ts";
 import { asideText, bulkRedriveText, cancelText, effectsOfDeleting } from "../../src/descriptions/consequences.ts";
 import type { DeadLetter, Execution, Job, ListedJob } from "../../src/dashboard/app/types.ts";
 import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
-import { hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "../../src/dashboard/runs/step-rows.ts";
+import { hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "../../src/descriptions/step-rows.ts";
 import { failuresHeadline } from "../../src/dashboard/ui/list-headlines.ts";
 import { STEP_TOO_LARGE } from "../../src/definition/large-values.ts";
 import { Read } from "../../src/cluster/answers/slices.ts";
@@ -33,6 +33,14 @@ async function rowsOf({ pawl, send }: Application, id: string): Promise<readonly
   await pawl.advance("1m");
   return stepRows(await send<Execution>("GET", `/executions/${(await send<Job>("GET", `/jobs/${id}`)).execution_id}`));
 }
+
+test("however many failures follow each other, none is folded", () => {
+  const rowsLike = (row: Partial<StepRow>): StepRow[] =>
+    Array.from({ length: 60 }, (_, at) => ({ key: String(at), source: "child", name: `IMG ${at}`, state: "waiting", ...row }));
+  assert.equal(stretchesOf(rowsLike({})).length, 2);
+  for (const trouble of [{ state: "failed" }, { state: "retrying" }, { error: "busy" }, { mark: "after this call failed" }])
+    assert.equal(stretchesOf(rowsLike(trouble)).length, 60, JSON.stringify(trouble));
+});
 
 for (const isStrict of [false, true]) {
   test(`a ${isStrict ? "failed" : "waiting"} fan-out never folds a failure, and shows its children as they are now`, async () => {

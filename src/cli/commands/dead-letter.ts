@@ -17,7 +17,7 @@ import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { redriveAdvice, showSteps } from "../format/steps.ts";
 import { addFilters, filterOf, filtersFor, refuseEmpty, selectsJobs, type FilterFlags } from "../flags/job-filter.ts";
 import { labelList } from "../flags/job-fields.ts";
-import { withNames } from "../format/name-column.ts";
+import { withFamily, withNames } from "../format/job-names.ts";
 
 type NarrowingFlags = { readonly skipPaused?: boolean; readonly skipChildren?: boolean; readonly onlyChildren?: boolean };
 type FilterOptions = GlobalOptions & FilterFlags & NarrowingFlags & { readonly select?: readonly string[] };
@@ -45,7 +45,9 @@ export function addDeadLetter(program: Command, context: Context): void {
       const limit = limitOf(options);
       const client = context.connect(options);
       const letters = client.deadLetters.list({ ...lettersOf(options), limit: pageSize(limit) });
-      await showFirst(letters, limit, options, context, (items) => withNames(deadLetterTable(items, context.out), items, client));
+      await showFirst(letters, limit, options, context, (items) =>
+        withNames(deadLetterTable(items, context.out), items, client, context.out),
+      );
     });
   const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
   show.action((id: string, options: GlobalOptions) => showLetter(id, options, context));
@@ -136,9 +138,9 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
     job_type: letter.job_type,
     payload: job.payload,
   };
-  const { head, rows } = fieldTable(fields, context.out);
+  const { head, rows } = fieldTable(await withFamily(fields, id, context.connect(options), context.out), context.out);
   context.out.table(head, rows);
-  showSteps(execution ?? {}, context);
+  if (execution !== null) await showSteps(execution, context.connect(options), context.out);
   for (const { attempt, stream, text } of output) {
     context.out.line(`\n${stream} of attempt ${attempt}:`);
     context.io.stdout.write(shownOn(context.io.stdout, text.endsWith("\n") ? text : `${text}\n`));

@@ -12,7 +12,7 @@ import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
 import { nowFor, addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addSignal } from "./signal.ts";
-import { withNames } from "../format/name-column.ts";
+import { withFamily, withNames } from "../format/job-names.ts";
 
 type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & FilterFlags & {
   readonly job?: string;
@@ -38,19 +38,24 @@ export function addExecution(program: Command, context: Context): void {
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const client = context.connect(options);
       const executions = client.executions.list({ ...filter, limit: pageSize(limit) });
-      await showFirst(executions, limit, options, context, (items) => withNames(executionTable(items, context.out), items, client));
+      const { out } = context;
+      await showFirst(executions, limit, options, context, (items) => withNames(executionTable(items, out), items, client, out));
     });
   const get = execution.command("get").argument("<execution>").description("show a run and its steps");
   get.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
-    const run = await context.connect(options).executions.get(id);
+    const [client, { out }] = [context.connect(options), context];
+    const run = await client.executions.get(id);
+    if (options.json) return out.json(run);
     const timeline = run.steps ?? run.failed_step ?? run.waits ?? run.unread_signals;
-    if (options.json || timeline === undefined) return showOne(run, options, context);
+    if (timeline === undefined) return showOne(await withFamily(run, run.job_id, client, out), options, context);
     const hasSlept = run.steps?.some(({ kind }) => kind === "sleep");
     const status = run.detail === "sleeping" && { status: run.detail, detail: undefined };
     const steps = { failed_step: run.failed_step?.name, steps: undefined, waits: undefined, unread_signals: undefined };
-    showOne({ ...run, ...status, ...(hasSlept && { lateness_ms: null }), ...steps }, options, context);
-    showSteps(run, context);
+    const inTimeline = out.width !== undefined && { children: undefined, current_step: undefined, cancel_effects: undefined };
+    const fields = { ...run, ...status, ...(hasSlept && { lateness_ms: null }), ...steps, ...inTimeline };
+    showOne(await withFamily(fields, run.job_id, client, out), options, context);
+    await showSteps(run, client, out);
   });
   const cancel = execution.command("cancel").argument("<execution>").description("cancel a run");
   cancel.action(async (id: string, _: unknown, command: Command) => {

@@ -6,7 +6,9 @@ import type { Command } from "commander";
 import type { Client, Execution, ExecutionFilter } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { executionTable } from "../views.ts";
+import { withNames } from "../format/job-names.ts";
+import type { Display } from "../output.ts";
+import { executionTable, type TableView } from "../views.ts";
 import { addExecutionFilter, executionFilterOf, type ExecutionOptions } from "./executionfilter.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
 import { showRevisions } from "./revisions.ts";
@@ -32,13 +34,21 @@ async function history(id: string, options: Options, context: Context): Promise<
   const pages = options.earlier === true ? Number.POSITIVE_INFINITY : options.json === true ? 0 : limits.historyLooksMax;
   const search = { isWhole: true, hasOwn: false };
   const all = withEarlier(own, id, filter, pages, executions, search);
-  await showFirst(all, limit, options, context, (items) => executionTable(items, context.out));
+  await showFirst(all, limit, options, context, (items) => historyTable(items, { jobs }, context.out));
   const job = search.hasOwn || options.json ? undefined : await jobs.get(id).catch(() => undefined);
   const elsewhere = job && runsAreOnNodes(job, "history");
   if (elsewhere !== undefined) return void context.io.stderr.write(`${elsewhere}\n`);
   if (search.isWhole || options.json) return;
   const hint = `\`pawl job history ${id} --earlier\` searches the whole history`;
   context.io.stderr.write(`there may be more runs, from deleted jobs with this id: ${hint}\n`);
+}
+
+/** A terminal has no room to repeat the job's id in every row. */
+async function historyTable(runs: readonly Execution[], client: Pick<Client, "jobs">, out: Display): Promise<TableView> {
+  const { head, rows } = executionTable(runs, out);
+  if (out.width === undefined) return { head, rows };
+  const at = head.indexOf("JOB");
+  return withNames({ head: head.toSpliced(at, 1), rows: rows.map((row) => row.toSpliced(at, 1)) }, [], client, out);
 }
 
 async function* withEarlier(

@@ -24,7 +24,7 @@ import { addSkip } from "./skip.ts";
 import { addWait } from "./wait.ts";
 import { addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 import { addErase } from "./erase.ts";
-import { withNames } from "../format/name-column.ts";
+import { withFamily, withNames } from "../format/job-names.ts";
 
 type ListOptions = GlobalOptions & LimitOptions & FilterFlags & {
   readonly sort?: JobFilter["sort"];
@@ -44,8 +44,8 @@ export function addJob(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const client = context.connect(options);
     const found = await client.jobs.get(id);
-    showOne(options.json ? found : { ...found, running: runningText(found) }, options, context);
-    if (options.json) return;
+    if (options.json) return context.out.json(found);
+    showOne(await withFamily({ ...found, running: runningText(found) }, id, client, context.out), options, context);
     const blockers = await blockersOf(id, client);
     tellBlockers(blockers, context);
     if (blockers === undefined) await tellPlaces(found.placement, client, context);
@@ -74,7 +74,8 @@ function addList(job: Command, context: Context): void {
       const { jobs } = context.connect(options);
       // Whole for programs: what is shown can be imported.
       const found = listWith(options.json ? { payload: true } : { recent: limits.listedRunsMax }, jobs, filter);
-      const shown = await showFirst(found, limit, options, context, (items) => withNames(jobTable(items, context.out), items, { jobs }));
+      const { out } = context;
+      const shown = await showFirst(found, limit, options, context, (items) => withNames(jobTable(items, out), items, { jobs }, out));
       const needsHint = shown === 0 && options.search !== undefined && context.io.stderr.isTTY === true;
       if (needsHint) context.io.stderr.write("--match also looks in keys, types and errors\n");
     });

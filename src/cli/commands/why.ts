@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
+import { textWithNames } from "../format/job-names.ts";
 import { withTimes } from "../format/timestamps.ts";
 import { plain } from "../output.ts";
 
@@ -15,9 +16,10 @@ export function addWhy(job: Command, context: Context): void {
     .option("--at <time>", "the time to explain, like 09:00 (today) or 2026-12-20T09:00; now by default")
     .option("--tz <zone>", "the time zone of --at; the job's by default")
     .action(async (id: string, options: Options) => {
-      const why = await context.connect(options).jobs.why(id, { at: options.at, timezone: options.tz });
+      const client = context.connect(options);
+      const why = await client.jobs.why(id, { at: options.at, timezone: options.tz });
       if (options.json) return context.out.json(why);
-      context.out.line(`${plain(why.code)}: ${withTimes(plain(why.text), context.out.time)}`);
+      context.out.line(`${plain(why.code)}: ${withTimes(await textWithNames(plain(why.text), client, context.out), context.out.time)}`);
       context.out.line(plain(why.next_step));
       if (context.io.stdout.isTTY === true && /\d\d:\d\d/.test(why.text)) context.out.line(`(times are in ${plain(why.timezone)})`);
     });

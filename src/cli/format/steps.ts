@@ -1,49 +1,57 @@
 // Prints a run's steps as a timeline.
 
 import { typeable } from "../../base/values.ts";
-import type { DeadLetter, Execution, ExecutionStep } from "../../client/index.ts";
-import type { Context } from "../context.ts";
+import type { Client, DeadLetter, Execution } from "../../client/index.ts";
+import { recordedRows, stepRows, tallyText, type StepRow } from "../../descriptions/step-rows.ts";
 import { roughDuration } from "../durations.ts";
-import { counted, plain, statusText } from "../output.ts";
+import { counted, plain, statusText, type Output } from "../output.ts";
+import { textWithNames } from "./job-names.ts";
 import { withRetryFlags } from "./error-messages.ts";
 import { isStepTooLarge, STEP_TOO_LARGE } from "../../definition/large-values.ts";
 
 const VALUE_CHARS = 60;
-const states: Readonly<Record<ExecutionStep["kind"], string>> = { step: "completed", failure: "failed", sleep: "slept" };
+const TALLIED_MIN = 10;
+const SIGNAL_STATES: Readonly<Record<string, string>> = { signal: "signalled", "timed out": "timed out" };
 
-const waiting = { sleep: "sleeping", retry: "retrying", signal: "waiting", call: "waiting" } as const;
+type StepLog = Pick<Execution, "steps" | "failed_step">;
 
-type StepLog = Pick<Execution, "steps" | "sleep" | "failed_step" | "waits" | "unread_signals">;
-
-export function showSteps(log: StepLog, { out }: Context): void {
-  const { steps = [], waits = [], unread_signals: unread = [], sleep, failed_step: failed } = log;
-  if (steps.length + waits.length + unread.length === 0 && failed === undefined) return;
-  const rows = steps.map(({ name, kind, wait, start_time: start, end_time: end, value = "" }) => {
-    const isAsleep = kind === "sleep" && wait === undefined && name === sleep && waits.length === 0;
-    const took = isAsleep ? `until ${out.time(end)}` : roughDuration(Date.parse(end) - Date.parse(start));
-    return [
-      plain(name),
-      statusText(out.paint, isAsleep ? "sleeping" : wait === "signal" ? (kind === "sleep" ? "timed out" : "signalled") : states[kind]),
-      out.time(start),
-      took,
-      plain(shortened(value)),
-    ];
-  });
-  if (failed !== undefined && !steps.some(({ name, kind }) => kind === "failure" && name === failed.name)) {
-    const state = statusText(out.paint, "failed") + (failed.attempts > 1 ? ` ${failed.attempts} times` : "");
-    const took = roughDuration(Date.parse(failed.end_time) - Date.parse(failed.start_time));
-    rows.push([plain(failed.name), state, out.time(failed.start_time), took, ""]);
+/** A terminal gets the dashboard's timeline. A pipe gets only what the run has recorded, in the layout that scripts know. */
+export async function showSteps(run: Execution, client: Pick<Client, "jobs">, out: Output): Promise<void> {
+  const isTerminal = out.width !== undefined;
+  const [steps, unread] = [isTerminal ? stepRows(run) : recordedRows(run), run.unread_signals ?? []];
+  if (steps.every(({ source }) => source === "hook") && unread.length === 0) return;
+  const rows: string[][] = [];
+  for (const step of steps) {
+    const about = isTerminal ? await textWithNames(detailsOf(step), client, out) : shortened(valueOf(step));
+    rows.push([plain(step.name), stateOf(step, out), out.time(step.start), tookText(step, out), plain(about)]);
   }
-  for (const { name, kind, start_time: start, until, tries = 0, topics, job_id: child, error } of waits) {
-    const below = child === undefined ? "for its descendants to stop" : `for the job ${child}`;
-    const about = error ?? (kind === "call" ? below : topics && `for the signal ${topics.join(" or ")}`) ?? "";
-    const state = statusText(out.paint, waiting[kind]) + (tries > 0 ? ` after ${counted(tries, "failure")}` : "");
-    rows.push([plain(name), state, out.time(start), until === undefined ? "" : `until ${out.time(until)}`, plain(shortened(about))]);
-  }
-  for (const { topic, time, value = "" } of unread)
-    rows.push([plain(topic), "unread signal", time ? out.time(time) : "", "", plain(shortened(value))]);
+  for (const { topic, time, value = "" } of unread) rows.push([plain(topic), "unread signal", out.time(time), "", plain(shortened(value))]);
+  const last = rows.some((row) => row.at(-1) !== "") ? (isTerminal ? "DETAILS" : "VALUE") : "";
   out.line();
-  out.table(["STEP", "STATE", "STARTED", "TOOK", rows.some((row) => row.at(-1) !== "") ? "VALUE" : ""], rows);
+  out.table(["STEP", "STATE", "STARTED", "TOOK", last], rows);
+  if (isTerminal && steps.length >= TALLIED_MIN) out.line(tallyText(steps));
+}
+
+function stateOf({ source, state, mark = "", failures = 0 }: StepRow, { paint }: Output): string {
+  const word = statusText(paint, SIGNAL_STATES[mark] ?? state);
+  if (source === "attempt") return failures > 1 ? `${word} ${failures} times` : word;
+  return failures > 0 ? `${word} after ${counted(failures, "failure")}` : word;
+}
+
+function tookText({ start, end, until }: StepRow, { time }: Output): string {
+  if (until !== undefined) return `until ${time(until)}`;
+  return start === undefined || end === undefined ? "" : roughDuration(Date.parse(end) - Date.parse(start));
+}
+
+function valueOf({ source, value, error, note, jobId }: StepRow): string {
+  return (source === "wait" ? (error ?? note ?? (jobId && `for the job ${jobId}`)) : value) ?? "";
+}
+
+/** A child or a hook that may need attention has its id, for the next command. */
+function detailsOf({ state, jobId, mark, error, note, value = "" }: StepRow): string {
+  const own = [mark !== "hook" && SIGNAL_STATES[mark ?? ""] === undefined && !/^\d/.test(mark ?? "") && mark, error, note].filter(Boolean);
+  const text = own.length > 0 ? own.join(": ") : shortened(value);
+  return jobId === undefined || state === "completed" ? text : `${text} (${jobId})`.trim();
 }
 
 function shortened(text: string): string {

@@ -12,7 +12,7 @@ export type ShowTime = (instant: string | null | undefined) => string;
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** Uses the zone named by TZ. Falls back on the system's zone, because TZ may hold a POSIX rule or a path instead of a name. */
-function ownTime(instant: string, env: Env): LocalTime | undefined {
+export function ownTime(instant: string, env: Env): LocalTime | undefined {
   return localTime(instant, env["TZ"]) ?? localTime(instant, undefined);
 }
 
@@ -23,6 +23,17 @@ export function timesFor(isTerminal: boolean, env: Env): ShowTime {
     if (local !== undefined) return localTimeText(local);
     return `${new Date(instant).toISOString().slice(0, 19).replace("T", " ")}Z`;
   };
+}
+
+const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+const SHOWN_TIME = /\b((\d{4})-(\d\d)-(\d\d)) (\d\d:\d\d)(:\d\d) [A-Z]+(?:[+-]\d+(?::\d\d)?)?/g;
+
+/** Shortens a terminal's times to "10:30:00" for today, "Nov 23 10:30" for this year, and else "2027-11-23 10:30". */
+export function withShortTimes(text: string, now: LocalTime | undefined): string {
+  return text.replace(SHOWN_TIME, (_, date: string, year: string, month: string, day: string, time: string, seconds: string) => {
+    if (date === now?.day) return time + seconds;
+    return now?.day.startsWith(year) ? `${MONTHS[Number(month) - 1]} ${Number(day)} ${time}` : `${date} ${time}`;
+  });
 }
 
 /** Parses a time copied from terminal output, like "2026-11-21 10:30:00 CET". Returns undefined for any other text. */

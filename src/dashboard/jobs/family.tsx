@@ -1,17 +1,16 @@
-// Links between relatives: the breadcrumb of a child or a hook, and the children of a job that a search has found.
+// Links between relatives: the breadcrumb of a child, a hook or an item, and the children of a job that a search has found.
 
 import { Fragment } from "preact";
-import { hookedJobId } from "../../base/abilities.ts";
 import { to } from "../app/router.ts";
 import type { Execution, Job, ListedJob } from "../app/types.ts";
 import { useQuery } from "../app/use-query.ts";
-import { stepRows } from "../runs/step-rows.ts";
+import { stepRows } from "../../descriptions/step-rows.ts";
 import { JobLink, Link } from "../ui/page-layout.tsx";
 
 const NAMED_MAX = 5;
 
-export function Trail({ job: { job_id: id, job_type: type, ancestors = [] } }: { readonly job: Job }) {
-  const first = hookedJobId(id) ?? ancestors.at(-1)?.job_id;
+export function Trail({ job: { job_type: type, belongs_to: parent, ancestors = [] } }: { readonly job: Job }) {
+  const first = (ancestors.at(-1) ?? parent)?.job_id;
   const between = ancestors.slice(0, -1).map(({ job_id: each }, at) => (
     <Fragment key={each}>
       {" / "}

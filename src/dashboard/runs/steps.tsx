@@ -11,7 +11,7 @@ import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Bar, WIDTH } from "./attempts.tsx";
-import { countedState, hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "./step-rows.ts";
+import { countedState, hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "../../descriptions/step-rows.ts";
 
 type Span = { readonly fromMs: number; readonly toMs: number };
 
@@ -85,7 +85,7 @@ function Subject({ name, state, jobId, mark, note, error, value, until }: StepRo
     <>
       {jobId === undefined ? <NamedValue name={name} value={value} /> : <a href={to(["jobs", jobId])}>{name}</a>}{" "}
       {mark === undefined ? null : <span class="mark">{mark}</span>}
-      {jobId === undefined || value === undefined ? null : <NamedValue name="result" value={value} />}
+      {jobId === undefined || value === undefined || state === "failed" ? null : <NamedValue name="result" value={value} />}
       {error ? <p class="step-error">{withNames(error)}</p> : null}
       {(note ?? until) === undefined ? null : (
         <p class="soft">

@@ -1,11 +1,13 @@
 // Merges a run's steps, waits, children and hook into one timeline, and folds the long stretches in which nothing is wrong.
 
-import { orElse } from "../../base/values.ts";
-import type { Execution } from "../app/types.ts";
-import { count } from "../../descriptions/humanize.ts";
+import { orElse } from "../base/values.ts";
+import { count } from "./humanize.ts";
+import type { DescribedRun } from "./responses.ts";
 
 export type StepRow = {
   readonly key: string;
+  /** What it was made from. An `attempt` is the step that failed the newest one. */
+  readonly source: "step" | "attempt" | "wait" | "child" | "hook";
   readonly name: string;
   readonly state: string;
   /** The child or hook. */
@@ -16,10 +18,12 @@ export type StepRow = {
   readonly value?: string | undefined;
   readonly start?: string | undefined;
   readonly end?: string | undefined;
+  /** How often an attempt or a wait has failed. */
+  readonly failures?: number | undefined;
   /** When a wait or a backoff ends. */
   readonly until?: string | undefined;
 };
-type Item<Name extends "steps" | "waits" | "children"> = NonNullable<Execution[Name]>[number];
+type Item<Name extends "steps" | "waits" | "children"> = NonNullable<DescribedRun[Name]>[number];
 
 const STEP_STATES = { step: "completed", failure: "failed", sleep: "slept" };
 const WAIT_STATES = { sleep: "sleeping", retry: "retrying", signal: "waiting", call: "waiting" };
@@ -28,50 +32,72 @@ const UNFOLDED_MAX = 12;
 /** How many rows make a stretch that is worth folding. */
 const [COMPLETED_MIN, UNFINISHED_MIN] = [2, 25];
 
-export function stepRows(run: Execution): readonly StepRow[] {
-  const { steps = [], waits = [], children = [], failed_step: failed, current_step: current, hook } = run;
-  const rows = new Map([...steps.map((step) => storedRow(step, run)), ...waits.map(waitRow)].map((row) => [row.key, row]));
+/** What the run itself has recorded, in the order in which it was stored. */
+export function recordedRows(run: DescribedRun): readonly StepRow[] {
+  const { steps = [], waits = [], failed_step: failed } = run;
+  const rows = steps.map((step) => storedRow(step, run));
   // The step that failed the newest attempt isn't stored, unless its error was replayed or the run is a workflow.
-  if (failed !== undefined && ![...rows.values()].some(({ name, state }) => name === failed.name && /failed|retrying/.test(state))) {
-    const row = storedRow({ ...failed, kind: "failure", attempt: run.attempt }, run);
-    rows.set(row.key, row);
+  if (failed !== undefined && !steps.some(({ name, kind }) => kind === "failure" && name === failed.name)) {
+    rows.push({ ...storedRow({ ...failed, kind: "failure", attempt: run.attempt }, run), source: "attempt", failures: failed.attempts });
   }
+  return [...rows, ...waits.map(waitRow)];
+}
+
+export function stepRows(run: DescribedRun): readonly StepRow[] {
+  const { waits = [], children = [], current_step: current, hook } = run;
+  const isRetrying = (row: StepRow): boolean =>
+    row.source === "attempt" && waits.some(({ name, kind }) => kind === "retry" && name === row.name);
+  const rows = new Map(recordedRows(run).flatMap((row) => (isRetrying(row) ? [] : [[row.key, row] as const])));
   for (const child of children) rows.set(child.job_id, childRow(child, rows.get(child.job_id)));
   if (current !== undefined && !rows.has(`step ${current.name}`)) {
     const key = `retry ${current.name}`;
-    rows.set(key, { key, name: current.name, state: "running", start: current.started_at });
+    rows.set(key, { key, source: "wait", name: current.name, state: "running", start: current.started_at });
   }
   const startMs = ({ start }: StepRow): number => (start === undefined ? Number.MAX_SAFE_INTEGER : Date.parse(start));
   const sorted = [...rows.values()].sort((one, other) => startMs(one) - startMs(other));
   if (hook === undefined) return sorted;
   const { job_id: jobId, name, status: state, error, waiting_for: wait } = hook;
-  return [...sorted, { key: jobId, jobId, name, state, mark: "hook", error, note: wait?.text }];
+  return [...sorted, { key: jobId, source: "hook", jobId, name, state, mark: "hook", error, note: wait?.text }];
 }
 
-function storedRow(step: Item<"steps">, { sleep, waits, failed_step: failed }: Execution): StepRow {
+function storedRow(step: Item<"steps">, { sleep, waits, failed_step: failed }: DescribedRun): StepRow {
   const { name, kind, wait, value, job_id: jobId, start_time: start, end_time: end } = step;
-  const row = { key: jobId ?? `${wait ?? kind} ${name}`, name, jobId, start };
-  if (kind === "sleep" && name === sleep && waits === undefined) return { ...row, state: "sleeping", until: end };
+  const row = { key: jobId ?? `${wait ?? kind} ${name}`, source: "step", name, jobId, start } as const;
+  if (kind === "sleep" && wait === undefined && name === sleep && !waits?.length) return { ...row, state: "sleeping", until: end };
   const attempts = kind === "failure" && failed?.name === name && failed.attempts > 1 ? `${failed.attempts} attempts` : undefined;
   const mark = wait === "signal" ? (kind === "sleep" ? "timed out" : "signal") : attempts;
   const error = kind === "failure" ? orElse(() => String(JSON.parse(value ?? "").message ?? ""), "") : undefined;
-  return { ...row, state: STEP_STATES[kind], mark, error, value: jobId === undefined || kind === "step" ? value : undefined, end };
+  return { ...row, state: STEP_STATES[kind], mark, error, value, end };
 }
 
 function waitRow({ name, kind, topics, job_id: jobId, tries = 0, error, start_time: start, until }: Item<"waits">): StepRow {
-  const row = { key: jobId ?? `${kind} ${name}`, name, state: WAIT_STATES[kind], start, until };
+  const row = { key: jobId ?? `${kind} ${name}`, source: "wait", name, state: WAIT_STATES[kind], start, until, failures: tries } as const;
   if (kind === "retry") return { ...row, error, mark: tries > 0 ? count(tries, "failure") : undefined };
-  if (error !== undefined) return { ...row, error: `Has no child yet: ${error}` };
+  if (error !== undefined) return { ...row, error, mark: "no child yet" };
   if (kind === "call" && jobId === undefined) return { ...row, note: "for its descendants to stop" };
   return { ...row, jobId, note: topics && `for the signal ${topics.join(" or ")}` };
 }
 
 function childRow(child: Item<"children">, call: StepRow | undefined): StepRow {
   const { job_id: jobId, name, state, error, held_back: note, start_time: start, next_attempt_at: until } = child;
+  // The value of a failed call is only its error again.
+  const value = call?.state === "failed" ? undefined : call?.value;
   // It was redriven, or its attempt outlasted the call.
   const hasGoneOn = call?.state === "failed" && !["failed", "unknown", "cancelled"].includes(state);
   const own = hasGoneOn ? { mark: "after this call failed", error } : { error: error ?? call?.error };
-  return { key: jobId, jobId, name, start, ...call, state, note, until: until ?? (hasEnded(state) ? undefined : call?.until), ...own };
+  return {
+    key: jobId,
+    jobId,
+    name,
+    start,
+    ...call,
+    source: "child",
+    value,
+    state,
+    note,
+    until: until ?? (hasEnded(state) ? undefined : call?.until),
+    ...own,
+  };
 }
 
 function hasEnded(state: string): boolean {
