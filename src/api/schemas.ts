@@ -278,6 +278,7 @@ const lastStatus = Type.Enum(["completed", "failed", "cancelled", "unknown", "mi
 const RECENT = `Include this many recent executions of each job. Limits a page to ${limits.recentPageMax} jobs`;
 const IDS = `Up to ${limits.listedIdsMax} job ids, separated by commas. Unknown ids are ignored`;
 const LABEL = "A label, like team=a. Without =, any value matches";
+const LABELS = "Several labels that must all match, like team=a,env=prod. In a value, put a backslash before a comma or a backslash";
 export { consistency };
 
 export const readQuery = input({ consistency });
@@ -313,6 +314,7 @@ export const jobsQuery = input({
   job_ids: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}(,${ANY_JOB_CHARS}){0,${limits.listedIdsMax - 1}}$`, description: IDS })),
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
   label: optional(Type.String({ pattern: `^${LABEL_KEY_CHARS}(=.{0,${limits.labelValueMaxChars}})?$`, description: LABEL })),
+  labels: optional(Type.String({ minLength: 1, maxLength: 4_096, description: LABELS })),
   owner: optional(Type.Unsafe<string>({ ...shapeOf("owner"), minLength: 1, description: "The exact owner" })),
   search,
   match,
@@ -323,7 +325,9 @@ export const jobsQuery = input({
   details,
   sort: optional(Type.Enum([...jobSorts], { description: SORT })),
 });
-const byJob = { namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, search, match };
+const byJob = {
+  namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, labels: jobsQuery.properties.labels, search, match,
+};
 const span = { from: optional(instant), to: optional(instant) };
 const ofExecutions = { ...page, status: optional(executionStatus), job_type: optional(jobType), ...span };
 export const jobExecutionsQuery = input(ofExecutions);
@@ -463,6 +467,7 @@ export const newOperation = input({
   dry_run: optional(Type.Boolean({ description: "Count the jobs without changing them" })),
   running: optional(Type.Enum(["leave", "cancel"], { description: "For cancel: what happens to running executions" })),
   dependants: optional(Type.Enum(["cancel"], { description: "For cancel: also cancel the jobs that run after them" })),
+  final: optional(Type.Boolean({ description: "For cancel: keep the ids taken, and also cancel failed jobs, with a workflow's onCancel" })),
   steps,
   force: forceRedrive,
   reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "For put_aside: stored with each execution" })),

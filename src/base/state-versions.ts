@@ -168,6 +168,10 @@ export const introducedIn = {
   movedBodies: 7,
   /** An alert can select a job type, and leave out children. */
   alertFilters: 7,
+  /** The hooks of one job never run at once. */
+  hooksInTurn: 7,
+  /** A bulk cancellation can be final. */
+  finalInBulk: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -10,6 +10,7 @@ export type OperationParams = {
   readonly isDry?: boolean | undefined;
   readonly running?: "cancel" | undefined;
   readonly dependants?: "cancel" | undefined;
+  readonly final?: true | undefined;
   readonly steps?: RedriveSteps | undefined;
   readonly force?: true | undefined;
   readonly note?: string | undefined;

@@ -206,6 +206,10 @@ function backupNeeds({ jobId }: { readonly jobId?: string | undefined }, { paylo
 
 const newPermissions = { "cluster:backup": 4, "queues:write": introducedIn.ownQueues, "jobs:erase": introducedIn.erasures };
 
+function finalNeed(kind: "cancel" | "operate"): Need {
+  return { version: kind === "cancel" ? introducedIn.families : introducedIn.finalInBulk, field: "final" };
+}
+
 function grantNeeds(grants: readonly string[] = []): Need[] {
   const granted = Object.entries(newPermissions).filter(([name]) => grants.some((grant) => grant.startsWith(`${name}@`)));
   return granted.map(([value, version]) => ({ version, field: "grants", value }));
@@ -227,7 +231,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "redrive" || change.kind === "put_aside" || change.kind === "mute") {
     needs.push({ version: 2, field: "job_id", value: change.kind });
   }
-  if (change.kind === "cancel" && change.final === true) return { version: introducedIn.families, field: "final" };
+  if ("final" in change && change.final) return finalNeed(change.kind);
   if (change.kind === "release" || (change.kind === "cancel" && change.hold === true)) return holding;
   if (change.kind === "cancel" && change.finished !== undefined) needs.push({ version: 4, field: "finished" });
   const usesSteps = change.kind === "store_steps" || change.kind === "wake" || (change.kind === "redrive" && change.steps !== undefined);

@@ -73,11 +73,16 @@ export const redriveAdvice = {
   restart_warning: Type.Optional(Type.String({ description: "What to know before you redrive it afresh" })),
   cancel_effects: cancelEffects,
   aside_warning: Type.Optional(Type.String({ description: "What setting it aside means for its parent" })),
+  has_on_cancel: Type.Optional(Type.Boolean({ description: "Of a workflow: whether a final cancellation runs an onCancel hook" })),
+  on_failure: Type.Optional(
+    Type.Object({ status: text, ended_at: Type.Optional(instant) }, { description: "The state of a workflow's onFailure hook" }),
+  ),
   refusal: Type.Optional(Type.Union([refusal, Type.Null()], { description: "Only with `preview`. Null if the job would run" })),
 };
 
 export const operationAdvice = {
   force: Type.Optional(Type.Boolean()),
+  final: Type.Optional(Type.Boolean()),
   warnings: jobWarnings,
   released_summaries: Type.Optional(
     Type.Object(

@@ -23,8 +23,8 @@ export const operating: readonly Mutant[] = [
   }),
   mutant("H22b", "jobs that took the numbers of others are changed, too", steps, {
     file: "src/cluster/answers/search/jobselector.ts",
-    find: "return definition.uid <= index && this",
-    put: "return this",
+    find: "return !isReused || this.walk.of(job).uid <= index;",
+    put: "return !isReused || index >= 0;",
   }),
   mutant("H22b", "a job runs although it was paused after the leader selected it", steps, {
     file: "src/jobs/apply/applyoperations.ts",

@@ -44,7 +44,7 @@ export const timelines: readonly string[] = [
   ...lettered("H34", "i"),
   ...lettered("H35", "h"),
   ...lettered("H36", "h"),
-  ...lettered("H37", "e"),
+  ...lettered("H37", "f"),
   ...lettered("H38", "d"),
   ...lettered("H39", "f"),
   ...lettered("H40", "e"),

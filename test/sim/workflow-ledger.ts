@@ -7,7 +7,10 @@
 //   I58  A run that suspends with an outcome still to see is due at once.
 //   I80  Once a stop returns, no step is in flight, no descendant is left, and no stopped step begins. Its outcomes never change.
 //   I81  With stopOnFailure, the hook of a failed run starts after its descendants have ended.
+//   I115 No two hooks of one job run at once.
 
+import { hookedJobId } from "../../src/base/abilities.ts";
+import { supports } from "../../src/base/state-versions.ts";
 import { executionId } from "../../src/base/token.ts";
 import type { StepWrite, StepsAtStart } from "../../src/definition/steps.ts";
 import type { Replies } from "../../src/jobs/apply/apply.ts";
@@ -23,6 +26,7 @@ import { JobFailed, StepError, type ReceivedSignal, type WorkOutcome } from "../
 import type { StartDetails } from "../../src/worker/startdetails.ts";
 import { liveSlots } from "../jobs/stepplay.ts";
 import { demand } from "./oracle.ts";
+import { FLOW_TYPE } from "./workflow-programs.ts";
 import { SignalLedger } from "./signal-ledger.ts";
 
 type Outcome = { readonly value: unknown } | { readonly error: unknown };
@@ -249,6 +253,15 @@ export class WorkflowLedger {
       }
     }
     for (const event of events) this.event(event, recordOf(event));
+    this.checkHooks();
+  }
+
+  private checkHooks(): void {
+    const { state } = this;
+    if (state.hooks.count < 2 || !supports(state, "hooksInTurn")) return;
+    const running = liveSlots(state).flatMap((slot) => (state.occupies(slot) ? (state.live.job[slot] as number) : []));
+    const owners = running.flatMap((job) => hookedJobId(definitionOf(state, job).jobId) ?? []).filter((id) => id.startsWith(FLOW_TYPE));
+    demand(new Set(owners).size === owners.length, "I115", `two hooks of one of ${owners.join(", ")} run at once`);
   }
 
   private written({ token, step }: StepWrite, refusal: string | undefined): void {

@@ -120,7 +120,9 @@ export class Workflows {
     if (fate < 0.2) return this.signal(jobId, TOPIC);
     if (fate > 0.4) return this.resume(jobId);
     this.ledger.signals.mayStartOver.add(jobId);
-    return fate < 0.3 ? { kind: "redrive", jobId, steps: "fresh", force: true } : { kind: "cancel", jobId, running: "leave" };
+    if (fate < 0.3) return { kind: "redrive", jobId, steps: "fresh", force: true };
+    const final = fate < 0.35 && !jobId.includes(":") && supports(this.reference.state, "hooksInTurn");
+    return { kind: "cancel", jobId, running: "leave", ...(final && { final }) };
   }
 
   private resume(jobId: string): Change {

@@ -128,6 +128,10 @@ function filterOf({ namespace, error, prefix, job_type: jobType, paused, ...othe
   return { namespace, error, prefix, ...ofJob, ...(queue && { queue }), ...group, ...(child !== undefined && { isChild: child }) };
 }
 
+function presentHook({ status, endedAtMs }: NonNullable<DeadLetterView["onFailure"]>): Json {
+  return { status, ...(endedAtMs !== undefined && { ended_at: formatInstant(endedAtMs) }) };
+}
+
 function presentLetter(letter: DeadLetterView): Json {
   const { jobId, executionId, jobType, namespace, status, error, attempts, scheduledAtMs, endedAtMs, failures, sinceMs } = letter;
   return {
@@ -153,6 +157,8 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.lostChildren && { needs_retry: letter.lostChildren }),
     ...(letter.redriveWarning && { redrive_warning: letter.redriveWarning }),
     ...(letter.restartWarning && { restart_warning: letter.restartWarning }),
+    ...(letter.hasOnCancel !== undefined && { has_on_cancel: letter.hasOnCancel }),
+    ...(letter.onFailure && { on_failure: presentHook(letter.onFailure) }),
     ...(letter.cancelEffects && { cancel_effects: letter.cancelEffects }),
     ...(letter.asideWarning && { aside_warning: letter.asideWarning }),
     ...(letter.refusal !== undefined && { refusal: letter.refusal && presentCodedError(letter.refusal) }),

@@ -136,6 +136,7 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     ...(reason && { note: reason }),
     ...(running === "cancel" ? { running } : {}),
     ...(dependants === undefined ? {} : { dependants }),
+    ...finalityOf(body),
     ...(steps && { steps }),
     ...(force === true && { force }),
   };
@@ -144,6 +145,11 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   const visible = caller.rights.where("jobs:read");
   const operation = await getOperation(backend, id, "itself", visible && [...visible]);
   return { status: 202, headers: { "pawl-applied-index": String(index) }, body: { ...presentOperation(operation), warning } };
+}
+
+export function finalityOf({ action, final }: Pick<NewOperationBody, "action" | "final">): { readonly final?: true } {
+  if (action !== "cancel" && final !== undefined) throw new PawlError("unprocessable", "final: only applies to cancel", { field: "final" });
+  return final === true ? { final } : {};
 }
 
 export function selectionOf({ action, select }: Pick<NewOperationBody, "action" | "select">): Selection {
@@ -187,7 +193,7 @@ export function presentOperation(operation: OperationView): Json {
   const text = { [isWide ? "match" : "search"]: search };
   const wire = { ...text, job_type: jobType, counted_as: countedAs, last_status: lastStatus, start_time: start };
   const renamed = Object.entries(wire).filter(([, value]) => isSet(value));
-  const { backfill: of, steps, force, warnings, released } = operation;
+  const { backfill: of, steps, force, final, warnings, released } = operation;
   return {
     operation_id: String(number),
     action,
@@ -205,6 +211,7 @@ export function presentOperation(operation: OperationView): Json {
     refusals: refusals.map((refusal) => presentRefusal(refusal.jobId, refusal)),
     ...(steps && { steps }),
     ...(force && { force }),
+    ...(final && { final }),
     ...(warnings && { warnings: warnings.map(({ jobId, message }) => ({ job_id: jobId, message })) }),
     ...(released && { released_summaries: { count: released.count, job_ids: released.jobIds } }),
     ...(of === undefined ? {} : { backfill: presentBackfill(of) }),

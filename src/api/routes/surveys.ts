@@ -11,7 +11,7 @@ import { read, type Reader } from "../reading.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import * as schemas from "../responses/survey-schemas.ts";
 import { byJob, executionFilterOf, jobFilterOf } from "./list-filters.ts";
-import { selectionOf } from "./operations.ts";
+import { finalityOf, selectionOf } from "./operations.ts";
 
 export function surveyRoutes(backend: Backend): readonly Route[] {
   return [
@@ -62,6 +62,7 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
             steps: body.steps,
             force: body.force || undefined,
             dependants: body.dependants,
+            ...finalityOf(body),
           },
           body,
         ),

@@ -36,7 +36,7 @@ import type { KeptCounts } from "./stats/job-types.ts";
 import { letterText } from "../../jobs/views/searchtext.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 import { isStepTooLarge } from "../../definition/large-values.ts";
-import { effectsOfRun } from "../../jobs/families/cancel-effects.ts";
+import { effectsOfRun, hasOnCancel, onFailureOf } from "../../jobs/families/cancel-effects.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -243,6 +243,7 @@ export class FollowUps {
       asideWarning: setAsideWarning(state, jobId, row),
       restartWarning: redriveWarning(state, jobId, row, { steps: "fresh" }),
       cancelEffects: row.steps && effectsOfRun(state, row.sequence),
+      ...(row.steps?.isWorkflow && { hasOnCancel: hasOnCancel(state, row), onFailure: onFailureOf(state, jobId, row) }),
     };
   }
 

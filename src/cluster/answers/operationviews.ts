@@ -1,7 +1,7 @@
 // Lists bulk operations, newest first, with an estimate of the work left in each.
 
 import type { State } from "../../jobs/state.ts";
-import { selectsDeadLetters, type OperationRow } from "../../jobs/tables/operations.ts";
+import { isAtLetters, type OperationRow } from "../../jobs/tables/operations.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
@@ -14,10 +14,11 @@ export function operationViews(state: State, number: number | undefined): Operat
   return shown.sort((a, b) => b.number - a.number).map((operation) => ({ ...operation, left: remainingCount(state, operation) }));
 }
 
-function remainingCount(state: State, { endedAtMs, action, backfill, at, end }: OperationRow): number {
+function remainingCount(state: State, operation: OperationRow): number {
+  const { endedAtMs, backfill, at, end } = operation;
   if (endedAtMs !== 0) return 0;
   if (backfill !== undefined) return backfill.count - Number(at);
-  if (selectsDeadLetters(action)) return state.deadLetters;
+  if (isAtLetters(operation)) return state.deadLetters;
   const { pool } = state.jobs;
   return Math.max(0, Math.min(end - Number(at), pool.end - Number(at), pool.count));
 }

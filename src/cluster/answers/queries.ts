@@ -62,7 +62,7 @@ import { ResultWaits } from "./results/waits.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 import { showStepLog } from "../../jobs/views/steps.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
-import { selectsDeadLetters } from "../../jobs/tables/operations.ts";
+import { isAtLetters } from "../../jobs/tables/operations.ts";
 import { offeredActions } from "../../jobs/views/actions.ts";
 import { CompletedCounts } from "./stats/completed-counts.ts";
 import { DeadLetterCounts } from "./stats/dead-letter-counts.ts";
@@ -250,7 +250,7 @@ export class Queries {
     if (namespaces === undefined || views.every(({ left }) => left === 0)) return views;
     const [{ jobs }, letters] = [await this.spaceCounts.of(namespaces), await this.followUps.lettersIn(namespaces)];
     return views.map((view) => {
-      return view.backfill === undefined ? { ...view, left: Math.min(view.left, selectsDeadLetters(view.action) ? letters : jobs) } : view;
+      return view.backfill === undefined ? { ...view, left: Math.min(view.left, isAtLetters(view) ? letters : jobs) } : view;
     });
   }
 

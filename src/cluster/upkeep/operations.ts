@@ -14,7 +14,7 @@ import { liveRowsUsed } from "../../jobs/steps.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { selectsDeadLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
+import { isAtLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -209,11 +209,11 @@ export class OperationRunner {
       return { command: { kind: "finish", key: undefined, number, reason }, jobs: [], count: 0 };
     }
     const initiator = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
-    const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
+    const makesWork = backfill !== undefined || action === "trigger" || action === "redrive" || operation.isPastTable === true;
     if (makesWork && isDry !== true && isCrowded(this.state, operation)) return this.wait(operation, nowMs);
     if (movesPayloads(operation) && this.waitsForRoom(number)) return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
-    if (selectsDeadLetters(action)) return this.readLetters(operation, initiator);
+    if (isAtLetters(operation)) return this.readLetters(operation, initiator);
     return this.tableLot(operation, initiator, nowMs, clockMs);
   }
 

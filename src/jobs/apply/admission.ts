@@ -134,13 +134,20 @@ export function hookAhead(state: State, job: number): number {
   return 0;
 }
 
+/** Returns another hook of the same job whose attempt is running, or else 0. Side by side, both could refund (H37f). */
+export function hookBeside(state: State, job: number): number {
+  if (state.hooks.count < 2 || !supports(state, "hooksInTurn")) return 0;
+  return state.hooks.siblingsOf(job).find((other) => state.spaceOf(other) === state.spaceOf(job) && runningOf(state, other) > 0) ?? 0;
+}
+
 /**
  * Whether the job waits for a hook, or a request with `hold=true` has announced another change to the job, or to the every-node job that it
  * is a copy of (H28i).
  */
 export function isOnHold(state: State, job: number): boolean {
   const { holds, everyNode } = state;
-  if ((state.hooks.isBlocking && hookAhead(state, job) !== 0) || state.ties.has(job, "awaitedRoot")) return true;
+  if ((state.hooks.isBlocking && (hookAhead(state, job) || hookBeside(state, job)) !== 0) || state.ties.has(job, "awaitedRoot"))
+    return true;
   return holds.jobs.size > 0 && holds.jobs.has(everyNode.copies.get(job)?.parent ?? job);
 }
 

@@ -12,13 +12,7 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import {
-  selectsDeadLetters,
-  type BackfillSpec,
-  type OperationFields,
-  type OperationRow,
-  type RefusedChange,
-} from "../tables/operations.ts";
+import { isAtLetters, type BackfillSpec, type OperationFields, type OperationRow, type RefusedChange } from "../tables/operations.ts";
 import type { JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
@@ -27,6 +21,7 @@ import { cancel, current, findJob, hasDependants, notAnInstant, pauseRow, resume
 import { putAside, redrive } from "./applyfailures.ts";
 import { unstoppedAttempts } from "./deleted-runs.ts";
 import { cancelLive, makeExecution, origin } from "./executions.ts";
+import { cancelFailed, keepId } from "./final-cancel.ts";
 import { copiesReached, copyRefusal } from "./operationcopies.ts";
 import { decodeDefinition } from "../definition.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
@@ -94,13 +89,13 @@ export function applyStep(state: State, body: ByteReader, index: number): void {
   const rights = body.f64();
   const isDue = operation !== undefined && operation.endedAtMs === 0 && operation.at === at;
   if (!isDue) return;
-  const { by, action, backfill } = operation;
+  const { by, backfill } = operation;
   if (by.number !== 0 && state.principals.indexOf(by.number) !== rights) return;
   const items = body.raw(body.left);
   const step = new Step(state, operation, index);
   state.changedBy = by.principal;
   if (backfill !== undefined) step.fill(backfill, items[0] as number);
-  else if (selectsDeadLetters(action)) step.changeLetters(items);
+  else if (isAtLetters(operation)) step.changeLetters(items);
   else step.change(items);
   state.changedBy = undefined;
   step.close(next, isLast);
@@ -144,7 +139,10 @@ class Step {
       ...(released.length > 0 && { released: { count: count + released.length, jobIds: firstFew(jobIds, released) } }),
       ...(reason === undefined ? {} : { reason }),
     };
-    if (reason !== undefined || (isLast && this.stoppedAt === undefined)) endOperation(state, after);
+    const isOver = isLast && this.stoppedAt === undefined;
+    // The dead letters come last, so that they include the jobs that failed before their turn in the table.
+    if (isOver && operation.final === true && !isAtLetters(operation)) state.operations.put({ ...after, at: "", isPastTable: true });
+    else if (reason !== undefined || isOver) endOperation(state, after);
     else state.operations.put(after);
   }
 
@@ -253,6 +251,7 @@ class Step {
     const summaryIds = summary === 0 ? [] : [definitionOf(state, summary).jobId];
     const parent = hasFamilies ? state.ties.of(ref.job).parent : undefined;
     const reply = refusal ?? cancel(state, { ...ref }, bits, "", index);
+    if (reply.kind === "done" && operation.final === true) keepId(state, reply.jobId ?? "");
     if (reply.kind === "done") this.released.push(...summaryIds);
     if (reply.kind === "done" && parent !== undefined) cancelDoomedAncestors(state, parent.root);
     if (supports(state, "deletedDependantCounts") && operation.dependants === "cancel") this.done += before - otherFollowers();
@@ -297,6 +296,7 @@ class Step {
 
   private changeLetter(jobId: string, sequence: number): Reply | undefined {
     const { action, isDry, steps, force, by, note = "" } = this.operation;
+    if (action === "cancel") return cancelFailed(this.state, jobId, sequence, this.index, isDry);
     if (action === "redrive") {
       return isDry === true
         ? stepsRefusal(this.state, jobId, this.operation)

@@ -54,7 +54,7 @@ import { dropDeadLetter } from "../tables/deadletters.ts";
 import { isWorkflow } from "../waits.ts";
 import { hasRunRoom } from "../run-room.ts";
 import { declaredAbilities } from "../abilities.ts";
-import { addHook, hookOf, owesOnCancel, unblock } from "../families/hooks.ts";
+import { addHook, hookOf, owesOnCancel, unblock, yieldToSiblings } from "../families/hooks.ts";
 import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
@@ -149,6 +149,7 @@ function detach(state: State, slot: number, node = state.nodes.withSession(state
     if (node) countAt(node, state.classOfLive(slot), -1);
     countRunning(state, job, state.classOf(job), -1);
     if (state.pods.rows.size > 0) closePod(state, slot);
+    if (state.hooks.count > 1) yieldToSiblings(state, job);
   }
   state.live.session[slot] = 0;
 }

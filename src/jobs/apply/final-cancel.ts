@@ -9,7 +9,7 @@ import type { State } from "../state.ts";
 import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { changeEnded, findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { cancelEnded, cancelOrHold, isSameJob } from "./applychanges.ts";
+import { cancelEnded, cancelOrHold, findJob, isSameJob } from "./applychanges.ts";
 import { hasRoomToRerun, rerun } from "./applyfailures.ts";
 import { endExecution, ending } from "./executions.ts";
 import { reviveProblem } from "./revive.ts";
@@ -19,13 +19,31 @@ export function applyAnyCancel(state: State, body: ByteReader, index: number): R
   if ((bits & FINAL_CANCEL) === 0) return cancelOrHold(state, ref, bits, jobId, index);
   if (!isSameJob(state, jobId, ref)) return stale;
   const letter = findDeadLetter(state, jobId);
-  if (letter !== undefined && state.jobs.has(ref.job, jobFlags.held)) {
-    return refused("has_dependants", `other jobs wait for a redrive of ${jobId}; delete them first`);
-  }
+  if (letter !== undefined && state.jobs.has(ref.job, jobFlags.held)) return awaitedByOthers(jobId);
   const reply = letter && ref.job === 0 ? endFailed(state, jobId, letter, index) : cancelOrHold(state, ref, bits, jobId, index);
-  const ended = reply.kind === "done" ? findEnded(state, jobId) : undefined;
-  if (ended?.status === "cancelled") changeEnded(state, jobId, ended, { ...ended, keepsId: true, isOnHold: (bits & HOLD_CANCEL) !== 0 });
+  if (reply.kind === "done") keepId(state, jobId, (bits & HOLD_CANCEL) !== 0);
   return reply;
+}
+
+/** Cancels a job that a bulk operation has selected among the dead letters. `sequence` is the failed run that the leader saw. */
+export function cancelFailed(state: State, jobId: string, sequence: number, index: number, isDry = false): Reply | undefined {
+  const [letter, job] = [findDeadLetter(state, jobId), findJob(state, jobId)];
+  if (state.jobs.has(job, jobFlags.held)) return awaitedByOthers(jobId);
+  if (letter?.sequence !== sequence || job !== 0) return refused("superseded", `${jobId} was redriven or set aside in the meantime`);
+  if (isDry) return undefined;
+  const reply = endFailed(state, jobId, letter, index);
+  if (reply.kind === "done") keepId(state, jobId);
+  return reply;
+}
+
+/** Keeps the id of a job that has just been cancelled taken. */
+export function keepId(state: State, jobId: string, isOnHold = false): void {
+  const ended = findEnded(state, jobId);
+  if (ended?.status === "cancelled") changeEnded(state, jobId, ended, { ...ended, keepsId: true, isOnHold });
+}
+
+function awaitedByOthers(jobId: string): Reply {
+  return refused("has_dependants", `other jobs wait for a redrive of ${jobId}; delete them first`);
 }
 
 /** A workflow is resumed and cancelled in one entry, which gives it its onCancel and cancels its descendants. */

@@ -1,10 +1,13 @@
 // Predicts what cancelling a run, deleting a job or dropping a dead letter would set off in other jobs (H37, H41). It changes nothing.
 
+import { hookId } from "../../base/abilities.ts";
 import { DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/actions.ts";
 import { abilityBit } from "../abilities.ts";
+import type { DeadLetterView } from "../followups.ts";
 import type { State } from "../state.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
+import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
+import { findEnded } from "../tables/endedrows.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { runKind } from "../tables/livetable.ts";
@@ -51,6 +54,27 @@ export function addDeletion(state: State, job: number, effects: CancelEffects): 
   if (isDead) addDeadLetter(state, definitionOf(state, job).jobId, effects);
   addWaiters(state, job, effects);
   return true;
+}
+
+/** Adds what a final cancellation of a job that has failed sets off. */
+export function addFinalEnd(state: State, jobId: string, effects: CancelEffects): void {
+  const letter = findDeadLetter(state, jobId);
+  if (letter !== undefined && hasOnCancel(state, letter)) add(effects, "hooks");
+  addDeadLetter(state, jobId, effects);
+}
+
+/** Only a workflow remembers its hooks once it has failed. */
+export function hasOnCancel({ steps }: State, letter: DeadLetterRow): boolean {
+  return letter.steps?.isWorkflow === true && ((steps.find(letter.sequence)?.extras?.abilities ?? 0) & abilityBit.onCancel) !== 0;
+}
+
+/** The hook that followed a failure, which may already have done what onCancel would. */
+export function onFailureOf(state: State, jobId: string, { sequence }: DeadLetterRow): DeadLetterView["onFailure"] {
+  const id = hookId(jobId, "onFailure", sequence);
+  const job = findJob(state, id);
+  if (job !== 0) return { status: [...runsOf(state, job)].some((slot) => state.occupies(slot)) ? "running" : "queued" };
+  const ended = findEnded(state, id);
+  return ended && { status: ended.status, endedAtMs: ended.endedAtMs };
 }
 
 function addDeadLetter(state: State, jobId: string, effects: CancelEffects): void {

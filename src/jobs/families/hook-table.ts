@@ -37,6 +37,14 @@ export class Hooks {
     return this.byBlockedHash.get(idHash) ?? NONE;
   }
 
+  /** The other hooks of the one-off job that this hook belongs to, in the same order on every replica. */
+  siblingsOf(job: number): number[] {
+    const { isHook, blockedId } = this.rows.get(job) ?? {};
+    if (isHook !== true || blockedId === undefined) return [];
+    const others = [...this.blocking(hashText(blockedId))].filter(([other, id]) => other !== job && id === blockedId && this.has(other));
+    return others.map(([other]) => other).sort((a, b) => a - b);
+  }
+
   add(job: number, row: HookRow): void {
     this.cold.put(coldKeys.hook(job), utf8Bytes(JSON.stringify({ isHook: row.isHook, blockedId: row.blockedId })));
     this.remember(job, row);

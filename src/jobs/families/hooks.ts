@@ -153,6 +153,11 @@ export function unblock(state: State, job: number): void {
   if (waiting !== 0) rearm(state, waiting);
 }
 
+/** Called when an attempt ends. If it is a hook's, the other hooks of its job can start, even if this one will be retried. */
+export function yieldToSiblings(state: State, job: number): void {
+  if (supports(state, "hooksInTurn")) for (const other of state.hooks.siblingsOf(job)) rearm(state, other);
+}
+
 /** Called before a set replaces the job's runs. They get no hook, unless they were cancelled first. */
 export function waiveHooks({ jobs, live }: State, job: number): void {
   for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {

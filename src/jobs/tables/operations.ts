@@ -17,6 +17,11 @@ export function selectsDeadLetters(action: OperationFields["action"]): boolean {
   return action === "redrive" || action === "put_aside";
 }
 
+/** Whether the operation's cursor is among the dead letters. A final cancellation goes there after the job table. */
+export function isAtLetters({ action, isPastTable }: Pick<OperationRow, "action" | "isPastTable">): boolean {
+  return selectsDeadLetters(action) || isPastTable === true;
+}
+
 export function permissionFor(action: OperationFields["action"]): "jobs:write" | "jobs:trigger" {
   return action === "pause" || action === "resume" || action === "cancel" ? "jobs:write" : "jobs:trigger";
 }
@@ -74,6 +79,8 @@ export type OperationFields = {
   /** For a cancel: whether to also cancel running executions and dependent jobs. */
   readonly running?: "cancel" | undefined;
   readonly dependants?: "cancel" | undefined;
+  /** For a cancel: keeps the ids taken, and also takes the jobs that have failed. Requires state version 7. */
+  readonly final?: true | undefined;
   /** For a redrive. Requires state version 4. */
   readonly steps?: RedriveSteps | undefined;
   /** For a redrive. Requires state version 6. */
@@ -99,6 +106,7 @@ export type OperationRow = OperationFields & {
   /** The first few warnings, and the summaries that a deletion has left with no item to wait for. Since state version 6. */
   readonly warnings?: readonly Omit<RefusedChange, "code">[];
   readonly released?: { readonly count: number; readonly jobIds: readonly string[] };
+  readonly isPastTable?: true;
   /** 0 while the operation is running. */
   readonly endedAtMs: number;
   readonly reason?: string | undefined;

@@ -7,6 +7,24 @@ import type { CountedStatus } from "../places.ts";
 export const jobSorts = ["name", "-name", "next_run", "-next_run", "time", "-time"] as const;
 export type JobSort = (typeof jobSorts)[number];
 
+/** A label that a job must have. Without a value, any value matches. */
+export type LabelTerm = { readonly key: string; readonly value: string | undefined };
+type ByLabels = Pick<JobFilter, "label" | "moreLabels">;
+
+export function labelTerms(labels: Readonly<Record<string, string>>): LabelTerm[] {
+  return Object.entries(labels).map(([key, value]) => ({ key, value }));
+}
+
+export function byLabels([label, ...moreLabels]: readonly LabelTerm[]): ByLabels {
+  return { ...(label && { label }), ...(moreLabels.length > 0 && { moreLabels }) };
+}
+
+/** Lists, counts and bulk operations all match labels with this. */
+export function hasLabels(labels: Readonly<Record<string, string>>, { label, moreLabels }: ByLabels): boolean {
+  const has = ({ key, value }: LabelTerm): boolean => Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
+  return label === undefined || (has(label) && (moreLabels?.every(has) ?? true));
+}
+
 export type JobFilter = {
   /** A job's or, for a one-shot, its execution's status. */
   readonly status?: JobViewStatus | ExecutionViewStatus | undefined;
@@ -25,8 +43,9 @@ export type JobFilter = {
   readonly namespaces?: readonly string[] | undefined;
   /** What their ids begin with. */
   readonly prefix?: string | undefined;
-  /** A label that they have; without a value whatever it says. */
-  readonly label?: { readonly key: string; readonly value: string | undefined } | undefined;
+  /** The labels that they have, from `byLabels`. Indexes are searched for the first. */
+  readonly label?: LabelTerm | undefined;
+  readonly moreLabels?: readonly LabelTerm[] | undefined;
   readonly owner?: string | undefined;
   /** A text that they contain (views/searchtext.ts), and the namespaces in which payloads count; the core sets those by the rights. */
   readonly search?: string | undefined;
@@ -56,6 +75,6 @@ export type ExecutionFilter = ByJob & {
 };
 
 /** Selects runs or dead letters by their job. The core sets `definitionsIn` to the namespaces where the caller may read jobs. */
-export type ByJob = Pick<JobFilter, "namespaces" | "label" | "search" | "byWords" | "isWide" | "payloadsIn"> & {
+export type ByJob = Pick<JobFilter, "namespaces" | "label" | "moreLabels" | "search" | "byWords" | "isWide" | "payloadsIn"> & {
   readonly definitionsIn?: readonly string[] | undefined;
 };

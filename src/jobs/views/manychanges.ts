@@ -8,6 +8,7 @@ import type { Turn } from "../past.ts";
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE, type JobSpec } from "../../definition/spec.ts";
 import type { OperationRow } from "../tables/operations.ts";
+import { byLabels, hasLabels, labelTerms } from "./filters.ts";
 import { matchesSearch, searchBy } from "./searchtext.ts";
 import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 import { hookedJobId } from "../../base/abilities.ts";
@@ -56,5 +57,5 @@ export function isSelected(
   const { class: shared } = spec;
   if (!jobId.startsWith(prefix) || (namespace ?? spec.namespace) !== spec.namespace) return false;
   if ((jobType ?? shared.jobType) !== shared.jobType || (queue !== undefined && queue !== (shared.queue ?? DEFAULT_QUEUE))) return false;
-  return Object.entries(labels).every(([key, value]) => Object.hasOwn(spec.labels, key) && spec.labels[key] === value);
+  return hasLabels(spec.labels, byLabels(labelTerms(labels)));
 }

@@ -7,6 +7,7 @@ import {
   hasRoomForJob,
   hasWithdrawn,
   hookAhead,
+  hookBeside,
   isFull,
   isOnHold,
   lacksDefaultTemplate,
@@ -120,6 +121,8 @@ export const HOOK_WAIT = "waits for the hook of its previous run, ";
 
 function holdWait(state: State, job: number): WaitingFor {
   if (state.ties.has(job, "awaitedRoot")) return { reason: "self", text: "waits for the descendants of its run to end" };
+  const beside = hookBeside(state, job);
+  if (beside !== 0) return { reason: "self", text: `waits for the attempt of its job's other hook, ${definitionOf(state, beside).jobId}` };
   const ahead = hookAhead(state, job);
   if (ahead === 0) return ON_HOLD;
   const text = state.hooks.has(ahead) ? HOOK_WAIT + definitionOf(state, ahead).jobId : "waits for its cancelled run to end";

@@ -35,18 +35,19 @@ class JobsRoutes:
             "skipped", "unknown", "retrying", "sleeping", "cancelling"]] = None, counted_as: Optional[str] = None,
             last_status: Optional[Literal["completed", "failed", "cancelled", "unknown", "missed", "skipped"]] = None,
             job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None, job_ids: Optional[str] = None,
-            prefix: Optional[str] = None, label: Optional[str] = None, owner: Optional[str] = None, search: Optional[str] = None,
-            match: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None, recent: Optional[int] = None,
-            payload: Optional[bool] = None, actions: Optional[bool] = None, details: Optional[bool] = None, sort: Optional[Literal["name",
-            "-name", "next_run", "-next_run", "time", "-time"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            prefix: Optional[str] = None, label: Optional[str] = None, labels: Optional[str] = None, owner: Optional[str] = None,
+            search: Optional[str] = None, match: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None,
+            recent: Optional[int] = None, payload: Optional[bool] = None, actions: Optional[bool] = None, details: Optional[bool] = None,
+            sort: Optional[Literal["name", "-name", "next_run", "-next_run", "time", "-time"]] = None,
+            cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/jobs", query={"consistency": consistency, "limit": limit, "status": status, "counted_as": counted_as,
                 "last_status": last_status, "job_type": job_type, "queue": queue, "namespace": namespace, "job_ids": job_ids,
-                "prefix": prefix, "label": label, "owner": owner, "search": search, "match": match, "start_time": start_time,
-                "recent": recent, "payload": payload, "actions": actions, "details": details, "sort": sort},
+                "prefix": prefix, "label": label, "labels": labels, "owner": owner, "search": search, "match": match,
+                "start_time": start_time, "recent": recent, "payload": payload, "actions": actions, "details": details, "sort": sort},
                 headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
@@ -348,8 +349,8 @@ class ExecutionsRoutes:
             status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
             "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
             to: Optional[Union[str, datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
-            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None,
-            match: Optional[str] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
+            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, labels: Optional[str] = None,
+            search: Optional[str] = None, match: Optional[str] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/executions
 
         Lists executions: live ones, then the rest, newest first. With node_id, those running on that node. A page can be shorter than
@@ -357,7 +358,7 @@ class ExecutionsRoutes:
         """
         call = Call("GET", "/api/v1/executions", query={"consistency": consistency, "limit": limit, "status": status, "job_type": job_type,
                 "from": from_, "to": to, "job_id": job_id, "node_id": node_id, "ran_on": ran_on, "namespace": namespace, "label": label,
-                "search": search, "match": match}, headers={"Cache-Control": cache_control})
+                "labels": labels, "search": search, "match": match}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def get(self, execution_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Execution:
@@ -524,36 +525,38 @@ class DeadLettersRoutes:
         self._caller = caller
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
-            namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
-            job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None,
-            error: Optional[str] = None, error_like: Optional[str] = None, error_pattern: Optional[str] = None,
-            prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None, preview: Optional[Literal["by_id",
-            "in_bulk"]] = None, preview_steps: Optional[Literal["resume", "fresh"]] = None, preview_retry: Optional[str] = None,
-            preview_force: Optional[bool] = None, cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
+            namespace: Optional[str] = None, label: Optional[str] = None, labels: Optional[str] = None, search: Optional[str] = None,
+            match: Optional[str] = None, job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None,
+            child: Optional[bool] = None, error: Optional[str] = None, error_like: Optional[str] = None,
+            error_pattern: Optional[str] = None, prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None,
+            preview: Optional[Literal["by_id", "in_bulk"]] = None, preview_steps: Optional[Literal["resume", "fresh"]] = None,
+            preview_retry: Optional[str] = None, preview_force: Optional[bool] = None,
+            cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
         Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. A page can be shorter than its limit,
         or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
-                "label": label, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child,
-                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort,
+                "label": label, "labels": labels, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused,
+                "child": child, "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort,
                 "preview": preview, "preview_steps": preview_steps, "preview_retry": preview_retry, "preview_force": preview_force},
                 headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def errors(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, namespace: Optional[str] = None,
-            label: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None, job_type: Optional[str] = None,
-            queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None, error: Optional[str] = None,
-            error_like: Optional[str] = None, error_pattern: Optional[str] = None, prefix: Optional[str] = None,
-            by: Optional[Literal["type"]] = None, cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
+            label: Optional[str] = None, labels: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
+            job_type: Optional[str] = None, queue: Optional[str] = None, paused: Optional[bool] = None, child: Optional[bool] = None,
+            error: Optional[str] = None, error_like: Optional[str] = None, error_pattern: Optional[str] = None,
+            prefix: Optional[str] = None, by: Optional[Literal["type"]] = None,
+            cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
         """GET /api/v1/dead-letters/errors
 
         Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together
         """
         call = Call("GET", "/api/v1/dead-letters/errors", query={"consistency": consistency, "namespace": namespace, "label": label,
-                "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child, "error": error,
-                "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "by": by},
+                "labels": labels, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused, "child": child,
+                "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "by": by},
                 headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
@@ -953,15 +956,15 @@ class OperationsRoutes:
     def start(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
             select: types.OperationsStartSelect, all: Optional[bool] = None, rate: Optional[int] = None, dry_run: Optional[bool] = None,
             running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
-            steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None, reason: Optional[str] = None,
-            idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
+            final: Optional[bool] = None, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
+            reason: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/operations
 
         Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs
         """
         call = Call("POST", "/api/v1/operations", body=fields_body({"action": action, "select": select}, {"all": all, "rate": rate,
-                "dry_run": dry_run, "running": running, "dependants": dependants, "steps": steps, "force": force, "reason": reason}),
-                key=key_or_new(idempotency_key))
+                "dry_run": dry_run, "running": running, "dependants": dependants, "final": final, "steps": steps, "force": force,
+                "reason": reason}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
@@ -991,13 +994,14 @@ class OperationsRoutes:
 
     def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
             select: types.OperationsStartSelect, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
-            dependants: Optional[Literal["cancel"]] = None, cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
+            dependants: Optional[Literal["cancel"]] = None, final: Optional[bool] = None,
+            cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
         Counts the jobs that an operation would change, and names some of them. `sample` and `cancel_effects` cover only this part
         """
         call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
-                "force": force, "dependants": dependants, "cursor": cursor}))
+                "force": force, "dependants": dependants, "final": final, "cursor": cursor}))
         return self._caller.json(call)
 
 
@@ -1010,31 +1014,34 @@ class CountsRoutes:
             "skipped", "unknown", "retrying", "sleeping", "cancelling"]] = None, counted_as: Optional[str] = None,
             last_status: Optional[Literal["completed", "failed", "cancelled", "unknown", "missed", "skipped"]] = None,
             job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None, prefix: Optional[str] = None,
-            label: Optional[str] = None, owner: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
-            start_time: Optional[Union[str, datetime]] = None, cache_control: Optional[str] = None) -> types.CountsJobsResponse:
+            label: Optional[str] = None, labels: Optional[str] = None, owner: Optional[str] = None, search: Optional[str] = None,
+            match: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None,
+            cache_control: Optional[str] = None) -> types.CountsJobsResponse:
         """GET /api/v1/counts/jobs
 
         Counts the jobs that match, the finished and paused ones, and the unfinished ones whose last result is failed or unknown
         """
         call = Call("GET", "/api/v1/counts/jobs", query={"consistency": consistency, "cursor": cursor, "status": status,
                 "counted_as": counted_as, "last_status": last_status, "job_type": job_type, "queue": queue, "namespace": namespace,
-                "prefix": prefix, "label": label, "owner": owner, "search": search, "match": match, "start_time": start_time},
-                headers={"Cache-Control": cache_control})
+                "prefix": prefix, "label": label, "labels": labels, "owner": owner, "search": search, "match": match,
+                "start_time": start_time}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
     def executions(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, cursor: Optional[str] = None,
             status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
             "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
             to: Optional[Union[str, datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
-            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None,
-            match: Optional[str] = None, cache_control: Optional[str] = None) -> types.CountsExecutionsResponse:
+            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, labels: Optional[str] = None,
+            search: Optional[str] = None, match: Optional[str] = None,
+            cache_control: Optional[str] = None) -> types.CountsExecutionsResponse:
         """GET /api/v1/counts/executions
 
         Counts the executions that match, and those that failed
         """
         call = Call("GET", "/api/v1/counts/executions", query={"consistency": consistency, "cursor": cursor, "status": status,
                 "job_type": job_type, "from": from_, "to": to, "job_id": job_id, "node_id": node_id, "ran_on": ran_on,
-                "namespace": namespace, "label": label, "search": search, "match": match}, headers={"Cache-Control": cache_control})
+                "namespace": namespace, "label": label, "labels": labels, "search": search, "match": match},
+                headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
 

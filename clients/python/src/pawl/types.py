@@ -1212,6 +1212,18 @@ class SchedulePreviews(TypedDict):
     results: list[Union[SchedulePreviewsResultsItem, SchedulePreviewsResultsItem2]]
 
 
+class _DeadLetterOnFailureRequired(TypedDict):
+    status: str
+
+
+class _DeadLetterOnFailureOptional(TypedDict, total=False):
+    ended_at: str
+
+
+class DeadLetterOnFailure(_DeadLetterOnFailureRequired, _DeadLetterOnFailureOptional):
+    pass
+
+
 class _DeadLetterRefusalRequired(TypedDict):
     code: str
     message: str
@@ -1254,6 +1266,8 @@ class _DeadLetterOptional(TypedDict, total=False):
     restart_warning: str
     cancel_effects: JobCancelEffects
     aside_warning: str
+    has_on_cancel: bool
+    on_failure: DeadLetterOnFailure
     refusal: Optional[DeadLetterRefusal]
     payload_changed: bool
     paused: bool
@@ -1977,6 +1991,7 @@ class _JobsBackfillResponseOptional(TypedDict, total=False):
     warning: str
     steps: Literal["resume", "fresh"]
     force: bool
+    final: bool
     warnings: list[JobsBackfillResponseWarningsItem]
     released_summaries: CalendarsListResponseItemNeverDue
     backfill: JobsBackfillResponseBackfill

@@ -4,7 +4,7 @@ import type { Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { isLeftOut, stopsDeleted } from "../../../jobs/apply/applyoperations.ts";
 import { unstoppedAttempts } from "../../../jobs/apply/deleted-runs.ts";
-import { decodeDefinition, settingsOf, specOf, type Definition } from "../../../jobs/definition.ts";
+import { decodeDefinition, settingsOf, specOf } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { RedriveStepItem } from "../../../jobs/operationitems.ts";
 import { isAt } from "../../../jobs/places.ts";
@@ -20,14 +20,16 @@ import { isSelected } from "../../../jobs/views/manychanges.ts";
 import { letterText, searchBy } from "../../../jobs/views/searchtext.ts";
 import { jobStatus } from "../../../jobs/views/show.ts";
 import { limits } from "../../../limits.ts";
-import { hasTraits } from "./tablesearch.ts";
+import { byLabels, labelTerms } from "../../../jobs/views/filters.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
+import type { JobSpec } from "../../../definition/spec.ts";
+import { hookedJobId } from "../../../base/abilities.ts";
 import { supports } from "../../../base/state-versions.ts";
 import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
 import { DeletionOrder } from "./deletion-order.ts";
 
-type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants"> &
+type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants" | "final"> &
   Partial<Pick<OperationRow, "end" | "running" | "beganAtMs">>;
 
 /** A dependent job recurs if one of its upstream jobs does. If there are too many to look at, it is taken to recur. */
@@ -51,20 +53,17 @@ export class JobSelector {
   private readonly operation: Selecting;
   private readonly rights: Rights;
   private readonly walk: DefinitionWalk;
-  private readonly moreLabels: readonly { readonly key: string; readonly value: string }[];
   private readonly allowed = new Map<string, boolean>();
   private readonly parents = new Map<number, boolean>();
 
   constructor(state: State, operation: Selecting, rights: Rights) {
     const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = operation.select;
-    const [label, ...moreLabels] = Object.entries(labels).map(([key, value]) => ({ key, value }));
     const visible = rights.where("jobs:read");
     const wanted = namespace === undefined ? visible && [...visible] : [namespace].filter((name) => visible?.has(name) ?? true);
     this.state = state;
     this.operation = operation;
     this.rights = rights;
     this.walk = new DefinitionWalk(state);
-    this.moreLabels = moreLabels;
     const isOrdered = operation.action === "cancel" && operation.dependants !== "cancel" && supports(state, "groupActions");
     this.deletionOrder = isOrdered ? new DeletionOrder(state, (job) => job < (operation.end ?? Infinity) && this.changes(job)) : undefined;
     this.filter = {
@@ -73,7 +72,7 @@ export class JobSelector {
       queue,
       jobType,
       prefix,
-      label,
+      ...byLabels(labelTerms(labels)),
       namespaces: wanted,
       ...searchBy(search, rights, operation.byWords),
       isWide: operation.select.isWide,
@@ -86,7 +85,7 @@ export class JobSelector {
     };
   }
 
-  /** Checks a job against the rest of the filter. The table search has checked only the columns and the filter's first label. */
+  /** Checks a job against the rest of the filter. The table search has checked the columns and the labels. */
   fits(job: number): boolean {
     const { jobs } = this.state;
     const { action, index } = this.operation;
@@ -98,6 +97,8 @@ export class JobSelector {
     if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
     // A finished job that is kept for its dependents leaves the table with the last of them, before its own turn.
     if (this.deletionOrder !== undefined && jobs.has(job, jobFlags.held)) return false;
+    // A final cancellation meets it among the dead letters, and only there runs its onCancel.
+    if (this.operation.final === true && jobs.has(job, jobFlags.held) && jobs.has(job, jobFlags.dead)) return false;
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     if (isLeftOut(this.state, this.operation, job)) return false;
@@ -106,9 +107,7 @@ export class JobSelector {
     // Exclude jobs that were created after the operation began. New jobs take the lowest free row, so any new job in the scanned range must
     // be reusing a row.
     const isReused = (jobs.generation[job] as number) !== 1;
-    if (!isReused && this.moreLabels.length === 0) return true;
-    const definition = this.walk.of(job);
-    return definition.uid <= index && this.hasLabels(definition);
+    return !isReused || this.walk.of(job).uid <= index;
   }
 
   /** Whether a cancel leaves the job alone, or has nothing left to do to it. */
@@ -166,12 +165,6 @@ export class JobSelector {
     return isSelected(operation, definition.jobId, specOf(definition), rights);
   }
 
-  private hasLabels(definition: Definition): boolean {
-    if (this.moreLabels.length === 0) return true;
-    const spec = specOf(definition);
-    return this.moreLabels.every((label) => hasTraits(spec, { label }));
-  }
-
   mayChange(job: number): boolean {
     return this.mayIn(this.state.spaceOf(job).name);
   }
@@ -190,7 +183,14 @@ export class JobSelector {
     return namespace === undefined || queue === undefined || jobType === undefined || isAt({ namespace, queue, jobType }, this.filter);
   }
 
-  /** Returns the redrive item for a dead letter, or undefined if it isn't selected. */
+  /** Whether a final cancellation takes this dead letter. An unfinished job has had its turn, and some filters match only those. */
+  private endsFinally(jobId: string, job: number, { schedule }: JobSpec): boolean {
+    const { countedAs, lastStatus, due, recurring } = this.operation.select;
+    if ((job !== 0 && !this.state.jobs.has(job, jobFlags.held)) || hookedJobId(jobId) !== undefined) return false;
+    return (countedAs ?? lastStatus ?? due) === undefined && (recurring !== false || schedule.kind === "at");
+  }
+
+  /** Returns the step's item for a dead letter, or undefined if it isn't selected. */
   letter(jobId: string, row: DeadLetterRow): RedriveStepItem | undefined {
     const { state, filter, operation } = this;
     const { sequence, ending } = row;
@@ -203,6 +203,7 @@ export class JobSelector {
     const spec = specOf(definition);
     const status = ended === undefined ? jobStatus(state, job) : ended.status;
     const statuses: readonly string[] = [status, endings[ending] as string];
+    if (operation.action === "cancel" && !this.endsFinally(jobId, job, spec)) return undefined;
     const isVisible = filter.namespaces?.includes(spec.namespace) ?? true;
     if (!isVisible || !isSelected(operation, jobId, spec, this.rights, letterText(row)) || definition.uid > operation.index)
       return undefined;

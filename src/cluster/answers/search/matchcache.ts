@@ -31,11 +31,11 @@ export class MatchCache {
   }
 
   by(filter: JobFilter): SearchMatches {
-    const { prefix = "", label, owner, search, byWords, isWide, payloadsIn, namespaces, jobType, queue } = filter;
+    const { prefix = "", label, moreLabels, owner, search, byWords, isWide, payloadsIn, namespaces, jobType, queue } = filter;
     const { searches } = this;
     const text = searchOf({ search, byWords, isWide });
     const textScope = search === undefined ? [] : [payloadsIn, namespaces, jobType, queue];
-    const scope = JSON.stringify([prefix, label?.key, label?.value, owner, includesDeleted(filter), ...textScope]);
+    const scope = JSON.stringify([prefix, label?.key, label?.value, moreLabels, owner, includesDeleted(filter), ...textScope]);
     // Start from the closest broader search (F3).
     const within = searches.filter((each) => each.scope === scope && isWithin(text, each.text));
     const rankOf = (each: Search): number => (isWithin(each.text, text) ? Number.MAX_SAFE_INTEGER : each.text.terms.join().length);

@@ -24,7 +24,7 @@ import { triggerRefusal } from "../../../jobs/apply/restarts.ts";
 import { triggerRepeats } from "../../../jobs/repeats.ts";
 import type { System } from "../../../system.ts";
 import type { CancelEffects } from "../../../definition/actions.ts";
-import { addDeletion } from "../../../jobs/families/cancel-effects.ts";
+import { addDeletion, addFinalEnd } from "../../../jobs/families/cancel-effects.ts";
 
 export type PreviewSources = {
   readonly state: State;
@@ -44,18 +44,20 @@ type Preview = {
   readonly needsNames: () => boolean;
 };
 
+const PAST_TABLE = "z:";
+
 export async function previewOperation(sources: PreviewSources, read: Read, query: PreviewQuery): Promise<SurveyAnswer> {
   const { state } = sources;
-  const { kind, action, select, dependants, reader = 0 } = query;
+  const { kind, action, select, dependants, final, reader = 0 } = query;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
-  const operation = { action, select, dependants, byWords: selectsByWords(state, query), index: state.appliedIndex };
+  const operation = { action, select, dependants, final, byWords: selectsByWords(state, query), index: state.appliedIndex };
   if (query.isLiteral === true) operation.byWords = undefined;
   const counts = { total: 0, refused: 0, paused: 0, managed: 0, ...(action === "trigger" && { repeated: 0 }) };
   const effects: CancelEffects = {};
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
   let [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
-  const cursor = await (selectsDeadLetters(action) ? scanLetters : scanJobs)(sources, read, {
+  const cursor = await (selectsDeadLetters(action) ? scanLetters : final ? scanBoth : scanJobs)(sources, read, {
     query,
     rights,
     counts,
@@ -72,6 +74,17 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
     needsNames: () => mayBeManaged || sample.length < limits.previewSampleMax,
   });
   return { kind, cursor, counts, sample, ...(Object.keys(effects).length > 0 && { effects }) };
+}
+
+/** A final cancellation goes through the table, and then through the dead letters, whose cursor is marked. */
+async function scanBoth(sources: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
+  const { query } = preview;
+  const isPastTable = query.cursor?.startsWith(PAST_TABLE) === true;
+  const inTable = isPastTable ? undefined : await scanJobs(sources, read, preview);
+  if (inTable !== undefined) return inTable;
+  const cursor = isPastTable ? query.cursor?.slice(PAST_TABLE.length) : undefined;
+  const next = await scanLetters(sources, read, { ...preview, query: { ...query, cursor } });
+  return next && PAST_TABLE + next;
 }
 
 function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
@@ -121,10 +134,12 @@ async function scanLetters({ state, cold }: PreviewSources, read: Read, preview:
   return `e:${after}`;
 }
 
-function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rights, counts, selector, name }: Preview): void {
+function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rights, counts, effects, selector, name }: Preview): void {
   const item = selector().letter(jobId, decodeDeadLetter(stored));
   if (item === undefined || (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? ""))) return;
   if (item.isForbidden || (query.action === "redrive" && stepsRefusal(state, jobId, query) !== undefined)) return void counts.refused++;
+  if (query.final === true && findJob(state, jobId) !== 0) return void counts.refused++;
+  if (query.final === true) addFinalEnd(state, jobId, effects);
   counts.total++;
   if (state.jobs.has(findJob(state, jobId), jobFlags.paused)) counts.paused++;
   name(jobId, findDefinition(state, jobId)?.uid ?? 0);

@@ -92,11 +92,11 @@ export class RunIndex {
   }
 
   /** If there are too many jobs, the chains are empty and leave everything to the scan. The lookup has a share of time of its own. */
-  async find(read: Read, { label, namespaces }: ExecutionFilter, wanted: number): Promise<RunChains> {
+  async find(read: Read, { label, moreLabels, namespaces }: ExecutionFilter, wanted: number): Promise<RunChains> {
     const { sources } = this;
     const { leftMs } = read;
     read.leftMs = limits.lookupSpendMs;
-    const found = await jobsWith(sources, read, { label, namespaces }, Math.max(WANTED_MIN, wanted));
+    const found = await jobsWith(sources, read, { label, moreLabels, namespaces }, Math.max(WANTED_MIN, wanted));
     const heads = found && [
       ...found.heads,
       ...(await headsOf(sources, read, found.jobIds)),

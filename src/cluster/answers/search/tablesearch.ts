@@ -11,6 +11,7 @@ import { includesDeleted, JobScan } from "../../../jobs/views/jobscan.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../../jobs/views.ts";
 import { containsText, searchOf, storedTexts, type Search, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
+import { hasLabels } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
 import { MatchCache, type SearchMatches, type PartMatches } from "./matchcache.ts";
 import { requiredHashes, mayHaveTraits, NameIndex, TextIndex, type FilterBuilder, type NameHashes } from "./namefilter.ts";
@@ -241,7 +242,8 @@ export function asksForTraits({ label, owner }: JobFilter): boolean {
   return label !== undefined || owner !== undefined;
 }
 
-export function hasTraits({ labels, owner }: Omit<JobView["spec"], "payload">, { label, owner: criteria }: JobFilter): boolean {
+export function hasTraits({ labels, owner }: Omit<JobView["spec"], "payload">, filter: JobFilter): boolean {
+  const { owner: criteria } = filter;
   if (criteria !== undefined && owner !== criteria) return false;
-  return label === undefined || (Object.hasOwn(labels, label.key) && (label.value === undefined || labels[label.key] === label.value));
+  return hasLabels(labels, filter);
 }
