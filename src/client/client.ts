@@ -9,9 +9,9 @@ import { accessCalls } from "./access.ts";
 import { applyCalls } from "./apply.ts";
 import { downloadBackup, type BackupRead } from "./backup-download.ts";
 import { calendarCalls } from "./calendars.ts";
-import { Caller, textOf } from "./caller.ts";
-import type { ClientCall } from "./caller.ts";
+import { textOf, type Caller, type ClientCall } from "./caller.ts";
 import { definitionOf } from "../protocol/definition.ts";
+import { withDryRuns } from "./dry-runs.ts";
 import { withDefaultTime } from "./duenow.ts";
 import { sentEvents } from "./eventstream.ts";
 import { findJobs } from "./find-jobs.ts";
@@ -33,7 +33,7 @@ import type {
   JobTypeSummary,
   JobUpdate, ListedJob, Live, Namespace, NewJob, NewMember, Occurrence, OfNamespace, Page, PageOptions, PawlEvent, Preview,
   Dated, PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
-  Upserted, UpsertOptions, NamespaceChange, RedriveOptions, WokenExecution,
+  Upserted, UpsertOptions, NamespaceChange, RedriveOptions, WokenExecution, DelayOptions,
 } from "./types.ts";
 import type { JobDiff, JobRevisions } from "../protocol/revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
@@ -49,7 +49,6 @@ import type { BodyHolders, BodySpan } from "../protocol/bodies.ts";
 import { scheduleSetCalls } from "./schedule-sets.ts";
 import type { SentSignal } from "./trigger-skip.ts";
 import { clockHeaders } from "../base/clock-header.ts";
-import type { DelayOptions } from "./types.ts";
 
 const API = "/api/v1";
 
@@ -84,7 +83,11 @@ export function createClient(options: ClientOptions) {
   const servers = options.servers ?? (options.server === undefined ? [] : [options.server]);
   if (servers.length === 0) throw new PawlError("config", "a client needs at least one server");
   const transport = options.transport ?? networkTransport(options.ca);
-  const caller = new Caller({ servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale });
+  const calling = { servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale };
+  return withDryRuns(calling, (caller) => allCalls(caller, transport, options));
+}
+
+function allCalls(caller: Caller, transport: Transport, options: ClientOptions) {
   const json = <T>(call: ClientCall): Promise<T> => caller.run(call, async (response) => parsed<T>(await textOf(response)));
   return {
     jobs: jobCalls(caller, json, options.system ?? realSystem),

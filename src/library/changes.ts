@@ -15,6 +15,8 @@ export type ReplaceParameters = {
   readonly idempotency_key?: string | undefined;
 };
 
+type OfferingJob = { readonly status: string; readonly actions: readonly string[] };
+
 const TRIGGERS = ["schedule_time", "schedule", "depends_on", "alert"];
 
 export class JobChanges {
@@ -119,6 +121,15 @@ export class JobChanges {
   /** It has no fallback, because an older cluster can't keep the key taken. */
   cancelPermanently(id: string, stopsRunning: boolean): Promise<boolean> {
     return this.remove(id, `?finished=leave&final=true${stopsRunning ? "&running=cancel" : ""}`);
+  }
+
+  /** Whether `cancel`, `cancelPermanently` or `wake` would return true. It only reads. */
+  async wouldChange(id: string, action: "cancel" | "wake", { final = false, running = false } = {}): Promise<boolean> {
+    const job = await this.link.json<OfferingJob>({ method: "GET", path: `${jobPath(id)}?actions=true` }).catch(falseIfMissing);
+    if (job === false) return false;
+    const offers = (name: string): boolean => job.actions.includes(name);
+    const isStopped = running && job.status === "cancelled" && offers("cancel_run");
+    return offers(action) || isStopped || (final && offers("put_aside"));
   }
 
   /** Returns false if the job has no wait that can be ended. */

@@ -8,17 +8,19 @@ import type { Schedule, ScheduleChanges, SetSchedulesOptions } from "./schedule-
 import type { CancelOptions, GroupHandle, JobDefinition, JobKey, JobReference, Pawl, PayloadOf, ResultOf } from "./types.ts";
 import type { WorkflowCalls } from "./workflow-types.ts";
 
-type Finality = {
+type NewerCancelOptions = {
   /** Keeps the key taken, and also cancels a job that has failed. A failed workflow then runs its `onCancel`. */
   readonly final?: boolean | undefined;
+  /** Changes nothing, and returns whether the job would be cancelled. */
+  readonly dryRun?: boolean | undefined;
 };
 
 /** These overloads come first, so that `Parameters` and `bind` still see the last one of `Pawl`. */
 type PawlWithCancelOptions = {
   /** Cancels the job with this key. With `running`, it also stops a running attempt. */
-  cancel(job: JobDefinition, key: JobKey, options: CancelOptions & Finality): Promise<boolean>;
+  cancel(job: JobDefinition, key: JobKey, options: CancelOptions & NewerCancelOptions): Promise<boolean>;
   /** Cancels the job with this id. With `running`, it also stops a running attempt. */
-  cancel(job: string | JobReference, options: CancelOptions & Finality): Promise<boolean>;
+  cancel(job: string | JobReference, options: CancelOptions & NewerCancelOptions): Promise<boolean>;
 } & Pawl;
 
 /** What `connect` returns. New calls are added here, so that your own implementation of `Pawl` keeps compiling. */

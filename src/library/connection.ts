@@ -1,5 +1,6 @@
 // Builds the object that `connect` and `testPawl` return. The platform supplies the transport and the worker.
 
+import { asksForDryRun } from "../base/dry-run.ts";
 import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import type { CreateReply } from "./batches.ts";
@@ -80,7 +81,7 @@ export function createConnection(
       life.call(() => ordered.add("set", idOf(link, job, options?.key), prepareSet(link, job, payload, options), replace)),
     cancel: mappable(canceller(changes, inOrder)),
     setSchedules: (name, schedules, options = {}) => life.call(() => setSchedules(link, ordered, name, schedules as Schedule[], options)),
-    wake: mappable((job: JobDefinition | JobReference | string, key?: JobKey) => inOrder(job, key, (id) => changes.wake(id))),
+    wake: mappable(waker(changes, inOrder)),
     signal: (...given: readonly unknown[]) => life.call(() => signalInOrder(link, ordered, given)),
     erase: mappable((...given: readonly unknown[]) => erase(link, life, given, inOrder)),
     group: (job, key, options) => groupHandle({ link, result, inOrder }, job, key, options),
@@ -149,7 +150,16 @@ function canceller(changes: JobChanges, inOrder: InOrder): PawlConnection["cance
   return async (job: JobDefinition | JobReference | string, second?: JobKey | CancelOptions, third?: CancelOptions) => {
     const [key, options] = isObject(second) && !isDefinition(job) ? [undefined, second] : [second as JobKey | undefined, third];
     const running = stopsRunning(options);
-    return inOrder(job, key, (id) => (isFinal(options) ? changes.cancelPermanently(id, running) : changes.cancel(id, undefined, running)));
+    const final = isFinal(options);
+    if (asksForDryRun(job, second, third)) return inOrder(job, key, (id) => changes.wouldChange(id, "cancel", { final, running }));
+    return inOrder(job, key, (id) => (final ? changes.cancelPermanently(id, running) : changes.cancel(id, undefined, running)));
+  };
+}
+
+function waker(changes: JobChanges, inOrder: InOrder): PawlConnection["wake"] {
+  return (job: JobDefinition | JobReference | string, second?: JobKey, third?: unknown) => {
+    if (!asksForDryRun(job, second, third)) return inOrder(job, second, (id) => changes.wake(id));
+    return inOrder(job, isObject(second) ? undefined : second, (id) => changes.wouldChange(id, "wake"));
   };
 }
 

@@ -1,5 +1,6 @@
 // Implements `pawl.erase`.
 
+import { asksForDryRun } from "../base/dry-run.ts";
 import { isObject } from "../base/values.ts";
 import type { ClientCall } from "../client/caller.ts";
 import { eraseAll, type EraseSelection } from "../client/erasures.ts";
@@ -16,7 +17,7 @@ export function erase(link: ClusterLink, life: Lifetime, [job, second, third]: r
   const [key, given] = isObject(second) ? [undefined, second] : [second as JobKey | undefined, third];
   const own: EraseOptions = isObject(given) ? given : {};
   // A dry run that is asked for beside the label or id must not erase anything.
-  const options = { ...own, dryRun: Boolean(own.dryRun || (isObject(job) && job["dryRun"])) };
+  const options = { ...own, dryRun: asksForDryRun(job, second, third) };
   if (!isObject(job) || !("label" in job)) return inOrder(job, key, (id) => send(link, { job_id: id }, options));
   return life.call(async () => {
     const { label, thorough } = job as EraseOptions & { readonly label: unknown };

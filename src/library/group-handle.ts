@@ -1,5 +1,6 @@
 // Implements `pawl.group`, which acts on the jobs of one `enqueueMany` call by its key.
 
+import { asksForDryRun, noDryRun } from "../base/dry-run.ts";
 import { jobGroupCalls } from "../client/job-groups.ts";
 import type { JobGroupName, JobGroupStatus } from "../protocol/job-groups.ts";
 import { checkNames, explainOldServer, hasCode } from "./errors.ts";
@@ -33,7 +34,8 @@ export function groupHandle(
       const { counts, items, summary } = await send(calls.get);
       return { counts, items: items.map(memberOf), summary: summary === null ? undefined : memberOf(summary) };
     },
-    async cancel(given = {}) {
+    async cancel(given = {}, second?: unknown) {
+      if (asksForDryRun(second)) throw noDryRun();
       checkNames(given, ["running"]);
       try {
         return (await send((group) => calls.cancel(group, { running: given.running === true ? "cancel" : "leave" }))).cancelled;
@@ -42,7 +44,8 @@ export function groupHandle(
         throw error;
       }
     },
-    async summarize() {
+    async summarize(given?: unknown) {
+      if (asksForDryRun(given)) throw noDryRun();
       const { job_id: id, warning } = await send(calls.summarize);
       if (warning !== undefined) link.options.warn(warning);
       return { id, status: "submitted", result: (wait) => result(id, wait) };

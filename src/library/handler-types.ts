@@ -27,7 +27,7 @@ export type HookContext = JobContext<JobDefinition, AttemptFacts> & {
   readonly signals?: Readonly<Record<string, ReceivedSignal>>;
 };
 
-/** Hooks run after the run has ended, at least once, with ten attempts of their own. A run gets at most one. */
+/** Hooks run after the run has ended, at least once, with ten attempts of their own. A one-off job's hooks never run at once. */
 export type JobHooks<Payload> = {
   /** Runs when a run has failed for good, also after a timeout or a lost worker. If `input` refuses the payload, it comes unchecked. */
   readonly onFailure?: (payload: Payload, ctx: HookContext) => unknown;

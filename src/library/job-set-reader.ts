@@ -17,7 +17,7 @@ const SORTS = { newest: "-time", oldest: "time" } as const;
 const LETTER_CURSOR = "t:";
 /** What members of earlier versions refuse in these requests. */
 const NEW_FILTERS = ["counted_as", "error", "alerts", "recurring", "deleted"];
-const NEW_FIELDS = ["namespace", "queue", "counted_as", "reason", "fair", ...NEW_FILTERS.map((name) => `select.${name}`)];
+const NEW_FIELDS = ["namespace", "queue", "counted_as", "reason", "fair", "final", ...NEW_FILTERS.map((name) => `select.${name}`)];
 const NEW_OPTIONS = new Map<unknown, string>(Object.entries({ details: "`details`", sort: "`order`" }));
 
 /** Whatever is left out matches everything. */

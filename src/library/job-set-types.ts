@@ -135,6 +135,12 @@ type DryRunOption = {
   readonly dryRun?: boolean | undefined;
 };
 
+type CancelSettings = {
+  readonly running?: boolean | undefined;
+  /** Keeps the keys taken. Without a `status`, it also cancels the jobs that have failed, and a failed workflow runs its `onCancel`. */
+  readonly final?: boolean | undefined;
+};
+
 type RedriveSettings = {
   readonly steps?: "resume" | "fresh" | undefined;
   /** Also redrives jobs whose work may have been undone. */
@@ -156,9 +162,7 @@ export type JobSet<Payload = unknown> = {
   /** Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status. */
   wake(filter?: JobSetFilter<"retrying" | "sleeping" | "scheduled"> & DryRunOption): Promise<JobSetChange>;
   /** Cancels unfinished jobs, but no alerts, and with a `status` no recurring jobs. Running attempts go on, unless `running` is true. */
-  cancel(
-    options?: JobSetFilter<Exclude<keyof JobSetCounts, "failed">> & { readonly running?: boolean | undefined } & DryRunOption,
-  ): Promise<JobSetChange>;
+  cancel(options?: JobSetFilter<Exclude<keyof JobSetCounts, "failed">> & CancelSettings & DryRunOption): Promise<JobSetChange>;
   /** Takes dead letters off the list, without running them. The `reason` is stored with each run. */
   setAside(options?: DeadLetterSetFilter & { readonly reason?: string | undefined } & DryRunOption): Promise<JobSetChange>;
 };

@@ -1,5 +1,6 @@
 // Implements `pawl.jobs`, which counts, lists and changes the jobs of a type or queue in the connection's namespace.
 
+import { asksForDryRun } from "../base/dry-run.ts";
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { asUnknown } from "../client/caller.ts";
@@ -86,12 +87,14 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
     },
     async cancel(options = {}, second?: unknown) {
       const isDry = isDryRun(link, "cancel", options, second);
-      checkFilter(options, unfinishedStatuses, ["running", "dryRun"]);
-      if (typeof (options.running ?? false) !== "boolean") throw invalid("running", "expected true or false");
+      checkFilter(options, unfinishedStatuses, ["running", "final", "dryRun"]);
+      for (const name of ["running", "final"] as const) {
+        if (typeof (options[name] ?? false) !== "boolean") throw invalid(name, "expected true or false");
+      }
       // Whoever clears a queue doesn't mean to stop watching it, and whoever drains it doesn't mean to end its schedules.
       const kinds = { alerts: false, ...(options.status && { recurring: false }), ...(options.running && { deleted: true }) };
       const select = { labels: options.labels, counted_as: options.status, ...kinds };
-      return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave" });
+      return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave", final: options.final || undefined });
     },
     async setAside(options = {}, second?: unknown) {
       const isDry = isDryRun(link, "setAside", options, second);
@@ -111,9 +114,9 @@ function warnOfSecond(link: ClusterLink, method: string, second: unknown): void 
 
 /** A dry run that is asked for in a second argument, as with `erase`, must not change anything either. */
 function isDryRun(link: ClusterLink, method: string, first: unknown, second: unknown): boolean {
-  const { dryRun, ...others } = isObject(second) ? second : {};
+  const { dryRun: _, dry_run: __, ...others } = isObject(second) ? second : {};
   warnOfSecond(link, method, others);
-  return Boolean(dryRun || (isObject(first) && first["dryRun"]));
+  return asksForDryRun(first, second);
 }
 
 function logged(link: ClusterLink, change: JobSetChange): JobSetChange {

@@ -2,6 +2,7 @@
 // again after a crash. Two rows for the same job are never sent in the same round, so a resent row can't undo a later row.
 // A row that has a later one leaves its job on hold, so the job starts only after its last row (H28i).
 
+import { asksForDryRun } from "../base/dry-run.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { outboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject, orElse } from "../base/values.ts";
@@ -79,6 +80,7 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
       return { id };
     },
     async cancel(job, key, options) {
+      if (asksForDryRun(options)) return link.warnOnce("dry outbox", "an outbox has no dry run, so cancel() wrote no row");
       if (isFinal(options)) link.warnOnce("final", "an outbox ignores `final`; for that, call pawl.cancel() after the transaction");
       const running = stopsRunning(options) && { running: true };
       await write({ job_id: await idOf(link, job, key) }, { cancel: true, ...running, idempotency_key: randomId(link.system) });

@@ -1,6 +1,7 @@
 // Implements `pawl.queue`, with which an application limits and pauses the queues of its namespace. It acts as their owner even with an
 // admin's token, so that it never changes what an operator has set.
 
+import { asksForDryRun } from "../base/dry-run.ts";
 import { durationMsOf } from "../base/duration-option.ts";
 import type { Queue } from "../client/types.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
@@ -28,13 +29,22 @@ export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: str
     inOrder(async () =>
       link.json<T>({ method, path: `${await path()}${rest}?namespace=${await link.namespace()}`, body, change: true }),
     ).catch((error: unknown) => explainOlderMember(error, "queue"));
-  return {
-    set: async (limits) => snapshotOf(await change<Queue>("PUT", "", changeOf(limits))),
-    async pause(options = {}) {
-      checkNames(options, ["reason"]);
-      await change("POST", "/pause", options);
+  const isDry = (given: unknown): boolean => {
+    if (asksForDryRun(given)) link.warnOnce("dry queue", "a queue has no dry run, so the call changed nothing");
+    return asksForDryRun(given);
+  };
+  const handle: QueueHandle = {
+    async set(limits, second?: unknown) {
+      const body = changeOf(limits);
+      return isDry(second) ? handle.status() : snapshotOf(await change<Queue>("PUT", "", body));
     },
-    resume: async () => void (await change("POST", "/resume")),
+    async pause(options = {}, second?: unknown) {
+      checkNames(options, ["reason"]);
+      if (!isDry(second)) await change("POST", "/pause", options);
+    },
+    async resume(options?: unknown) {
+      if (!isDry(options)) await change("POST", "/resume");
+    },
     status: () =>
       inOrder(async () => {
         try {
@@ -47,6 +57,7 @@ export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: str
       }),
     jobs: () => jobsHandle(link, { queue: name }, life),
   };
+  return handle;
 }
 
 function changeOf(limits: QueueLimits): object {

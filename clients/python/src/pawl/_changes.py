@@ -119,6 +119,18 @@ class Changes:
                 raise
             return False
 
+    def would_cancel(self, job_id: str, running: bool = False, final: bool = False) -> bool:
+        """What `cancel` would return. It only reads."""
+        try:
+            job = self._client.jobs.get(job_id, actions=True)
+        except PawlError as error:
+            if error.code != "not_found":
+                raise
+            return False
+        actions = job.get("actions", [])
+        is_stopped = running and job["status"] == "cancelled" and "cancel_run" in actions
+        return "cancel" in actions or is_stopped or (final and "put_aside" in actions)
+
     def jobs_on_hold(self, limit: int) -> list[str] | None:
         """Returns None if the cluster is too old for holds, or the token can't read jobs."""
         job_ids: list[str] | None = self._about_holds(Call("GET", "/api/v1/holds", {"limit": limit})).get("job_ids")

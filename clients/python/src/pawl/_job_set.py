@@ -25,7 +25,7 @@ JobSetStatus = Union[UnfinishedStatus, Literal["failed", "completed", "cancelled
 UNFINISHED = ("scheduled", "waiting", "running", "retrying", "sleeping", "paused")
 # What members of earlier versions refuse in these requests.
 NEW_FILTERS = ("counted_as", "error", "alerts", "recurring", "deleted")
-NEW_FIELDS = ("namespace", "queue", "counted_as", "reason", "fair", *(f"select.{name}" for name in NEW_FILTERS))
+NEW_FIELDS = ("namespace", "queue", "counted_as", "reason", "fair", "final", *(f"select.{name}" for name in NEW_FILTERS))
 NEW_OPTIONS = {"details": "`details`", "sort": "`order`"}
 SORTS = {None: None, "newest": "-time", "oldest": "time"}
 LETTER_CURSOR = "t:"
@@ -138,7 +138,10 @@ class Connection(Protocol):
 
 
 class JobSet(Generic[P]):
-    """What `Pawl.jobs` returns. A change goes through the jobs that exist when it begins, and goes on even if your process exits."""
+    """What `Pawl.jobs` returns. A change goes through the jobs that exist when it begins, and goes on even if your process exits.
+
+    With `dry_run`, a change only counts the selected jobs in `changed`. The real call can still refuse some of them.
+    """
 
     def __init__(self, pawl: Connection, job: JobDefinition[P, Any] | None = None, *, queue: str | None = None) -> None:
         self._pawl = pawl
@@ -183,6 +186,7 @@ class JobSet(Generic[P]):
     def redrive(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET,
         steps: Literal["resume", "fresh"] | None = None, id: str = UNSET, force: bool = False, retry: Sequence[str] | None = None,
+        dry_run: bool = False,
     ) -> JobSetChange:
         """Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them.
 
@@ -191,39 +195,49 @@ class JobSet(Generic[P]):
         select = _filter(status, ("failed",), labels, error, id)
         if id is not UNSET:
             choice = _without_none({"steps": steps, "force": force or None, "retry": retry})
-            return self._decide(select, lambda: self._pawl.client.dead_letters.redrive(id, **choice))
+            return self._decide(select, dry_run, lambda: self._pawl.client.dead_letters.redrive(id, **choice))
         if retry is not None:
             raise invalid("retry", "needs the id of one job")
-        return self._operate("redrive", {**select, "status": None}, steps=steps, force=force or None)
+        return self._operate("redrive", {**select, "status": None}, dry_run, steps=steps, force=force or None)
 
-    def wake(self, *, status: Literal["retrying", "sleeping", "scheduled"] = "retrying", labels: Mapping[str, str] = UNSET) -> JobSetChange:
+    def wake(
+        self, *, status: Literal["retrying", "sleeping", "scheduled"] = "retrying", labels: Mapping[str, str] = UNSET, dry_run: bool = False
+    ) -> JobSetChange:
         """Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status."""
-        return self._operate("wake", _filter(status, ("retrying", "sleeping", "scheduled"), labels))
+        return self._operate("wake", _filter(status, ("retrying", "sleeping", "scheduled"), labels), dry_run)
 
-    def cancel(self, *, status: UnfinishedStatus = UNSET, labels: Mapping[str, str] = UNSET, running: bool = False) -> JobSetChange:
-        """Cancels unfinished jobs, but no alerts, and with a `status` no recurring jobs. Running attempts go on, unless `running`."""
+    def cancel(
+        self, *, status: UnfinishedStatus = UNSET, labels: Mapping[str, str] = UNSET, running: bool = False, final: bool = False,
+        dry_run: bool = False,
+    ) -> JobSetChange:
+        """Cancels unfinished jobs, but no alerts, and with a `status` no recurring jobs. Running attempts go on, unless `running`.
+
+        `final` keeps the keys taken. Without a `status`, it also cancels the jobs that have failed, and a workflow runs its `on_cancel`.
+        """
         select = _filter(status, UNFINISHED, labels)
         select["counted_as"] = select.pop("status", None)
         if select["counted_as"] is not None:
             select["recurring"] = False
         if running:
             select["deleted"] = True
-        return self._operate("cancel", {**select, "alerts": False}, running="cancel" if running else "leave")
+        return self._operate("cancel", {**select, "alerts": False}, dry_run, running="cancel" if running else "leave", final=final or None)
 
     def set_aside(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET, reason: str | None = None,
-        id: str = UNSET,
+        id: str = UNSET, dry_run: bool = False,
     ) -> JobSetChange:
         """Takes dead letters off the list, without running them. The `reason` is stored with each run."""
         select = _filter(status, ("failed",), labels, error, id)
         if id is not UNSET:
-            return self._decide(select, lambda: self._pawl.client.dead_letters.put_aside(id, reason=reason))
-        return self._operate("put_aside", {**select, "status": None}, reason=reason)
+            return self._decide(select, dry_run, lambda: self._pawl.client.dead_letters.put_aside(id, reason=reason))
+        return self._operate("put_aside", {**select, "status": None}, dry_run, reason=reason)
 
-    def _decide(self, select: Mapping[str, Any], send: Callable[[], Any]) -> JobSetChange:
+    def _decide(self, select: Mapping[str, Any], dry_run: bool, send: Callable[[], Any]) -> JobSetChange:
         """Changes one dead letter, and reports it as a bulk operation would."""
         if next(self.list(**select), None) is None:
             return JobSetChange(0, 0, [])
+        if dry_run:
+            return JobSetChange(1, 0, [])
         try:
             warning = send().get("warning")
         except Rejected as error:
@@ -273,8 +287,9 @@ class JobSet(Generic[P]):
         details = details_from({**job["details"], "payload": self._payload(job["details"])}) if "details" in job else None
         return with_extras(entry, details=details, cursor=listed.get("cursor"))
 
-    def _operate(self, action: str, select: Mapping[str, Any], **options: Any) -> JobSetChange:
+    def _operate(self, action: str, select: Mapping[str, Any], dry_run: bool, **options: Any) -> JobSetChange:
         client = self._pawl.client
+        options["dry_run"] = bool(dry_run) or None
         body = {"action": action, "select": _without_none({**self._scope(), **select}), **_without_none(options)}
         with on_new_members("jobs"):
             operation = client.request("POST", "/api/v1/operations", body)

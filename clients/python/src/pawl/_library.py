@@ -160,17 +160,18 @@ class Pawl:
         return self._handle(job, self._lanes.run(built["job_id"], send, is_set=True), key)
 
     @overload
-    def cancel(self, job: AnyJob, key: Key, *, running: bool = False, final: bool = False) -> bool: ...
+    def cancel(self, job: AnyJob, key: Key, *, running: bool = False, final: bool = False, dry_run: bool = False) -> bool: ...
     @overload
-    def cancel(self, job: str | JobHandle[Any], *, running: bool = False, final: bool = False) -> bool: ...
-    def cancel(self, job: Any, key: Any = None, *, running: bool = False, final: bool = False) -> bool:
+    def cancel(self, job: str | JobHandle[Any], *, running: bool = False, final: bool = False, dry_run: bool = False) -> bool: ...
+    def cancel(self, job: Any, key: Any = None, *, running: bool = False, final: bool = False, dry_run: bool = False) -> bool:
         """Cancels a job by its key or its id. Returns False if there is none, or it has finished.
 
         A running attempt goes on to its end, unless `running` is true. With `final`, the key stays taken, and a job that has failed is
-        cancelled too. A failed workflow then runs its `on_cancel`.
+        cancelled too. A failed workflow then runs its `on_cancel`. With `dry_run`, it only returns whether the job would be cancelled.
         """
         job_id = self._target_id(job, key)
-        return bool(self._lanes.run(job_id, partial(self._changes.cancel, job_id, running=running, final=final), is_set=False))
+        send = self._changes.would_cancel if dry_run else self._changes.cancel
+        return bool(self._lanes.run(job_id, partial(send, job_id, running=running, final=final), is_set=False))
 
     @overload
     def enqueue_many(
