@@ -9,7 +9,7 @@ import { accessCalls } from "./access.ts";
 import { applyCalls } from "./apply.ts";
 import { downloadBackup, type BackupRead } from "./backup-download.ts";
 import { calendarCalls } from "./calendars.ts";
-import { textOf, type Caller, type ClientCall } from "./caller.ts";
+import { textOf, type Caller, type CallerOptions, type ClientCall } from "./caller.ts";
 import { definitionOf } from "../protocol/definition.ts";
 import { withDryRuns } from "./dry-runs.ts";
 import { withDefaultTime } from "./duenow.ts";
@@ -83,14 +83,13 @@ export function createClient(options: ClientOptions) {
   const servers = options.servers ?? (options.server === undefined ? [] : [options.server]);
   if (servers.length === 0) throw new PawlError("config", "a client needs at least one server");
   const transport = options.transport ?? networkTransport(options.ca);
-  const calling = { servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale };
-  return withDryRuns(calling, (caller) => allCalls(caller, transport, options));
+  return withDryRuns({ servers, token: options.token, transport, system: options.system ?? realSystem, stale: options.stale }, allCalls);
 }
 
-function allCalls(caller: Caller, transport: Transport, options: ClientOptions) {
+function allCalls(caller: Caller, { transport, system }: CallerOptions) {
   const json = <T>(call: ClientCall): Promise<T> => caller.run(call, async (response) => parsed<T>(await textOf(response)));
   return {
-    jobs: jobCalls(caller, json, options.system ?? realSystem),
+    jobs: jobCalls(caller, json, system),
     executions: executionCalls(caller, json),
     deadLetters: deadLetterCalls(caller, json),
     alerts: alertCalls(json),

@@ -23,8 +23,8 @@ function wouldChange(call: ClientCall): boolean {
   return !(isObject(body) && body["dry_run"] === true) && !/[?&]dry_run=true(?:&|$)/.test(path);
 }
 
-export function withDryRuns<All extends Calls>(options: CallerOptions, callsOf: (caller: Caller) => All): All {
-  return guard(callsOf(new Caller(options)), () => callsOf(new DryRunCaller(options)));
+export function withDryRuns<All extends Calls>(options: CallerOptions, callsOf: (caller: Caller, options: CallerOptions) => All): All {
+  return guard(callsOf(new Caller(options), options), () => callsOf(new DryRunCaller(options), options));
 }
 
 /** Hands each call that is given a dry run to its twin in `dryCalls`. */

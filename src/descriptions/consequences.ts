@@ -1,14 +1,20 @@
-// The sentences in which a dialog says what its action will do. They are pure functions of the API's responses, so the life-cycle tests can
-// hold them against what then happens.
+// The sentences in which a dialog or a command says what its action will do. They are pure functions of the API's responses, so the
+// life-cycle tests can hold them against what then happens.
 
 import { triggersOverlap } from "../definition/overlap.ts";
-import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../definition/actions.ts";
-import { STEP_TOO_LARGE } from "../definition/large-values.ts";
+import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects, type RepeatedWork } from "../definition/actions.ts";
+import { isStepTooLarge, STEP_TOO_LARGE } from "../definition/large-values.ts";
 import { count } from "./humanize.ts";
 import type { DescribedJob, DescribedLetter } from "./responses.ts";
 
 type Letter = Partial<DescribedLetter>;
 type RedriveSteps = "resume" | "fresh" | undefined;
+
+type DeletedJob = Pick<DescribedJob, "job_id" | "status" | "actions" | "ancestors" | "cancel_effects">;
+/** Words an instant for a sentence, like "at 10:42". */
+type TimeText = (instant: string) => string;
+
+const NO_HOOK = "No hook runs, so the work that it has already done isn't undone.";
 
 const sentences = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
 
@@ -19,7 +25,7 @@ export function sumOfEffects(parts: readonly Pick<Letter, "cancel_effects">[]): 
 }
 
 /** A job that goes with one of its ancestors is already part of that one's effects. */
-export function effectsOfDeleting(jobs: readonly DescribedJob[]): CancelEffects {
+export function effectsOfDeleting(jobs: readonly DeletedJob[]): CancelEffects {
   const ids = new Set(jobs.flatMap(({ job_id: id, cancel_effects: effects }) => (effects?.descendants ? id : [])));
   return sumOfEffects(jobs.filter(({ ancestors = [] }) => !ancestors.some(({ job_id: id }) => ids.has(id))));
 }
@@ -51,19 +57,88 @@ export function effectsText(effects: CancelEffects = {}, isOne = true): string {
 /** Missing effects prove nothing, because an older member never reports any. */
 export function cancelText(effects: CancelEffects | undefined): string {
   if (effects === undefined) return "The work that it has already done isn't undone, unless it has a hook for that.";
-  return effectsText(effects) || "No hook runs, so the work that it has already done isn't undone.";
+  return effectsText(effects) || NO_HOOK;
+}
+
+/** A key that becomes free lets a repeated webhook charge a refunded order again. */
+export function keyText(isFinal: boolean, isOne = true): string {
+  const [keys, jobs] = isOne ? ["Its id and key", "the same job"] : ["Their ids and keys", "the same jobs"];
+  return isFinal
+    ? `${keys} stay taken, so enqueueing ${jobs} again does nothing.`
+    : `${keys} become free, so ${jobs} can be enqueued again.`;
+}
+
+/** What a deletion with these effects means, or "" if it concerns nothing but the jobs themselves. */
+export function deletionText(effects: CancelEffects, isFinal: boolean, isOne = false): string {
+  const hasHooks = (effects.hooks ?? 0) + (effects.descendant_hooks ?? 0) + (effects.possible_hooks ?? 0) > 0;
+  return sentences(
+    effectsText(effects, isOne),
+    isFinal && !hasHooks && (isOne ? NO_HOOK : "No hook runs, so the work that they have already done isn't undone."),
+    (isFinal || hasHooks) && keyText(isFinal, isOne),
+  );
+}
+
+/** Whether deleting the job also ends its dead letter, without which the job's own fields can't tell what follows. */
+export function endsDeadLetter({ status, actions }: DeletedJob): boolean {
+  return hasFailed(status) && actions?.includes("put_aside") === true;
+}
+
+const hasFailed = (status: string): boolean => status === "failed" || status === "unknown";
+
+/** `deletionText` for jobs that were named. `letters` are those of the jobs for which `endsDeadLetter` holds, if they could be read. */
+export function namedDeletionText(jobs: readonly DeletedJob[], letters: readonly Letter[], isFinal: boolean, time: TimeText): string {
+  const [isOne, effects] = [jobs.length === 1, effectsOfDeleting(jobs)];
+  const hooks = letters.filter(({ has_on_cancel: hasHook }) => hasHook).length;
+  if (!isFinal) {
+    const who = isOne ? "It has failed, so its onCancel hook runs" : `The onCancel hooks of ${count(hooks, "failed workflow")} run`;
+    return sentences(deletionText(effects, false, isOne), hooks > 0 && `${who} only if you cancel permanently.`);
+  }
+  if (jobs.every(({ status }) => status === "cancelled")) return `${isOne ? "It is" : "They are"} already cancelled, so no hook runs.`;
+  const known = letters.filter(({ workflow, has_on_cancel: hasHook }) => !workflow || hasHook !== undefined);
+  // An older member doesn't report whether a failed workflow has the hook.
+  if (known.length < jobs.filter(endsDeadLetter).length) {
+    return sentences(effectsText(effects, isOne), "A failed workflow runs its onCancel hook, if it has one.", keyText(true, isOne));
+  }
+  const aside = jobs.filter((job) => hasFailed(job.status) && !endsDeadLetter(job)).length;
+  const followed = letters.filter((letter) => letter.has_on_cancel && letter.on_failure);
+  const onFailure = isOne ? onFailureText(followed[0] ?? {}, time) : `${count(followed.length, "job")} also got an onFailure hook`;
+  return sentences(
+    aside > 0 && (isOne ? "Its failure was set aside." : `${count(aside, "job was", "jobs were")} set aside, which rules out onCancel.`),
+    deletionText({ ...effects, hooks: (effects.hooks ?? 0) + hooks }, true, isOne),
+    followed.length > 0 && `${onFailure}, so check that nothing is undone twice.`,
+  );
+}
+
+/** How far the hook of a failed workflow has got, as a clause. */
+export function onFailureText({ on_failure: hook }: Letter, time: TimeText): string | undefined {
+  if (hook?.ended_at === undefined) return hook && `Its onFailure hook ${hook.status === "running" ? "is running" : "is waiting to run"}`;
+  const verb = hook.status === "completed" ? "ran" : hook.status === "cancelled" ? "was cancelled" : "failed";
+  return `Its onFailure hook ${verb} ${time(hook.ended_at)}`;
 }
 
 /** What to know before a redrive of one dead letter, or "" if it needs no question. */
-export function redriveText(letter: Letter, steps: RedriveSteps): string {
-  const caution = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;
-  const undone = caution ?? (letter.needs_force && `Its work may have been undone, because ${letter.needs_force}`);
+export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText): string {
+  const { needs_force: reason, may_be_undone: doubt = reason, final_failure: failure, error = "" } = letter;
+  const hook = onFailureText(letter, time);
+  const lost = steps === "fresh" ? undefined : letter.needs_retry;
+  const own = sentences(
+    hook ? `${hook}, and may ${letter.on_failure?.ended_at ? "have undone" : "undo"} its work.` : doubt && undoneText(doubt),
+    steps !== "fresh" && failure && `Resuming won't run ${failure} again, so the handler gets the error that was stored.`,
+    lost &&
+      `Resuming starts ${lost.join(", ")} over and repeats that work, because a job was set aside, cancelled or deleted, or has expired.`,
+    isStepTooLarge(error) && `${STEP_TOO_LARGE}.`,
+  );
+  // The server's warning advises an API call for lost children, and can't say what became of the hook.
+  const warning = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;
+  const caution = (hook ?? lost) ? own : warning ? `${warning}.` : reason && undoneText(reason);
   return sentences(
-    undone && `${undone}. Check that first.`,
+    caution && `${caution} Check that first.`,
     steps === "fresh" && effectsText(letter.cancel_effects),
     letter.aside_warning !== undefined && "Its parent stays failed until you resume that too.",
   );
 }
+
+const undoneText = (reason: string): string => `Its work may have been undone, because ${reason}.`;
 
 /** Whether a redrive of several leaves it out, unless it is forced. */
 function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
@@ -96,17 +171,46 @@ export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps,
   );
 }
 
+/** Sums up what setting dead letters aside means, without keeping them. */
+export class AsideSummary {
+  private total = 0;
+  private awaited = 0;
+  private effects: CancelEffects = {};
+  private hasWorkflow = false;
+  private hasOnCancel = false;
+  private hasSchedule = false;
+
+  add(letter: Letter): void {
+    this.total++;
+    this.awaited += Number(letter.aside_warning !== undefined);
+    if (letter.cancel_effects) this.effects = sumOfEffects([{ cancel_effects: this.effects }, letter]);
+    this.hasWorkflow ||= letter.workflow === true;
+    this.hasOnCancel ||= letter.has_on_cancel === true && letter.expires_at !== undefined;
+    this.hasSchedule ||= letter.expires_at === undefined;
+  }
+
+  get isEmpty(): boolean {
+    return this.total === 0;
+  }
+
+  get text(): string {
+    const { total, awaited } = this;
+    const who = total === 1 ? "This job has also failed its parent" : `${count(awaited, "job has", "jobs have")} also failed a parent`;
+    return sentences(
+      "This marks the failure as handled. The failed run can't be run again or resumed afterward.",
+      this.hasWorkflow && "A workflow that is set aside doesn't run its own onCancel.",
+      this.hasOnCancel && "To run it, cancel permanently instead.",
+      effectsText(this.effects, false),
+      awaited > 0 && `${who}, which can then only start it over. To keep its steps, resume the parent instead.`,
+      this.hasSchedule && "A schedule isn't affected.",
+    );
+  }
+}
+
 export function asideText(letters: readonly Letter[]): string {
-  const awaited = letters.filter((each) => each.aside_warning !== undefined).length;
-  const who =
-    letters.length === 1 ? "This job has also failed its parent" : `${count(awaited, "job has", "jobs have")} also failed a parent`;
-  return sentences(
-    "This marks the failure as handled. The failed run can't be run again or resumed afterward.",
-    letters.some(({ workflow }) => workflow) && "A workflow that is set aside doesn't run its own onCancel.",
-    effectsText(sumOfEffects(letters), false),
-    awaited > 0 && `${who}, which can then only start it over. To keep its steps, resume the parent instead.`,
-    letters.some(({ expires_at: at }) => at === undefined) && "A schedule isn't affected.",
-  );
+  const summary = new AsideSummary();
+  for (const letter of letters) summary.add(letter);
+  return summary.text;
 }
 
 /** The outermost workflow that would run this failed child again, if it were resumed. */
@@ -117,6 +221,17 @@ export function resumingAncestor({ ancestors = [] }: Pick<DescribedJob, "ancesto
 
 export function signalText(topic: string, awaited: readonly string[]): string {
   return topic === "" || awaited.includes(topic) ? "" : `Nothing waits for ${topic}, so the run keeps waiting for ${awaited.join(" or ")}.`;
+}
+
+export const repeatTexts: Readonly<Record<RepeatedWork, string>> = {
+  job: "This is an extra run of a one-off job, so it repeats the job. The run that it has, or is due for, still happens.",
+  steps: "This adds a run, which repeats the steps that have already succeeded, with new keys. The run that stored them isn't affected.",
+};
+
+/** What triggering several jobs repeats, or "" if nothing. */
+export function repeatWarning(repeated: number): string {
+  if (repeated === 0) return "";
+  return `This repeats the work of ${count(repeated, "job")}: a one-off job runs twice, and finished steps run again.`;
 }
 
 /** What to ask before a trigger, if its run would overlap another. */

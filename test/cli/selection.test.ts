@@ -34,8 +34,6 @@ test("a selection that could be wider than was meant sends nothing", async (t) =
         "--skip-children",
         "--all --skip-children --only-children",
         "--error a",
-        "--select a=1,b=2",
-        "--select a=1 --label b=2",
         "--label a=1 --label b=2",
       ].map((flags) => `${command} ${flags}`),
     ),

@@ -126,7 +126,7 @@ async function retryWebhooks({ page, client }: Scene): Promise<void> {
   await page.open("/jobs?type=webhook");
   await page.tab.getByLabel("Select all shown").check();
   await page.press("Add a run");
-  await page.sees(/For 50 jobs, that repeats work.*webhook …[\da-f]{8}, .*Type 50 to confirm/);
+  await page.sees(/This repeats the work of 50 jobs.*webhook …[\da-f]{8}, .*Type 50 to confirm/);
   await page.tab.keyboard.press("Escape");
   await page.press("Retry now");
   await page.sees(/Retry 50 jobs now\?/);

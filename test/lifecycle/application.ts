@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { mock } from "node:test";
+import type { Transport } from "../../src/client/transport.ts";
 import type * as queryModule from "../../src/cluster/answers/queries.ts";
 import type * as stateModule from "../../src/jobs/state.ts";
 import type * as libraryModule from "../../src/library/index.ts";
@@ -63,6 +64,10 @@ export class Application {
     const request = { method, path: `/api/v1${path}`, headers: {}, body: body && JSON.stringify(body) };
     return (await json((await this.stepper.simulation.transport.send(request as never)).body)) as T;
   };
+
+  get transport(): Transport {
+    return this.stepper.simulation.transport;
+  }
 
   get cluster(): SimulatedCluster {
     return this.stepper.simulation["cluster"];

@@ -35,7 +35,7 @@ async function dialogFor(...[{ send, cluster }, ids, [action, target, how]]: Par
   if (letters[0] === undefined) return undefined;
   if (action === "set aside") return words.asideText(letters);
   const steps = action === "redrive" ? "resume" : "fresh";
-  return how === "by id" ? words.redriveText(letters[0], steps) : words.bulkRedriveText(letters, steps, false);
+  return how === "by id" ? words.redriveText(letters[0], steps, String) : words.bulkRedriveText(letters, steps, false);
 }
 
 type Rule = (text: string, move: Move, story: Story) => Iterable<string>;

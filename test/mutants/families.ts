@@ -3,6 +3,7 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const library = "test/library/families.test.ts";
+const givingUp = "test/lifecycle/giving-up.test.ts";
 const keep = "test/jobs/keep.test.ts";
 
 // oxfmt-ignore
@@ -39,5 +40,17 @@ export const families: readonly Mutant[] = [
   }),
   mutant("H44f", "a final cancellation frees the id", library, {
     file: "src/jobs/apply/final-cancel.ts", find: "keepsId: true", put: "keepsId: false",
+  }),
+  mutant("H44f", "a final cancellation in bulk frees the ids of unfinished jobs", givingUp, {
+    file: "src/jobs/apply/applyoperations.ts", find: 'keepId(state, reply.jobId ?? "")', put: "void 0",
+  }),
+  mutant("H44f", "a final cancellation in bulk leaves failed jobs alone", givingUp, {
+    file: "src/jobs/apply/applyoperations.ts", find: "operation.final === true && !isAtLetters(operation)", put: "false",
+  }),
+  mutant("H37f", "onCancel starts beside onFailure", givingUp, {
+    file: "src/jobs/apply/admission.ts", find: "(hookAhead(state, job) || hookBeside(state, job))", put: "hookAhead(state, job)",
+  }),
+  mutant("H37f", "onCancel waits for the retry of onFailure", givingUp, {
+    file: "src/jobs/apply/executions.ts", find: "yieldToSiblings(state, job)", put: "void 0",
   }),
 ];

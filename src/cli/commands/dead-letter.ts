@@ -15,13 +15,18 @@ import { addLimit, limitOf, pageSize, showCount, showFirst, type LimitOptions } 
 import { showDone, showStarted, showWarnings } from "../format/results.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { redriveAdvice, showSteps } from "../format/steps.ts";
-import { addFilters, filterOf, filtersFor, refuseEmpty, selectsJobs, type FilterFlags } from "../flags/job-filter.ts";
+import * as filters from "../flags/job-filter.ts";
+import { AsideSummary, effectsText, onFailureText, sumOfEffects } from "../../descriptions/consequences.ts";
+import { lettersOfJobs, tell, tellOfRedrives, tellsConsequences, timeIn } from "../format/consequences.ts";
 import { labelList } from "../flags/job-fields.ts";
 import { withFamily, withNames } from "../format/job-names.ts";
 
 type NarrowingFlags = { readonly skipPaused?: boolean; readonly skipChildren?: boolean; readonly onlyChildren?: boolean };
-type FilterOptions = GlobalOptions & FilterFlags & NarrowingFlags & { readonly select?: readonly string[] };
-type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
+type FilterOptions = GlobalOptions & filters.FilterFlags & NarrowingFlags & { readonly select?: readonly string[] };
+type ListOptions = GlobalOptions &
+  filters.ListFlags &
+  NarrowingFlags &
+  LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
 type TargetOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?: boolean };
 type RedriveOptions = TargetOptions & StepFlags;
 type AsideOptions = TargetOptions & { readonly reason: string };
@@ -34,17 +39,18 @@ Examples:
 
 export function addDeadLetter(program: Command, context: Context): void {
   const group = program.command("dead-letter").description("list jobs whose last run failed, and run them again");
-  addFilter(addLimit(group.command("ls")))
+  addNarrowing(filters.addListFilters(addLimit(group.command("ls")), filters.filtersFor.deadLetters))
     .description("list jobs whose last run failed and has no attempts left")
     .option("--by-error", "count the jobs by error")
     .option("--by-type", "count the jobs by type and error, with addresses, URLs and ids masked")
     .option("--count", "print only how many jobs match")
     .action(async (options: ListOptions) => {
-      if (options.count) return showCount({ total: await countLetters(options, context) }, options, context);
-      if (options.byError || options.byType) return byError(options, context);
+      const filter = { ...lettersOf({ ...options, label: undefined }), ...filters.listFilterOf(options, [], context.io) };
+      if (options.count) return showCount({ total: await countLetters(filter, options, context) }, options, context);
+      if (options.byError || options.byType) return byError(filter, options, context);
       const limit = limitOf(options);
       const client = context.connect(options);
-      const letters = client.deadLetters.list({ ...lettersOf(options), limit: pageSize(limit) });
+      const letters = client.deadLetters.list({ ...filter, limit: pageSize(limit) });
       await showFirst(letters, limit, options, context, (items) =>
         withNames(deadLetterTable(items, context.out), items, client, context.out),
       );
@@ -63,36 +69,36 @@ export function addDeadLetter(program: Command, context: Context): void {
     .action((ids: string[], options: AsideOptions) => setAside(ids, options, context));
 }
 
-function addFilter(command: Command): Command {
-  return addFilters(command, filtersFor.deadLetters)
+function addNarrowing(command: Command): Command {
+  return command
     .option("--skip-paused", "leave out paused jobs")
     .option("--skip-children", "leave out children whose parent was told of the failure")
     .addOption(new Option("--only-children", "only those children").conflicts("skipChildren"));
 }
 
 function addTargets(command: Command): Command {
-  return addFilter(command)
-    .option("--select <label=value>", "the same as --label", labelList)
+  return addNarrowing(filters.addFilters(command, filters.filtersFor.deadLetters))
+    .option("--select <label=value,...>", "only jobs with all of these labels", labelList)
     .option("--all", "all dead letters, or all that match the filters");
 }
 
 function lettersOf({ error, namespace, prefix, label, select = [], skipPaused, ...others }: FilterOptions): DeadLetterFilter {
-  if (select.length > (label === undefined ? 1 : 0)) throw new PawlError("invalid", "--select: this command takes only one label");
   // Released scripts may pass these three empty, to mean any.
   const optional = { error: error || undefined, namespace: namespace || undefined, prefix: prefix || undefined };
-  const filter = filterOf({ ...others, ...optional, label: label ?? select[0] }, filtersFor.deadLetters);
+  const labels = filters.labelParameters(label === undefined ? select : [label, ...select]);
+  const filter = { ...filters.filterOf({ ...others, ...optional }, filters.filtersFor.deadLetters), ...labels };
   const child = others.skipChildren ? false : others.onlyChildren;
   return { ...filter, ...(skipPaused && { paused: false }), ...(child !== undefined && { child }) };
 }
 
-async function countLetters(options: ListOptions, { connect }: Context): Promise<number> {
-  const { matching } = await connect(options).deadLetters.errors(lettersOf(options));
+async function countLetters(filter: DeadLetterFilter, options: ListOptions, { connect }: Context): Promise<number> {
+  const { matching } = await connect(options).deadLetters.errors(filter);
   if (matching === undefined) throw new PawlError("upgrade_pending", "--count: this node needs a newer Pawl to count dead letters");
   return matching;
 }
 
-async function byError(options: ListOptions, { connect, out }: Context): Promise<void> {
-  const found = await connect(options).deadLetters.errors({ ...lettersOf(options), ...(options.byType && { by: "type" }) });
+async function byError(filter: DeadLetterFilter, options: ListOptions, { connect, out }: Context): Promise<void> {
+  const found = await connect(options).deadLetters.errors({ ...filter, ...(options.byType && { by: "type" }) });
   if (options.json) return out.json(found);
   if (found.errors.length === 0) return out.line("none");
   const { head, rows } = options.byType ? patternTable(found.errors, out) : errorTable(found.errors, out);
@@ -148,6 +154,10 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
   const typed = plain(letter.job_id);
   const aside = `\`pawl dead-letter aside ${typed} --reason ...\` sets it aside`;
   context.io.stderr.write(`${redriveAdvice(letter, execution ?? {})}; ${aside}\n`);
+  // Only a job that has finished expires. Deleting any other would end its schedule.
+  if (!letter.has_on_cancel || letter.expires_at === undefined) return;
+  const hook = onFailureText(letter, timeIn(context));
+  tell(`\`pawl job rm ${typed} --final\` gives it up and runs its onCancel hook${hook === undefined ? "" : `. ${hook}`}`, context);
 }
 
 async function detailsOf(id: string, client: Client): Promise<Details> {
@@ -185,35 +195,48 @@ function ignoreMissing(error: unknown): readonly Output[] {
 function checkTargets(ids: readonly string[], options: TargetOptions, { argv, io }: Context): void {
   const isFiltered = Object.keys(lettersOf(options)).length > 0;
   if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
-  if (argv.filter((word) => /^--label(?:=|$)/.test(word)).length > 1) {
-    if (!options.all) throw new PawlError("invalid", "--label: give it only once");
+  const labels = argv.flatMap((word, at) => (word === "--label" ? (argv[at + 1] ?? []) : (/^--label=(.*)/s.exec(word)?.[1] ?? [])));
+  if (labels.length > 1) {
+    if (!options.all) throw new PawlError("invalid", filters.ONE_LABEL);
     // Released scripts may repeat it with --all.
-    io.stderr.write(`warning: only the last --label counts: ${plain(options.label)}\n`);
+    filters.warnOfLastLabel(labels, labels.slice(-1), io);
   }
   if (ids.length > 0 || options.all) return;
-  if (!selectsJobs(options)) throw new PawlError("invalid", "name the jobs, or use --all or a filter like --type");
-  refuseEmpty(options);
+  if (!filters.selectsJobs(options)) throw new PawlError("invalid", "name the jobs, or use --all or a filter like --type");
+  filters.refuseEmpty(options);
 }
 
 async function setAside(ids: readonly string[], options: AsideOptions, context: Context): Promise<void> {
   checkTargets(ids, options, context);
   // Even with --all, because setting aside can't be undone.
-  refuseEmpty(options);
-  const { deadLetters } = context.connect(options);
+  filters.refuseEmpty(options);
+  const summary = new AsideSummary();
+  const tells = tellsConsequences(options, context);
   const [only, second] = ids;
-  if (only !== undefined && second === undefined && !options.dryRun)
-    return showDone(await deadLetters.putAside(only, options.reason), options, context);
+  if (only === undefined || second !== undefined || options.dryRun) await setSeveralAside(ids, summary, options, context);
+  else {
+    const client = context.connect(options);
+    for (const letter of tells ? await lettersOfJobs(ids, client) : []) summary.add(letter);
+    showDone(await client.deadLetters.putAside(only, options.reason), options, context);
+  }
+  if (tells && !summary.isEmpty) tell(summary.text, context);
+}
+
+async function setSeveralAside(ids: readonly string[], summary: AsideSummary, options: AsideOptions, context: Context): Promise<void> {
+  const { deadLetters } = context.connect(options);
   const found =
     ids.length === 0 ? deadLetters.list({ ...lettersOf(options), limit: limits.redrivesMax }) : lookUp([...new Set(ids)], deadLetters);
-  if (options.dryRun) return previewAside(found, options, context);
+  if (options.dryRun) return previewAside(found, summary, options, context);
   const shown = progress(context.io, "aside", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: Refusal[] = [];
   const warnings: JobWarning[] = [];
   let count = 0;
-  const setOneAside = async ({ job_id, execution_id: runId }: Target): Promise<void> => {
+  const setOneAside = async (letter: Target): Promise<void> => {
+    const { job_id, execution_id: runId } = letter;
     try {
       const { warning } = await deadLetters.putAside(job_id, options.reason, { execution_id: runId ?? undefined });
       if (warning !== undefined) warnings.push({ job_id, message: warning });
+      summary.add(letter);
       count++;
     } catch (error) {
       if (!isAboutOneJob(error)) throwPartial(error, `at least ${count} were already set aside; it's safe to repeat the command`);
@@ -234,10 +257,19 @@ function isAboutOneJob(error: unknown): error is PawlError {
   );
 }
 
-async function previewAside(found: AsyncIterable<Target>, { json }: GlobalOptions, { io, out }: Context): Promise<void> {
+async function previewAside(
+  found: AsyncIterable<Target>,
+  summary: AsideSummary,
+  { json }: GlobalOptions,
+  { io, out }: Context,
+): Promise<void> {
   const jobs: string[] = [];
   let count = 0;
-  for await (const { job_id: id, execution_id: runId } of found) if (runId !== undefined && count++ < SHOWN_MAX) jobs.push(id);
+  for await (const letter of found) {
+    if (letter.execution_id === undefined) continue;
+    summary.add(letter);
+    if (count++ < SHOWN_MAX) jobs.push(letter.job_id);
+  }
   if (json) return out.json({ would_put_aside: count, jobs });
   for (const id of jobs) out.line(plain(id));
   io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "dead letter")} would be set aside\n`);
@@ -248,7 +280,10 @@ async function redrive(ids: readonly string[], given: RedriveOptions, context: C
   const options = { ...given, all: ids.length === 0 };
   const { deadLetters } = context.connect(options);
   const choice = stepChoice(options);
-  if (options.dryRun) return previewRedrive([...new Set(ids)], deadLetters, options, context);
+  if (options.dryRun) {
+    await previewRedrive([...new Set(ids)], deadLetters, options, context);
+    return options.json ? undefined : tellOfRedrives([...new Set(ids)], options, context.connect(options), context);
+  }
   const [only, second] = ids;
   if (only !== undefined && second === undefined)
     return showStarted(await deadLetters.redrive(only, { ...choice, force: options.force }), options, context);
@@ -317,9 +352,10 @@ class Sample<T> {
   }
 }
 
-async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions, { io, out }: Context): Promise<void> {
+async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions, context: Context): Promise<void> {
+  const { io, out } = context;
   const [jobs, undone, withSteps, others] = [new Sample<string>(), new Sample<string>(), new Sample<string>(), new Sample<Refusal>()];
-  let paused = 0;
+  let [paused, effects] = [0, sumOfEffects([])];
   for await (const letter of found) {
     const refusal = expectedRefusal(letter, options);
     if (refusal === null) jobs.add(letter.job_id);
@@ -327,6 +363,7 @@ async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions
     else if (refusal.reason === "needs_steps" || refusal.reason === "needs_fresh") withSteps.add(letter.job_id);
     else others.add(refusal);
     if (refusal === null && letter.paused) paused++;
+    if (refusal === null && letter.cancel_effects) effects = sumOfEffects([{ cancel_effects: effects }, letter]);
   }
   const [field, why] =
     stepChoice(options).steps === "resume"
@@ -344,7 +381,8 @@ async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions
     });
   for (const id of jobs.first) out.line(plain(id));
   io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "job")} would run again\n`);
-  notePaused(paused, io);
+  notePaused(paused, options, io);
+  if (options.all && options.fresh) tell(effectsText(effects, false), context);
   const note = (ids: Sample<string>, text: string): void => {
     if (ids.count === 0) return;
     io.stderr.write(`${counted(ids.count, "job")} ${text}: ${plain(ids.first.join(", "))}${ids.count > SHOWN_MAX ? ", ..." : ""}\n`);
@@ -357,8 +395,8 @@ async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions
 
 const SHOWN_MAX = 20;
 
-function notePaused(count: number, { stderr }: Context["io"]): void {
-  if (count > 0) stderr.write(`this includes ${counted(count, "paused job")}; --all --skip-paused leaves paused jobs out\n`);
+function notePaused(count: number, { all }: RedriveOptions, { stderr }: Context["io"]): void {
+  if (count > 0) stderr.write(`this includes ${counted(count, "paused job")}${all ? "; --skip-paused leaves paused jobs out" : ""}\n`);
 }
 
 async function redriveAll(
@@ -390,7 +428,7 @@ async function redriveAll(
   }
   shown.end();
   printResult("redriven", redriven, { refused, warnings }, options, context);
-  if (!options.json) notePaused(paused, context.io);
+  if (!options.json) notePaused(paused, options, context.io);
 }
 
 function undoneRefusal({ job_id, may_be_undone: why }: Target): Refusal {

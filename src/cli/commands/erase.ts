@@ -8,6 +8,7 @@ import type { Client } from "../../client/index.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
+import { labelList } from "../flags/job-fields.ts";
 import { addFilters, filterOf, filterOption, filtersFor, once, type FilterFlags } from "../flags/job-filter.ts";
 
 type EraseOptions = GlobalOptions & FilterFlags & { readonly now?: boolean; readonly thorough?: boolean; readonly dryRun?: boolean };
@@ -35,6 +36,7 @@ async function erase(id: string | undefined, options: EraseOptions, context: Con
   const { out, io } = context;
   const { label, prefix, now, thorough, dryRun } = options;
   if ((id ?? label ?? prefix) === undefined) throw new PawlError("invalid", "name a job, or give --label or --prefix");
+  if (label !== undefined && labelList(label).length > 1) io.stderr.write(`warning: an erasure takes ${plain(label)} as one label\n`);
   const client = context.connect(options);
   const outcome = await client.erasures.start({ job_id: id, ...filterOf(options, filtersFor.erasures), now, thorough, dry_run: dryRun });
   const { erased, refused, erasure_id: erasureId, wipe_id: wipeId } = outcome;

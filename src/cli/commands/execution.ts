@@ -6,15 +6,17 @@ import { executionTable } from "../views.ts";
 import { addExecutionFilter, executionFilterOf } from "./executionfilter.ts";
 import type { ExecutionOptions } from "./executionfilter.ts";
 import { addExecutionLogs } from "./logs.ts";
-import { showDone, showOne } from "../format/results.ts";
+import { cancelText } from "../../descriptions/consequences.ts";
+import { tell, tellsConsequences } from "../format/consequences.ts";
+import { bestEffort, showDone, showOne } from "../format/results.ts";
 import { addLimit, limitOf, pageSize, showCount, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
-import { nowFor, addFilters, filterOf, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
+import { nowFor, addListFilters, filtersFor, listFilterOf, type ListFlags } from "../flags/job-filter.ts";
 import { addSignal } from "./signal.ts";
 import { withFamily, withNames } from "../format/job-names.ts";
 
-type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & FilterFlags & {
+type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & ListFlags & {
   readonly job?: string;
   readonly node?: string;
   readonly ranOn?: string;
@@ -23,7 +25,7 @@ type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & FilterFlags
 
 export function addExecution(program: Command, context: Context): void {
   const execution = program.command("execution").description("list, inspect, cancel and wake runs; also `pawl runs`");
-  addFilters(addExecutionFilter(addLimit(execution.command("ls"))), filtersFor.runs, "runs of jobs")
+  addListFilters(addExecutionFilter(addLimit(execution.command("ls"))), filtersFor.runs, "runs of jobs")
     .description("list runs, newest first")
     .option("--job <job>", "only runs of this job")
     .option("--node <node>", "only runs in progress on this node")
@@ -34,7 +36,8 @@ export function addExecution(program: Command, context: Context): void {
       const limit = limitOf(options);
       const { job, node, ranOn } = options;
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
-      const filter = { ...executionFilterOf(options, await nowFor(options, context)), ...named, ...filterOf(options, filtersFor.runs) };
+      const ofJobs = listFilterOf(options, filtersFor.runs, context.io);
+      const filter = { ...executionFilterOf(options, await nowFor(options, context)), ...named, ...ofJobs };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const client = context.connect(options);
       const executions = client.executions.list({ ...filter, limit: pageSize(limit) });
@@ -60,7 +63,10 @@ export function addExecution(program: Command, context: Context): void {
   const cancel = execution.command("cancel").argument("<execution>").description("cancel a run");
   cancel.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
-    showDone(await context.connect(options).executions.cancel(id), options, context);
+    const { executions } = context.connect(options);
+    const run = tellsConsequences(options, context) ? await bestEffort(executions.get(id)) : undefined;
+    showDone(await executions.cancel(id), options, context);
+    if (run !== undefined) tell(cancelText(run.cancel_effects), context);
   });
   const wake = execution.command("wake").argument("<execution>").description("end a run's sleep, or retry it now");
   wake.option("--wait <name>", "in a workflow, the sleep or timeout to end");

@@ -9,30 +9,30 @@ import { writePrivately } from "../auth/private-file.ts";
 import { LeftBehind } from "../format/left-behind.ts";
 import { bestEffort } from "../format/results.ts";
 import { progress } from "../progress.ts";
-import { addFilters, filterOf, filterOption, filtersFor, once, type FilterFlags } from "../flags/job-filter.ts";
+import { addListFilters, filtersFor, listFilterOf, ONE_LABEL, type ListFlags } from "../flags/job-filter.ts";
 
-type Flags = GlobalOptions & FilterFlags & { readonly out?: string };
+type Flags = GlobalOptions & ListFlags & { readonly out?: string };
 
 export function addExport(job: Command, context: Context): void {
-  const others = filtersFor.definitions.filter((name) => name !== "label");
-  addFilters(job.command("export"), others)
-    .addOption(filterOption("label").argParser(once("--label")))
+  addListFilters(job.command("export"), filtersFor.definitions)
     .description("export the definitions of active jobs for `pawl job import`, without their runs")
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .action(async (flags: Flags) => {
+      if (flags.label?.[1] !== undefined) throw new PawlError("invalid", ONE_LABEL);
+      const filter = listFilterOf(flags, filtersFor.definitions, context.io);
       const [client, left] = [context.connect(flags), new LeftBehind()];
-      const jobs = definitions(client, filterOf(flags, filtersFor.definitions), left);
+      const jobs = definitions(client, filter, left);
       if (flags.out !== undefined && flags.out !== "-") await toFile(jobs, flags.out, flags, context);
       else for await (const each of jobs) context.out.line(JSON.stringify(each));
-      left.counts.deadLetters = await countDeadLetters(client, flags);
+      left.counts.deadLetters = await countDeadLetters(client, filter);
       context.io.stderr.write(left.warning());
     });
 }
 
 /** Returns 0 if the count is unknown. Dead letters can't be selected by owner. */
-async function countDeadLetters({ deadLetters }: Client, flags: FilterFlags): Promise<number> {
-  if (flags.owner !== undefined) return 0;
-  return (await bestEffort(deadLetters.errors(filterOf(flags, filtersFor.definitions))))?.matching ?? 0;
+async function countDeadLetters({ deadLetters }: Client, filter: Readonly<Record<string, string>>): Promise<number> {
+  if (filter["owner"] !== undefined) return 0;
+  return (await bestEffort(deadLetters.errors(filter)))?.matching ?? 0;
 }
 
 async function* definitions({ jobs }: Client, filter: JobFilter, left: LeftBehind): AsyncGenerator<NewJob, void, undefined> {

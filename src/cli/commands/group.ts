@@ -3,6 +3,8 @@
 import type { Command } from "commander";
 import type { JobGroupName } from "../../protocol/job-groups.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { effectsOfDeleting, effectsText } from "../../descriptions/consequences.ts";
+import { jobsWithActions, tell } from "../format/consequences.ts";
 import { showStarted } from "../format/results.ts";
 import { counted, plain } from "../output.ts";
 
@@ -46,13 +48,16 @@ async function show(group: JobGroupName, options: Options, { connect, out }: Con
 
 const ENDED: readonly string[] = ["completed", "warned", "failed", "unknown", "cancelled", "missed", "skipped"];
 
-async function previewCancel(group: JobGroupName, options: Options, { connect, out, io }: Context): Promise<void> {
+async function previewCancel(group: JobGroupName, options: Options, context: Context): Promise<void> {
+  const { connect, out, io } = context;
   const { items, summary } = await connect(options).jobGroups.get(group);
   const members = summary === null ? items : [...items, summary];
   const jobs = members.filter((job) => (job.still_running ? options.running : !ENDED.includes(job.status))).map((job) => job.job_id);
   if (options.json) return out.json({ would_cancel: jobs.length, jobs });
   for (const id of jobs) out.line(plain(id));
   io.stderr.write(`${counted(jobs.length, "job")} would be cancelled\n`);
+  // The summary goes with its items, so it doesn't run without them.
+  tell(effectsText({ ...effectsOfDeleting(await jobsWithActions(jobs, connect(options))), group_items: 0 }, false), context);
 }
 
 async function cancel(group: JobGroupName, options: Options, context: Context): Promise<void> {

@@ -13,13 +13,14 @@ import { bestEffort, blockersOf, showDeleted, showDone, tellBlockers } from "../
 import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
+import { overlapText, repeatTexts, repeatWarning } from "../../descriptions/consequences.ts";
+import { foreseeDeletion, jobsWithActions, tell, tellOfRedrives, tellsConsequences } from "../format/consequences.ts";
 import { addSignal } from "./signal.ts";
 import { isAboutUnknownId, suggestIds } from "../format/key-hints.ts";
 
 type Done = Pick<Triggered, "job_id" | "repeats"> & { readonly status: string; readonly execution_id?: string };
 type JobAction = (typeof actions)[number][1];
-type Options = BulkFlags &
-  StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly keepSignals?: true; readonly final?: true };
+type Options = BulkFlags & StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly keepSignals?: true };
 type Failure = { readonly id: string; readonly error: PawlError };
 
 const actions = [
@@ -31,7 +32,7 @@ const actions = [
   ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
 ] as const;
 
-const ONLY_LOOKED_UP = "this dry run only looked up the jobs. The real command can still be refused, or affect related jobs\n";
+const ONLY_LOOKED_UP = "this dry run only looked up the jobs. The real command can still be refused\n";
 const REDRIVE_PREVIEW = "`pawl dead-letter redrive --dry-run` also checks whether they can run again\n";
 /** Each hint costs a search. */
 const HINTS_MAX = 5;
@@ -43,7 +44,7 @@ export function addSwitches(job: Command, context: Context): void {
     if (name === "rm") {
       command.alias("delete").option("--running", "also cancel its current runs");
       command.option("--dependants", "also delete the jobs that run after it");
-      command.option("--final", "keep its id taken, and run the onCancel hook of a workflow that has failed");
+      command.option("--final", "keep the ids taken, and also take failed jobs; a failed workflow then runs its onCancel hook");
     }
     if (name === "redrive") addStepFlags(command);
     if (name === "trigger") command.option("--set <name=value>", "set an input for this run; repeat it for several", collect);
@@ -54,7 +55,6 @@ export function addSwitches(job: Command, context: Context): void {
       if (options.set && ids.length === 0) throw new PawlError("invalid", "--set needs the job's name");
       if (options.keepSignals && !options.restart) throw new PawlError("invalid", "--keep-signals needs --restart");
       if (options.restart && ids.length === 0) throw new PawlError("invalid", "--restart needs the job's name");
-      if (options.final && ids.length === 0) throw new PawlError("invalid", "--final needs the job's name");
       return isBulkCommand(ids, options) ? changeMany(action, options, context) : changeNamed(action, ids, options, context);
     });
   }
@@ -90,6 +90,8 @@ async function changeNamed(action: JobAction, named: readonly string[], options:
   const ids = [...new Set(named)];
   const results: object[] = [];
   const failures: Failure[] = [];
+  const foresees = action === "cancel" && tellsConsequences(options, context);
+  const deletionText = foresees ? await foreseeDeletion(ids, options.final === true, client, context) : undefined;
   for (const id of ids) {
     try {
       if (options.dryRun) {
@@ -103,7 +105,7 @@ async function changeNamed(action: JobAction, named: readonly string[], options:
       const done = await change(action, id, options, client);
       results.push(done);
       if (!options.json || named.length === 1) (action === "cancel" ? showDeleted : showDone)(done, options, context);
-      if (!options.json && done.repeats !== undefined) context.io.stderr.write(`${plain(repeatNote(done))}\n`);
+      if (!options.json && done.repeats !== undefined) tell(`${repeatTexts[done.repeats]} ${undoAdvice(done)}`, context);
       if (!options.json && done.status === "paused") await tellIfRunContinues(id, client, context);
       if (!options.json && action !== "pause" && action !== "cancel") tellBlockers(await blockersOf(id, client), context);
     } catch (error) {
@@ -116,12 +118,26 @@ async function changeNamed(action: JobAction, named: readonly string[], options:
     }
   }
   if (options.json && named.length > 1) context.out.json(results);
-  if (options.dryRun && !options.json) context.io.stderr.write(action === "redrive" ? ONLY_LOOKED_UP + REDRIVE_PREVIEW : ONLY_LOOKED_UP);
+  const reached = ids.slice(0, results.length).filter((id) => !failures.some((failure) => failure.id === id));
+  tell(deletionText?.(reached), context);
+  if (options.dryRun && !options.json) await endDryRun(action, reached, options, context);
   const last = failures.at(-1);
   if (last === undefined) return;
   context.exit(exitCodeOf(last.error));
   const verb = options.dryRun ? "found" : pastTense[action];
   if (!options.json) context.io.stderr.write(`${plain(summary(verb, ids, results.length, failures))}\n`);
+}
+
+async function endDryRun(action: JobAction, ids: readonly string[], options: Options, context: Context): Promise<void> {
+  const client = context.connect(options);
+  if (action === "redrive") await tellOfRedrives(ids, options, client, context);
+  if (action === "trigger" && !options.restart) {
+    const jobs = await jobsWithActions(ids, client);
+    const repeats = jobs.flatMap((job) => job.trigger_repeats ?? []);
+    tell(ids.length === 1 ? repeats[0] && repeatTexts[repeats[0]] : repeatWarning(repeats.length), context);
+    if (ids.length === 1) tell(jobs[0] && overlapText(jobs[0]), context);
+  }
+  context.io.stderr.write(action === "redrive" ? ONLY_LOOKED_UP + REDRIVE_PREVIEW : ONLY_LOOKED_UP);
 }
 
 /** A pause only keeps a job from getting new runs, so it holds nothing of a one-off job that has its run. */
@@ -132,9 +148,8 @@ async function tellIfRunContinues(id: string, client: Client, { io }: Context): 
   io.stderr.write(`${plain(`note: its run continues. ${ways}`)}\n`);
 }
 
-function repeatNote({ repeats, execution_id: runId }: Done): string {
-  const what = repeats === "steps" ? "this extra run repeats steps that another run has stored" : "this is an extra run of a one-off job";
-  return `note: ${what}. \`pawl execution cancel ${runId}\` stops it; \`pawl job wake\` hurries a job without repeating it`;
+function undoAdvice({ execution_id: runId }: Done): string {
+  return `\`pawl execution cancel ${runId}\` stops it; \`pawl job wake\` hurries a job without repeating it`;
 }
 
 /** Returns a line like "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */

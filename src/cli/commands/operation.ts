@@ -16,7 +16,18 @@ import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
 import { showOne, showWarnings } from "../format/results.ts";
 import { bulkStepChoice, type StepFlags } from "../flags/redrive.ts";
-import { addSelection, filterOption, filtersFor, selectionOf, selectsJobs, type SelectionFlags } from "../flags/job-filter.ts";
+import {
+  addSelection,
+  deadLetterWords,
+  filterOption,
+  filtersFor,
+  selectionOf,
+  selectsJobs,
+  type SelectionFlags,
+} from "../flags/job-filter.ts";
+import { typeable } from "../../base/values.ts";
+import { deletionText, repeatWarning } from "../../descriptions/consequences.ts";
+import { tell, tellsConsequences } from "../format/consequences.ts";
 import { howToHold } from "../format/queue-hints.ts";
 
 export type BulkFlags = GlobalOptions &
@@ -27,6 +38,7 @@ export type BulkFlags = GlobalOptions &
     readonly rate?: string;
     readonly running?: boolean;
     readonly dependants?: boolean;
+    readonly final?: boolean;
   };
 
 /** Tells the user to check the results. A backfill ends once it has created all its runs, without waiting for them to finish. */
@@ -72,7 +84,7 @@ export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): b
 }
 
 export async function changeMany(action: BulkAction, options: BulkFlags & StepFlags, context: Context): Promise<void> {
-  const { all, dryRun, rate, running, dependants, skipPaused } = options;
+  const { all, dryRun, rate, running, dependants, final, skipPaused } = options;
   const request: NewOperation = {
     action,
     select: { ...selectionOf(options, BULK_FILTERS), ...(skipPaused && { paused: false }) },
@@ -81,35 +93,41 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
     ...(rate !== undefined && { rate: numberOf(rate, "--rate") }),
     ...(running && { running: "cancel" }),
     ...(dependants && { dependants: "cancel" }),
+    ...(final && { final }),
     ...bulkStepChoice(options),
   };
   const client = context.connect(options);
   const mayRunPaused = startsRuns(action) && !skipPaused && !["paused", "scheduled", "waiting"].includes(options.status ?? "");
-  const hasPreview = !options.json && (dryRun === true || mayRunPaused || action === "trigger");
+  const tellsOfDeletion = action === "cancel" && tellsConsequences(options, context);
+  const hasPreview = !options.json && (dryRun === true || mayRunPaused || action === "trigger" || tellsOfDeletion);
   // Older nodes have no previews. If the request is wrong, the operation's own refusal explains why.
   const refusals = ignoreErrors("not_found", "invalid", "forbidden", "overloaded");
   const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
   if (mayRunPaused && preview?.paused) {
     context.io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; --skip-paused leaves paused jobs out\n`);
   }
-  if (preview?.repeated) {
-    context.io.stderr.write(
-      `this repeats the work of ${counted(preview.repeated, "job")}; \`pawl job wake\` hurries jobs without adding runs\n`,
-    );
-  }
+  if (preview?.repeated) tell(`${repeatWarning(preview.repeated)} \`pawl job wake\` hurries jobs without adding runs`, context);
   const started = await client.operations.begin(request);
   if (started.warning !== undefined) context.io.stderr.write(`warning: ${plain(started.warning)}\n`);
   if (mayRunPaused && hasPreview && preview === undefined) context.io.stderr.write("this includes paused jobs, if any match\n");
   await follow(started, client, options, context);
   if (action === "pause" && !options.json) await tellWhatStillRuns(options, client, context);
-  if (action === "cancel" && !options.json && (options.status === "failed" || options.status === "unknown")) {
-    context.io.stderr.write("a filter doesn't delete finished jobs; to clear dead letters, use `pawl dead-letter aside --all`\n");
+  if (tellsOfDeletion && preview?.total) tell(deletionText(preview.cancel_effects ?? {}, final === true), context);
+  if (action === "cancel" && !options.json && !final && (options.status === "failed" || options.status === "unknown")) {
+    context.io.stderr.write(`${plain(failedJobsAdvice(options))}\n`);
   }
   if (!dryRun || preview === undefined) return;
   const { sample, total } = preview;
   if (total > 0)
     context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);
   if (total > 0 && dependants) context.io.stderr.write("any other jobs that run after these would be deleted too\n");
+}
+
+function failedJobsAdvice(options: BulkFlags): string {
+  // A deletion's search is narrower than that of dead letters.
+  const filter = options.search === undefined ? deadLetterWords({ ...options, status: undefined }) : undefined;
+  const aside = filter && `. To only mark them as handled, use \`${typeable(["pawl", "dead-letter", "aside", ...filter])} --reason ...\``;
+  return `a filter doesn't delete failed jobs unless you add --final, which runs a workflow's onCancel hook${aside ?? ""}`;
 }
 
 /** Somebody who pauses a whole type, queue or namespace usually wants all of its work to stop. */

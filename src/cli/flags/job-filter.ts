@@ -3,8 +3,11 @@
 
 import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { joinLabels } from "../../base/label-lists.ts";
 import { formatInstant } from "../../base/time.ts";
+import { typeable } from "../../base/values.ts";
 import { typedDuration } from "../durations.ts";
+import { plain } from "../output.ts";
 import { collect, labelList } from "./job-fields.ts";
 import { pairs } from "./payload.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -31,6 +34,8 @@ const filters = {
 
 export type FilterName = keyof typeof filters;
 export type FilterFlags = { readonly [Name in FilterName]?: string | undefined };
+/** Of a list. Each --label or --select gives one entry. */
+export type ListFlags = Omit<FilterFlags, "label"> & { readonly label?: readonly (readonly string[])[] };
 /** Of a command that can require several labels. */
 export type SelectionFlags = Omit<FilterFlags, "label"> & { readonly label?: readonly string[]; readonly select?: readonly string[] };
 
@@ -51,6 +56,8 @@ export function filterOption(name: FilterName, items = "jobs", help: string = fi
   return new Option(filters[name][0], `only ${items} ${help}`);
 }
 
+export const ONE_LABEL = "--label: give it only once. To require several labels, use --select a=1,b=2";
+
 /** If the last one won, as with other flags, more would be selected than was meant. */
 export function once(flag: string): (value: string, before: string | undefined) => string {
   return (value, before) => {
@@ -63,6 +70,65 @@ export function once(flag: string): (value: string, before: string | undefined) 
 export function addFilters(command: Command, names: readonly FilterName[], items?: string): Command {
   for (const name of Object.keys(filters) as FilterName[]) if (names.includes(name)) command.addOption(filterOption(name, items));
   return command;
+}
+
+/** Like `addFilters`, for a command that reads its flags with `listFilterOf`. */
+export function addListFilters(command: Command, names: readonly FilterName[], items = "jobs"): Command {
+  const entry =
+    (split: (text: string) => readonly string[]) =>
+    (text: string, before: ListFlags["label"] = []): ListFlags["label"] => [...before, split(text)];
+  const select = new Option("--select <label=value,...>", `only ${items} with all of these labels`).argParser(entry(labelList));
+  // Both flags fill one list, because the last of either counts.
+  select.attributeName = () => "label";
+  const others = names.filter((name) => name !== "label");
+  return addFilters(command, others, items)
+    .addOption(filterOption("label", items).argParser(entry((text) => [text])))
+    .addOption(select);
+}
+
+/** A repeated flag keeps its released meaning, although a bulk action would require all of the labels. So that gets a warning. */
+export function listFilterOf({ label = [], ...flags }: ListFlags, names: readonly FilterName[], io: Context["io"]): Record<string, string> {
+  const last = label.at(-1) ?? [];
+  if (label.length > 1) warnOfLastLabel(label.flat(), last, io);
+  else if (last.length === 1 && labelList(last.join()).length > 1) {
+    io.stderr.write(
+      `warning: ${plain(last.join())} counts as one label. To require several, use ${plain(typeable(["--select", ...last]))}\n`,
+    );
+  }
+  return { ...filterOf(flags, names), ...labelParameters(last) };
+}
+
+export function warnOfLastLabel(given: readonly string[], last: readonly string[], { stderr }: Context["io"]): void {
+  const words = labelWords(given);
+  const advice = words === undefined ? "" : `. To require all of them, use ${typeable(words)}`;
+  stderr.write(`warning: ${plain(`only the last --label counts: ${last.join()}${advice}`)}\n`);
+}
+
+/** One label goes into the parameter that servers of every version know. */
+export function labelParameters(labels: readonly string[]): { readonly label?: string; readonly labels?: string } {
+  const [label, other] = labels;
+  if (other === undefined) return label === undefined ? {} : { label };
+  return { labels: joinLabels(labels.map((each) => each.trim().replace(/\s*=\s*/, "="))) };
+}
+
+/** The spelling in which every command requires all of these labels. Undefined if a value would be split. */
+function labelWords(labels: readonly string[]): readonly string[] | undefined {
+  if (labels.length < 2) return labels.flatMap((label) => ["--label", label]);
+  const text = labels.toSorted((a, b) => Number(a.includes("=")) - Number(b.includes("="))).join();
+  return labelList(text).length === labels.length ? ["--select", text] : undefined;
+}
+
+/**
+ * The words that give `pawl dead-letter` the filter of a bulk action, for advice. Undefined if it lacks one of the flags, because the
+ * advice would then select more than was typed.
+ */
+export function deadLetterWords({ label = [], select = [], ...flags }: SelectionFlags): readonly string[] | undefined {
+  const typed = (Object.keys(filters) as FilterName[]).flatMap((name) => (name === "label" || flags[name] === undefined ? [] : name));
+  const known: readonly FilterName[] = filtersFor.deadLetters;
+  const labels = labelWords([...select, ...label]);
+  if (labels === undefined || typed.some((name) => !known.includes(name))) return undefined;
+  const words = [...typed.flatMap((name) => [filters[name][0].replace(/ .*/, ""), flags[name] as string]), ...labels];
+  return labels.length > 0 || selectsJobs(flags) ? words : ["--all", ...words];
 }
 
 /** Like `addFilters`, for a command that reads its flags with `selectionOf`. */

@@ -2,6 +2,8 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { typeable } from "../../base/values.ts";
+import { deadLetterWords, type SelectionFlags } from "./job-filter.ts";
 
 export type StepFlags = {
   readonly resume?: boolean;
@@ -33,7 +35,14 @@ export function stepChoice({ resume, fresh, retry }: StepFlags): {
 }
 
 /** For an operation, which selects jobs that nobody has looked at. */
-export function bulkStepChoice(flags: StepFlags): { readonly steps?: "resume" | "fresh"; readonly force?: true } {
-  if (flags.retry) throw new PawlError("invalid", "--retry needs the jobs' names, or `pawl dead-letter redrive --all`");
+export function bulkStepChoice(flags: StepFlags & SelectionFlags & { readonly skipPaused?: boolean }): {
+  readonly steps?: "resume" | "fresh";
+  readonly force?: true;
+} {
+  if (flags.retry) {
+    const filter = deadLetterWords(flags);
+    const command = filter && typeable(["pawl", "dead-letter", "redrive", ...filter, ...(flags.skipPaused ? ["--skip-paused"] : [])]);
+    throw new PawlError("invalid", `--retry needs the jobs' names${command ? `, or \`${command}\`` : ""}`);
+  }
   return { ...stepChoice(flags), ...(flags.force && { force: true }) };
 }

@@ -13,8 +13,9 @@ import { to } from "../app/router.ts";
 import type { Execution, Queue } from "../app/types.ts";
 import { duration } from "../../descriptions/humanize.ts";
 import type { WaitKind } from "../../definition/actions.ts";
-import { fetchJobs, nameOf } from "../app/job-names.ts";
-import { cancelText, effectsOfDeleting, effectsText } from "../../descriptions/consequences.ts";
+import { nameOf } from "../app/job-names.ts";
+import { cancelText, keyText } from "../../descriptions/consequences.ts";
+import { cancelPermanently, isFinal, predictDeletion } from "./cancellation.ts";
 import { awaitedEvent } from "../format/wait-reason.ts";
 
 export type ActionResult = {
@@ -66,7 +67,9 @@ export type Action = {
   /** Like `about`, for a text that depends on the dialog's targets or values. */
   readonly describe?: (ids: readonly string[], values: DialogValues) => string;
   /** Asks the node what the action would set off. The dialog can't be confirmed before it has the answer. */
-  readonly predict?: (ids: readonly string[]) => Promise<string>;
+  readonly predict?: (ids: readonly string[], values: DialogValues) => Promise<string>;
+  /** The dialog offers to make the cancellation final, as the value `final`. */
+  readonly canBeFinal?: boolean;
   /** What the dialog calls the target, if that is a run. */
   readonly target?: string;
   readonly command: (id: string, values?: DialogValues) => readonly string[];
@@ -152,9 +155,10 @@ export const jobActions = {
     warning:
       "The job won't run again, and its queued and sleeping runs are cancelled. " +
       "Runs in progress can finish, but a workflow begins no further step.",
-    predict: async (ids) => effectsText(effectsOfDeleting(await fetchJobs(ids)), ids.length === 1),
-    command: (id) => ["pawl", "job", "rm", id],
-    call: async (id) => {
+    predict: (ids, values) => predictDeletion(ids, isFinal(values)),
+    command: (id, values?: DialogValues) => ["pawl", "job", "rm", id, ...(isFinal(values) ? ["--final"] : [])],
+    call: async (id, values?: DialogValues) => {
+      if (isFinal(values)) return cancelPermanently(id);
       const done = await change<ManagedResult>(`Deleting ${nameOf(id)}`, "DELETE", jobPath(id));
       return { text: `${nameOf(id)} was deleted.${managedText(done)}` };
     },
@@ -200,6 +204,18 @@ export function cancelRun(run: Execution, nowMs: number): Action {
       : `is ${awaitedEvent(run) ? "waiting" : "sleeping"} in ${run.sleep}`;
   const state = ms === undefined ? idle : `has been running for ${duration(ms)}`;
   return { ...executionActions.cancel, title: "Cancel the run of", target: nameOf(run), about: `${nameOf(run)} ${state}. ${CANCELLING}` };
+}
+
+/** Cancelling a one-off job's only run also ends the job and frees its key, unless the user makes that final. */
+export function cancelOnlyRun(run: Execution, nowMs: number): Action {
+  const plain = cancelRun(run, nowMs);
+  return {
+    ...plain,
+    canBeFinal: true,
+    predict: async (ids, values) => `${await executionActions.cancel.predict(ids)} ${keyText(isFinal(values))}`,
+    command: (id, values) => (isFinal(values) ? ["pawl", "job", "rm", run.job_id, "--final", "--running"] : plain.command(id)),
+    call: (id, values) => (isFinal(values) ? cancelPermanently(run.job_id, "cancel") : plain.call(id)),
+  };
 }
 
 /** Ends the backoff or sleep of one run, where its job may have several. */

@@ -2,7 +2,7 @@
 
 import { waitKinds } from "../../definition/actions.ts";
 import type { ListedJob } from "../app/types.ts";
-import { count } from "../../descriptions/humanize.ts";
+import { repeatWarning } from "../../descriptions/consequences.ts";
 import { managedWarning } from "../jobs/badges.ts";
 import { redriveMany, type SeenFailures } from "../runs/dead-letters.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
@@ -22,10 +22,6 @@ const WARNINGS: Readonly<Record<string, string>> = {
     "Runs in progress can finish, but a workflow begins no further step.",
 };
 const addRuns: Action = { ...jobActions.trigger, label: "Add a run", title: "Add a run of" };
-
-export function repeatWarning(repeated: number): string {
-  return repeated === 0 ? "" : `For ${count(repeated, "job")}, that repeats work: a one-off job runs twice, and finished steps run again.`;
-}
 
 function withWarning(action: Action, more = ""): Action {
   const warning = [WARNINGS[action.name], more].filter(Boolean).join(" ");
@@ -51,6 +47,7 @@ function rerunOf(jobs: readonly ListedJob[]): RowsAction {
   return { action, jobs };
 }
 
+const deleteFor = (jobs: readonly ListedJob[]): Action => ({ ...jobActions.delete, canBeFinal: jobs.some(isOneOff) });
 const triggerFor = (jobs: readonly ListedJob[]): Action => (jobs.every(isOneOff) ? addRuns : jobActions.trigger);
 
 /** Each action comes with those of the selected rows that offer it. */
@@ -71,7 +68,7 @@ export function actionsForRows(rows: readonly ListedJob[]): readonly RowsAction[
     change(pauseFor(offering("pause")), offering("pause")),
     { action: trigger, jobs: offering("trigger") },
     // Jobs that depend on each other can be deleted together, so the server decides.
-    change(jobActions.delete, [...new Set([...offering("cancel"), ...offering("update")])]),
+    change(deleteFor(rows), [...new Set([...offering("cancel"), ...offering("update")])]),
   ];
   // Keyboard shortcuts don't apply to a selection.
   return all.flatMap(({ action, jobs }) => (jobs.length === 0 ? [] : { action: { ...action, key: undefined }, jobs }));
@@ -86,12 +83,11 @@ export function operationsFor(select: Selection, shown: readonly ListedJob[]): r
     if ((select.status ?? kind) === kind) return [{ what: "wake", action, select: { ...select, status: kind } }];
     return kind === "retrying" && select.status === "queued" ? [{ what: "wake", action, select }] : [];
   });
-  const { resume, delete: cancel } = jobActions;
   const others = [
-    ["resume", resume, select],
+    ["resume", jobActions.resume, select],
     ["pause", pauseFor(shown), select],
     ["trigger", triggerFor(shown), select],
-    ["cancel", cancel, forDeletion(select)],
+    ["cancel", deleteFor(shown), forDeletion(select)],
   ] as const;
   return [...wakes, ...others.map(([what, action, own]) => ({ what, action: withWarning(action), select: own }))];
 }

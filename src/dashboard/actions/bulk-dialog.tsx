@@ -2,7 +2,8 @@
 
 import { useState } from "preact/hooks";
 import { jobActions } from "./actions.ts";
-import { repeatWarning, type BulkRequest } from "./bulk-choices.ts";
+import type { BulkRequest } from "./bulk-choices.ts";
+import { FINAL_LABEL } from "./cancellation.ts";
 import { fetchApi, change, errorMessage } from "../app/api.ts";
 import { disabledReason, notice } from "./run-action.ts";
 import { needsTyping } from "./confirmation-level.ts";
@@ -12,7 +13,7 @@ import { useParts } from "../app/use-list.ts";
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
 import { count } from "../../descriptions/humanize.ts";
 import { FormDialog } from "../ui/form-dialog.tsx";
-import { effectsText, sumOfEffects } from "../../descriptions/consequences.ts";
+import { deletionText, repeatWarning, sumOfEffects } from "../../descriptions/consequences.ts";
 
 const PARTS_MAX = 10_000;
 const LITERAL_SEARCH = "Deleting matches the search as one text, and not in types, keys or errors, so the list may show jobs that stay.";
@@ -29,17 +30,23 @@ type Preview = Omit<OperationPreview, "cursor"> & {
   readonly error: string | undefined;
 };
 
-function usePreview(action: BulkVerb, select: Selection, isWanted = true): Preview {
+function usePreview(action: BulkVerb, select: Selection, isWanted: boolean, final?: true): Preview {
   // A key of its own, because a count from an earlier dialog must never be confirmed.
   const [key] = useState(() => `preview ${Math.random()}`);
   const { body = [], error } = useParts<OperationPreview>(
-    isWanted ? key : undefined,
+    isWanted ? `${key} ${final}` : undefined,
     async ({ cursor, signal }) =>
-      (await fetchApi<OperationPreview>("/operations/preview", { method: "POST", body: { action, select, cursor }, signal })).body,
+      (await fetchApi<OperationPreview>("/operations/preview", { method: "POST", body: { action, select, final, cursor }, signal })).body,
     PARTS_MAX,
   );
   const counts = body.at(-1) ?? { total: 0, refused: 0, paused: 0, managed: 0, complete: false };
-  return { ...counts, sample: body.flatMap(({ sample }) => sample), effects: effectsText(sumOfEffects(body), false), select, error };
+  return {
+    ...counts,
+    sample: body.flatMap(({ sample }) => sample),
+    effects: deletionText(sumOfEffects(body), final === true),
+    select,
+    error,
+  };
 }
 
 /** `ask` opens the dialog. */
@@ -60,7 +67,8 @@ export function BulkButton({ ask, ...request }: BulkRequest & { readonly ask: (r
 export function BulkDialog({ what, action, select, close, after }: BulkDialogProps) {
   const { label, about, warning } = action;
   const [withPaused, include] = useState(false);
-  const all = usePreview(what, select);
+  const [isFinal, setFinal] = useState(false);
+  const all = usePreview(what, select, true, isFinal || undefined);
   // This applies even if none is paused, because someone may pause a job after the count.
   const skipsPaused = what === "trigger" && !withPaused && all.paused < all.total;
   const unpaused = usePreview(what, { ...select, paused: false }, skipsPaused);
@@ -79,7 +87,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
     setRefusal(undefined);
     try {
       const words = `${doing} ${describeSelection(select)}`;
-      await change(words, "POST", "/operations", bulkRequest(what, chosen.select));
+      await change(words, "POST", "/operations", bulkRequest(what, chosen.select, isFinal));
       notice.value = { text: `${words}. This continues even if you leave the page.` };
       close();
       after();
@@ -92,7 +100,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
     <FormDialog
       title={`${does} ${describeSelection(select)}?`}
       error={refusal ?? all.error ?? chosen.error}
-      command={bulkCommand(what, chosen.select)}
+      command={bulkCommand(what, chosen.select, isFinal)}
       label={isBusy ? "Starting…" : label}
       isReady={isReady}
       submit={begin}
@@ -100,11 +108,12 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
     >
       {(about ?? warning) === undefined ? null : <p>{about ?? `${warning} This can't be undone.`}</p>}
       {chosen.repeated ? <p class="warned">{repeatWarning(chosen.repeated)}</p> : null}
+      {action.canBeFinal ? <FinalChoice isFinal={isFinal} set={setFinal} /> : null}
       <p role="status">
         <b>{isCounted ? countedText(what, number, all.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
       </p>
       <Targets ids={chosen.sample} total={number} />
-      {isCounted && chosen.effects !== "" ? <p class="why calm">{chosen.effects}</p> : null}
+      {isCounted && number > 0 && chosen.effects !== "" ? <p class="why calm">{chosen.effects}</p> : null}
       {what === "trigger" && all.complete ? <PausedQuestion {...all} isIncluded={withPaused} include={include} /> : null}
       {what === "cancel" && select.search !== undefined ? <p>{LITERAL_SEARCH}</p> : null}
       {all.managed === 0 || what === "trigger" ? null : (
@@ -123,6 +132,15 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
         </label>
       )}
     </FormDialog>
+  );
+}
+
+function FinalChoice({ isFinal, set }: { readonly isFinal: boolean; readonly set: (isFinal: boolean) => void }) {
+  return (
+    <label class="include">
+      <input type="checkbox" checked={isFinal} onChange={(event) => set(event.currentTarget.checked)} /> {FINAL_LABEL}. This includes jobs
+      that have failed
+    </label>
   );
 }
 

@@ -54,12 +54,12 @@ export function forDeletion({ match, ...others }: Selection): Selection {
   return match === undefined ? others : { ...others, search: match };
 }
 
-export function bulkRequest(action: BulkVerb, select: Selection): object {
+export function bulkRequest(action: BulkVerb, select: Selection, final = false): object {
   const isAll = Object.keys(select).every((name) => name === "paused");
-  return { action, select, ...(isAll && { all: true }) };
+  return { action, select, ...(isAll && { all: true }), ...(final && { final }) };
 }
 
-export function bulkCommand(action: BulkVerb, select: Selection): string {
+export function bulkCommand(action: BulkVerb, select: Selection, final = false): string {
   const {
     labels = {},
     prefix,
@@ -79,6 +79,7 @@ export function bulkCommand(action: BulkVerb, select: Selection): string {
   if (select.counted_as !== undefined) options.push("--counted-as", select.counted_as);
   if (options.length === 0) options.push("--all");
   if (select.paused === false) options.push("--skip-paused");
+  if (final) options.push("--final");
   return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...options]);
 }
 

@@ -5,6 +5,7 @@ import { nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
 import { asideText, bulkRedriveText, redriveText, runsInBulk } from "../../descriptions/consequences.ts";
+import { cancelPermanently, predictDeletion, timeText } from "./cancellation.ts";
 import type { DeadLetter } from "../app/types.ts";
 
 const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
@@ -15,9 +16,8 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
   // A redrive of several forces only if the user ticks a box.
   const only = seen.size === 1 ? [...seen.values()][0] : undefined;
   const undone = only?.needs_force;
-  const caution = only && redriveText(only, steps);
+  const caution = only && redriveText(only, steps, timeText);
   const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
-  const repeats = names && !retry ? ` If you resume here, that starts ${names.join(", ")} over.` : "";
   const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];
   return {
     name: "redrive",
@@ -25,7 +25,7 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
     permission: "jobs:trigger",
     ...(isUnknown && { warning: "A run with an unknown outcome may have done its work. Check that first, or the work may happen twice." }),
     ...(steps === "fresh" && { warning: "Every step runs again with a new key, including those that already succeeded." }),
-    ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) + repeats }),
+    ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) }),
     ...(seen.size > 1 && questionsForMany(seen, steps)),
     command: (id) => ["pawl", "dead-letter", "redrive", id, ...flags],
     call: async (id) => {
@@ -60,6 +60,25 @@ export function redriveChoices(seen: SeenFailures, retry?: string): readonly Act
   return [...seen.values()].some(({ steps, workflow }) => steps ?? workflow)
     ? [redriveAction(seen, "resume", retry), redriveAction(seen, "fresh")]
     : [redriveAction(seen)];
+}
+
+/** Gives up on failed workflows, which runs their onCancel hooks. It isn't offered for a schedule, which it would delete. */
+export function giveUpActions(seen: SeenFailures): readonly Action[] {
+  const letters = [...seen.values()];
+  if (!letters.some(({ workflow }) => workflow) || letters.some(({ expires_at: at }) => at === undefined)) return [];
+  return [
+    {
+      name: "give-up",
+      label: "Cancel permanently",
+      title: "Permanently cancel",
+      permission: "jobs:write",
+      asks: [],
+      about: "This gives up on the failed run, which can't be resumed afterward.",
+      predict: (ids) => predictDeletion(ids, true, ids.length > 1 ? seen : undefined),
+      command: (id) => ["pawl", "job", "rm", id, "--final"],
+      call: (id) => cancelPermanently(id),
+    },
+  ];
 }
 
 /** Actions on dead letters. They only apply to the failures that the user saw on the page. */

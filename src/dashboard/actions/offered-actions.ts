@@ -4,17 +4,12 @@
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
-import { overlapText } from "../../descriptions/consequences.ts";
-import { deadLetterActions, redriveChoices } from "./dead-letter-actions.ts";
+import { overlapText, repeatTexts } from "../../descriptions/consequences.ts";
+import { deadLetterActions, giveUpActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 
 /** A job that was fetched with `actions=true`. `recent` tells what a recurring job's runs are waiting for. */
 export type OfferingJob = Omit<ListedJob, "recent"> & { readonly recent?: readonly Pick<RecentRun, "detail">[] };
-
-const REPEATS = {
-  job: "This adds a run, which repeats the job. The run that it has, or is due for, still happens.",
-  steps: "This adds a run, which repeats the steps that have already succeeded, with new keys. The run that stored them isn't affected.",
-};
 
 /** Whether the job runs only once. That includes a job that follows one-off jobs, like a group's summary. */
 export function isOneOff({ schedule, alert, copies, depends_on: upstreams, status, trigger_repeats: repeats }: OfferingJob): boolean {
@@ -33,7 +28,7 @@ export function waitOf(job: OfferingJob): WaitKind | undefined {
 export function triggerAction(job: OfferingJob, earlier?: ListedJob["inputs"]): Action {
   const repeats = job.trigger_repeats;
   const withInputs = earlier && runWith(job, earlier);
-  const about = [repeats && REPEATS[repeats], overlapText(job)].filter(Boolean).join(" ");
+  const about = [repeats && repeatTexts[repeats], overlapText(job)].filter(Boolean).join(" ");
   if (about === "") return withInputs ?? jobActions.trigger;
   const label = isOneOff(job) ? "Add a run" : jobActions.trigger.label;
   return { ...(withInputs ?? { ...jobActions.trigger, label, title: "Add a run of", asks: [] }), about };
@@ -47,21 +42,26 @@ export function redrivesOf(letter: DeadLetter, run?: Execution): readonly Action
   );
 }
 
+/** A resume isn't the main button if it would only fail again, or if a hook has already dealt with the failure. */
+export function isWorthResuming({ final_failure: failure, on_failure: hook }: DeadLetter): boolean {
+  return failure === undefined && hook?.status !== "completed";
+}
+
 /** A redrive is offered only if the job's dead letter is given. */
 export function actionsOf(job: OfferingJob, letter?: DeadLetter, run?: Execution): readonly Action[] {
   const wait = waitOf(job);
   const { pause, resume, delete: cancel } = jobActions;
+  const seen = letter && new Map([[letter.job_id, letter]]);
   const buttons: Readonly<Record<string, Action | readonly Action[] | undefined>> = {
     wake: wakeActions[wait ?? "other"],
     redrive: letter && redrivesOf(letter, run),
     // Beside a dead letter, "Resume" would mean two things.
     resume: (letter?.steps ?? letter?.workflow) ? { ...resume, label: "Unpause" } : resume,
-    put_aside: letter && deadLetterActions(new Map([[letter.job_id, letter]])).putAside,
+    put_aside: seen && [deadLetterActions(seen).putAside, ...giveUpActions(seen)],
     trigger: triggerAction(job),
     pause,
-    cancel,
+    cancel: { ...cancel, canBeFinal: isOneOff(job) },
   };
-  // A resume that would only fail again isn't the main button.
-  const rank = (name: string): number => Number(name !== "put_aside" || letter?.final_failure === undefined);
+  const rank = (name: string): number => Number(name !== "put_aside" || letter === undefined || isWorthResuming(letter));
   return (job.actions ?? []).toSorted((one, other) => rank(one) - rank(other)).flatMap((name) => buttons[name] ?? []);
 }

@@ -4,12 +4,15 @@ import { useEffect, useState } from "preact/hooks";
 import { commandText, type PromptField } from "./actions.ts";
 import { pendingAction, run, stillHolds, submit, type PendingAction } from "./run-action.ts";
 import { PausedQuestion, Targets } from "./bulk-targets.tsx";
+import { FINAL_LABEL, isFinal } from "./cancellation.ts";
 import { needsTyping } from "./confirmation-level.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { Text } from "../editor/text-field.tsx";
 import { FormDialog } from "../ui/form-dialog.tsx";
 import { nameOf } from "../app/job-names.ts";
+
+const FINAL: PromptField = { name: "final", label: FINAL_LABEL, isCheckbox: true };
 
 export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const { action } = asked;
@@ -29,7 +32,7 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const question = `${(action.title ?? label).replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
   const [values, setValues] = useState<DialogValues>(Object.fromEntries(asks.map(({ name, value = "" }) => [name, value])));
   const about = action.describe?.(ids, values) ?? action.about;
-  const prediction = usePrediction(asked);
+  const prediction = usePrediction(asked, values);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
   const send = async (): Promise<void> => {
@@ -51,6 +54,9 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
     >
       {about === undefined ? null : <p class="lines">{about}</p>}
       {warning === undefined ? null : <p>{isTyped ? `${warning} This can't be undone.` : warning}</p>}
+      {action.canBeFinal ? (
+        <Ask ask={FINAL} value={values["final"] ?? ""} set={(final) => setValues((all) => ({ ...all, final }))} />
+      ) : null}
       {prediction === "" ? null : (
         <p class="why calm" role="status">
           {prediction ?? "Checking for hooks and children…"}
@@ -75,11 +81,14 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
 }
 
 /** Undefined until the node has answered. */
-function usePrediction({ action: { predict }, ids }: PendingAction): string | undefined {
-  const [text, setText] = useState(predict === undefined ? "" : undefined);
+function usePrediction({ action: { predict }, ids }: PendingAction, values: DialogValues): string | undefined {
+  // By choice, so that a slow answer never describes the other one.
+  const choice = String(isFinal(values));
+  const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
+  const setText = (text: string): void => setTexts((all) => ({ ...all, [choice]: text }));
   const unknown = "Pawl couldn't check for hooks and children. Any onCancel hook will run, and unfinished children will be cancelled.";
-  useEffect(() => void predict?.(ids).then(setText, () => setText(unknown)), []);
-  return text;
+  useEffect(() => void predict?.(ids, values).then(setText, () => setText(unknown)), [choice]);
+  return predict === undefined ? "" : texts[choice];
 }
 
 type AskProps = { readonly ask: PromptField; readonly value: string; readonly set: (value: string) => void };

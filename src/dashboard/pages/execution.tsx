@@ -3,9 +3,9 @@
 import { useEffect } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import { cancelRun, executionActions, wakeRun } from "../actions/actions.ts";
-import { deadLetterActions } from "../actions/dead-letter-actions.ts";
+import { deadLetterActions, giveUpActions } from "../actions/dead-letter-actions.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
-import { isOneOff, redrivesOf, triggerAction } from "../actions/offered-actions.ts";
+import { isOneOff, isWorthResuming, redrivesOf, triggerAction } from "../actions/offered-actions.ts";
 import { notice } from "../actions/run-action.ts";
 import { setOptions } from "../actions/trigger-skip.ts";
 import { needsNamedWake, waitActions } from "../actions/workflow-actions.ts";
@@ -160,18 +160,22 @@ function Buttons({ run, job, again }: RunProps & { readonly again: () => void })
     <ActionButton {...shared} action={triggerAction(job, run.inputs)} label="Start a new run" look={letter ? "" : "first"} />
   );
   if (letter === undefined) return trigger;
-  const { putAside } = deadLetterActions(new Map([[run.job_id, letter]]));
+  const seen = new Map([[run.job_id, letter]]);
+  const { putAside } = deadLetterActions(seen);
   return (
     <>
       {redrivesOf(letter, run).map((each, at) => (
-        <ActionButton key={each.label} {...shared} action={each} look={at === 0 && !letter.final_failure ? "first" : ""} />
+        <ActionButton key={each.label} {...shared} action={each} look={at === 0 && isWorthResuming(letter) ? "first" : ""} />
       ))}
       <ActionButton
         {...shared}
         action={putAside}
-        look={letter.final_failure ? "first" : ""}
+        look={isWorthResuming(letter) ? "" : "first"}
         after={() => [again, letters.again].forEach((reload) => reload())}
       />
+      {giveUpActions(seen).map((each) => (
+        <ActionButton key={each.name} {...shared} action={each} />
+      ))}
       {trigger && <Menu label="More actions">{trigger}</Menu>}
     </>
   );

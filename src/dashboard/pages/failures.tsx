@@ -3,7 +3,7 @@
 import { Fragment } from "preact";
 import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { deadLetterActions, redriveChoices } from "../actions/dead-letter-actions.ts";
+import { deadLetterActions, giveUpActions, redriveChoices } from "../actions/dead-letter-actions.ts";
 import { errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
 import { failurePlace, fetchDeadLetters, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
@@ -180,7 +180,11 @@ type RowProps = Picking & { readonly letter: DeadLetter } & Readonly<Record<"isG
 function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick, again }: RowProps) {
   const { job_id: id, status, error, attempts, failures, failing_since: since } = letter;
   const seen = new Map([[id, letter]]);
-  const actions = [...redriveChoices(seen).slice(letter.payload_changed ? -1 : 0), deadLetterActions(seen).putAside];
+  const actions = [
+    ...redriveChoices(seen).slice(letter.payload_changed ? -1 : 0),
+    deadLetterActions(seen).putAside,
+    ...giveUpActions(seen),
+  ];
   const over = isGone ? "This failure was already handled, or the job has recovered" : undefined;
   const toggle = (): void =>
     pick((was) => {
@@ -257,7 +261,9 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
       {redriveChoices(picked).map((redrive) => (
         <ActionButton key={redrive.label} action={redrive} ids={ids} spaces={spaces} after={again} look="small" />
       ))}
-      <ActionButton action={putAside} ids={ids} spaces={spaces} after={again} look="small" />
+      {[putAside, ...giveUpActions(picked)].map((action) => (
+        <ActionButton key={action.name} action={action} ids={ids} spaces={spaces} after={again} look="small" />
+      ))}
       <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Map())}>
         Clear
       </button>

@@ -2,10 +2,11 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { hookedJobId } from "../../base/abilities.ts";
 import { typeable } from "../../base/values.ts";
-import { cancelRun, type Action } from "../actions/actions.ts";
+import { cancelOnlyRun, cancelRun, type Action } from "../actions/actions.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
-import { actionsOf, redrivesOf } from "../actions/offered-actions.ts";
+import { actionsOf, isWorthResuming, redrivesOf } from "../actions/offered-actions.ts";
 import { waitActions } from "../actions/workflow-actions.ts";
 import { nameOf } from "../app/job-names.ts";
 import { nowMs } from "../app/live-stats.ts";
@@ -122,6 +123,8 @@ function Buttons({ job, run, actions, again }: ButtonsProps) {
   // Running a child again by itself would leave its parent failed.
   const { body: above } = useDeadLetter(resumingAncestor(job));
   const resume = above && !above.payload_changed ? redrivesOf(above)[0] : undefined;
+  // Nobody enqueues a child or a hook by its key, and a job that is due again keeps its key anyway.
+  const cancel = job.ancestors?.[0] || hookedJobId(job.job_id) || job.next_run ? cancelRun : cancelOnlyRun;
   const main = resume ?? actions.find(({ name }, at) => ["wake", "redrive", "resume"].includes(name) || (name === "put-aside" && at === 0));
   const button = (action: Action) => (
     <ActionButton key={action.label} {...shared} action={action} ids={[job.job_id]} look={action === main ? "first" : ""} />
@@ -129,10 +132,18 @@ function Buttons({ job, run, actions, again }: ButtonsProps) {
   const inMenu = (name: string) => actions.filter((action) => action.name === name).map(button);
   return (
     <>
-      {above && resume && <ActionButton {...shared} action={resume} label={`Resume ${nameOf(above)}`} ids={[above.job_id]} look="first" />}
+      {above && resume && (
+        <ActionButton
+          {...shared}
+          action={resume}
+          label={`Resume ${nameOf(above)}`}
+          ids={[above.job_id]}
+          look={isWorthResuming(above) ? "first" : ""}
+        />
+      )}
       {actions.filter(({ name }) => !IN_MENU.includes(name)).map(button)}
       {isLive && run.detail !== "cancelling"
-        ? [...waitActions(run), cancelRun(run, nowMs.value)].map((action) => (
+        ? [...waitActions(run), cancel(run, nowMs.value)].map((action) => (
             <ActionButton key={action.name} {...shared} action={action} ids={[run.execution_id ?? ""]} />
           ))
         : null}
