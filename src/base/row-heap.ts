@@ -9,9 +9,12 @@ export class RowHeap {
   size = 0;
   private rows = new Uint32Array(ROWS_MIN);
   private readonly columns: HeapColumns;
+  private readonly tieOf: ((row: number) => number) | undefined;
 
-  constructor(columns: HeapColumns) {
+  /** `tieOf` orders the rows whose `order` is equal. */
+  constructor(columns: HeapColumns, tieOf?: (row: number) => number) {
     this.columns = columns;
+    this.tieOf = tieOf;
   }
 
   /** The row with the lowest `order`, or 0. */
@@ -66,21 +69,26 @@ export class RowHeap {
 
   /** Puts the row where it belongs, starting from the gap at index `from`. */
   private settle(row: number, from: number): void {
-    const { order } = this.columns;
-    const own = order[row] as number;
-    const orderAt = (at: number): number => order[this.rows[at] as number] as number;
+    const { rows } = this;
     let at = from;
-    for (let parent = (at - 1) >> 1; at > 0 && own < orderAt(parent); parent = (at - 1) >> 1) {
+    for (let parent = (at - 1) >> 1; at > 0 && this.isBefore(row, rows[parent] as number); parent = (at - 1) >> 1) {
       this.put(this.rows[parent] as number, at);
       at = parent;
     }
     for (let child = 2 * at + 1; child < this.size; child = 2 * at + 1) {
-      if (child + 1 < this.size && orderAt(child + 1) < orderAt(child)) child++;
-      if (orderAt(child) >= own) break;
+      if (child + 1 < this.size && this.isBefore(rows[child + 1] as number, rows[child] as number)) child++;
+      if (!this.isBefore(rows[child] as number, row)) break;
       this.put(this.rows[child] as number, at);
       at = child;
     }
     this.put(row, at);
+  }
+
+  private isBefore(one: number, other: number): boolean {
+    const { columns, tieOf } = this;
+    const first = columns.order[one] as number;
+    const second = columns.order[other] as number;
+    return first < second || (first === second && tieOf !== undefined && tieOf(one) < tieOf(other));
   }
 
   private put(row: number, at: number): void {

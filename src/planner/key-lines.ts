@@ -36,10 +36,11 @@ export class KeyLines {
   private readonly status: Uint8Array;
   private readonly index: NumberIndex;
   private readonly lineAt: (place: number) => Line;
+  private readonly ticketOf: (row: number) => number;
   /** The head of the list of free rows, which `heapIndex` links. */
   private free = 0;
 
-  constructor(places: number, lineAt: (place: number) => Line) {
+  constructor(places: number, lineAt: (place: number) => Line, ticketAt: (place: number) => number) {
     const column = (): Uint32Array => sparseColumn<Uint32Array>(Uint32Array, places + 1);
     [this.first, this.count, this.heapIndex, this.startedAt] = [column(), column(), column(), column()];
     this.rowOf = column();
@@ -50,6 +51,7 @@ export class KeyLines {
     this.index = new NumberIndex(this.keys.hashes);
     this.throttled = new RowHeap(this);
     this.lineAt = lineAt;
+    this.ticketOf = (row) => ticketAt(this.first[row] as number);
   }
 
   keyOf(row: number): KeyId {
@@ -165,7 +167,7 @@ export class KeyLines {
   private enter(line: Line, row: number, order: number): void {
     if (!this.isOpen(row)) this.status[row] = OPEN;
     this.order[row] = order;
-    (line.keyLines ??= new RowHeap(this)).add(row);
+    (line.keyLines ??= new RowHeap(this, this.ticketOf)).add(row);
   }
 
   private leave(line: Line, row: number): void {

@@ -49,11 +49,12 @@ export class Line extends WaitList implements RunLine {
   /** The place of the run that goes next. If the jobs have keys, it needn't be `first`, and is 0 while no key can start a run. */
   next = 0;
   /**
-   * The heap keys: when that run began waiting, and its turn, which is later only in a fair queue. They are copies, so that updating the
-   * job can't corrupt the heap order.
+   * The heap keys: when that run began waiting, its turn, which is later only in a fair queue, and its ticket. They are copies, so that
+   * updating the job can't corrupt the heap order.
    */
   headDueAtMs = 0;
   turnMs = 0;
+  ticket = 0;
   /** Its open key lines, and how many of its runs are in throttled ones (key-lines.ts). */
   keyLines: RowHeap | undefined;
   throttled = 0;
@@ -176,7 +177,7 @@ export type FlowGroup = {
 
 /** The runs of one key share its turn, and the oldest of them goes first. */
 function goesBefore(one: Line, other: Line): boolean {
-  return one.turnMs < other.turnMs || (one.turnMs === other.turnMs && one.headDueAtMs < other.headDueAtMs);
+  return (one.turnMs - other.turnMs || one.headDueAtMs - other.headDueAtMs || one.ticket - other.ticket) < 0;
 }
 
 function isEarlier(one: Flow, other: Flow): boolean {

@@ -2,7 +2,7 @@
 // Lines with the same queue, priority and requirements form a flow, and flows take turns starting runs (shares.ts).
 // - If its jobs have concurrency keys, the items of each key also form a key line (key-lines.ts, key-backlog.ts).
 // - A line is ordered by due time. An item whose proposal had no effect returns to the front.
-// - Ready executions go before due jobs. Within a flow, the line whose first item is due earliest goes first.
+// - Ready executions go before due jobs. Within a flow, the line whose first item is due earliest goes first (tickets.ts).
 // (L3) A key line is set aside ("parked") while its key is full. A single run is parked while its job is at its concurrency limit.
 //      Both are rechecked when an execution of that key or job ends. The first few parked entries are also polled, in case a wakeup is
 //      missed or a limit changes.
@@ -17,6 +17,7 @@ import { KeyLine, KeyLines } from "./key-lines.ts";
 import { jobOf, LineIndex } from "./line-index.ts";
 import { Line, WaitList, type RunLine } from "./line.ts";
 import { ranksBefore, type Rank } from "./place-heaps.ts";
+import { Tickets } from "./tickets.ts";
 import { Turns } from "./turns.ts";
 import { Places } from "./waitplaces.ts";
 import { Shares } from "./shares.ts";
@@ -34,6 +35,7 @@ export class Lines {
   readonly turns: Turns;
   private readonly state: State;
   private places: Places;
+  private tickets: Tickets;
   private readonly index: LineIndex;
   /** Due runs and queued executions whose job is at its concurrency limit. */
   private readonly full = new WaitList(1);
@@ -54,6 +56,7 @@ export class Lines {
     this.state = state;
     this.isDue = isDue;
     this.places = new Places(state.memory.items);
+    this.tickets = new Tickets(state);
     this.shares = new Shares((place) => this.sinceAt(place));
     this.turns = new Turns(state);
     this.fairnessChanges = state.groups.fairnessChanges;
@@ -64,6 +67,7 @@ export class Lines {
     return (this.madeKeyLines ??= new KeyLines(
       this.state.memory.items,
       (place) => this.index.lines[this.places.line[place] as number] as Line,
+      (place) => this.tickets.numberAt(place),
     ));
   }
 
@@ -200,6 +204,7 @@ export class Lines {
       line = this.index.lineFor(item);
     }
     const place = this.places.take(item);
+    this.tickets.issue(place, item, inFront);
     const isLong = line.backlog.first !== 0 || (line.keyLines?.size ?? 0) >= limits.openKeyLinesMax;
     const rank = isLong && this.keepsOrder(item) ? this.rankOf(item) : undefined;
     const isLast = !inFront && line.backlog.accepts(rank);
@@ -213,7 +218,7 @@ export class Lines {
 
   /** A run with a key moves if its rank has changed. In a fair queue, so does one that is now due last, and would delay its line's turn. */
   private keepsPlace(line: Line, key: KeyId | undefined, place: number): boolean {
-    if (this.places.line[place] !== line.id) return false;
+    if (this.places.line[place] !== line.id || !this.tickets.isHeldBy(place, this.places.item[place] as number)) return false;
     if (key === undefined) return !line.flow.share.isFair || this.sinceAt(place) <= this.sinceAt(line.last);
     const row = this.keyLines.rowOf[place] as number;
     if (row === 0 || this.keyLines.keyOf(row) !== key) return false;
@@ -338,6 +343,7 @@ export class Lines {
       line.turnMs = row === undefined ? this.turnAt(line, undefined, line.next) : (this.keyLines.order[row] as number);
     }
     if (line.backlog.first !== 0) this.placeBacklog(line);
+    line.ticket = this.tickets.numberAt(line.next);
     this.shares.placed(line, hasWaited);
   }
 
@@ -479,6 +485,7 @@ export class Lines {
   /** Gives back the memory of a large backlog that has gone. */
   private release(): void {
     this.places = new Places(this.state.memory.items);
+    this.tickets = new Tickets(this.state);
     this.madeKeyLines = undefined;
     for (const line of this.index.lines) if (line instanceof Line) line.keyLines = undefined;
   }

@@ -85,3 +85,44 @@ test("a job's details name the earlier job that it waits for", async () => {
   );
   await pawl.advance("1m");
 });
+
+for (const [what, optionsOf] of [
+  ["no key", () => ({})],
+  ["a key each", (at: number) => ({ concurrencyKey: `customer-${at}` })],
+  ["a delay, and labels or limits of their own", (at: number) => ({ in: "1m", timeout: `${1 + (at % 3)}m` })],
+] as const) {
+  test(`H46h: a queue's jobs that are due together start in the order of their creation, with ${what}`, async () => {
+    await using app = await started();
+    const { pawl } = app;
+    await pawl.queue(":narrow").set({ concurrency: 1 });
+    await pawl.enqueue(app.slow, undefined, { queue: ":narrow" });
+    for (const at of numbers) await pawl.enqueue(app.typeOf(at >> (at % 2)), at, { queue: ":narrow", ...optionsOf(at) });
+    await pawl.advance("2m");
+    assert.deepEqual(app.ran, numbers);
+  });
+}
+
+test("H46h: a job that can't start holds back no later one of its queue", async () => {
+  await using app = await started();
+  await app.pawl.queue(":narrow").set({ concurrency: 1 });
+  await app.pawl.enqueue(defineJob("orphan"), undefined, { queue: ":narrow" });
+  await app.pawl.enqueue(app.follow, 1, { queue: ":narrow" });
+  await app.pawl.advance();
+  assert.deepEqual(app.ran, [1]);
+});
+
+test("H46h: a new job doesn't get the place of one that was cancelled", async () => {
+  await using app = await started();
+  const { pawl } = app;
+  const queue = pawl.queue(":narrow");
+  await queue.set({ concurrency: 1 });
+  await pawl.enqueue(app.slow, undefined, { queue: ":narrow" });
+  const jobs = [];
+  for (const at of [0, 1, 2]) jobs.push(await pawl.enqueue(app.follow, at, { queue: ":narrow" }));
+  await pawl.advance();
+  await pawl.cancel(jobs[1]?.id as string);
+  await pawl.advance("10s");
+  for (const at of [3, 4]) await pawl.enqueue(app.follow, at, { queue: ":narrow" });
+  await pawl.advance("2m");
+  assert.deepEqual(app.ran, [0, 2, 3, 4]);
+});

@@ -23,7 +23,7 @@ function casesIn({ runs, answers, alerts, health }: PlayRecord): string[] {
 
 test("programs get the same schedules from this build as from the last release", async () => {
   const seen = new Set<string>();
-  const own = await playerOf(root);
+  const own = await playerOf(root, intended);
   const build: Player = async (program, luck) => {
     const record = await own(program, luck);
     for (const each of casesIn(record)) seen.add(each);

@@ -9,7 +9,8 @@ export async function compareSchedules(release: string, build: string): Promise<
   const { PAWL_SEED, PAWL_SEEDS } = process.env;
   const chosen = PAWL_SEED ? Array.from({ length: Number(PAWL_SEEDS || 1) }, (_, at) => SEED + at) : [...seeds(FIXED_SEEDS)];
   let count = 0;
-  for await (const report of reports({ release: await playerOf(release), build: await playerOf(build), intended }, chosen)) {
+  const pair = { release: await playerOf(release), build: await playerOf(build, intended), intended };
+  for await (const report of reports(pair, chosen)) {
     console.log(`${report}\n`);
     count++;
   }

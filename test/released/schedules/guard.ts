@@ -4,6 +4,7 @@ import { loadBuild } from "./build.ts";
 import { headings, type Difference } from "./compare.ts";
 import { differencesIn, isSame, type Pair, type Player } from "./differences.ts";
 import { generate } from "./generate.ts";
+import type { Intended } from "./intended.ts";
 import { playOnNodes } from "./on-nodes.ts";
 import { playOnWorkers } from "./on-workers.ts";
 import { printProgram } from "./print.ts";
@@ -16,8 +17,9 @@ export const FIXED_SEEDS = 32;
 const LINES_PER_KIND = 4;
 const SHRUNK_PROGRAMS_MAX = 2;
 
-export async function playerOf(checkout: string): Promise<Player> {
+export async function playerOf(checkout: string, intended: readonly Intended[] = []): Promise<Player> {
   const build = await loadBuild(checkout);
+  for (const { turnOff } of intended) await turnOff?.(checkout);
   return (program, luck) =>
     (program.nodes === undefined ? playOnWorkers : playOnNodes)(build, luck % 2 === 0 ? mirrored(program) : program, luck);
 }

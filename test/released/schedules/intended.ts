@@ -4,6 +4,7 @@
 
 import type { Difference } from "./compare.ts";
 import type { Program } from "./program.ts";
+import { withoutTickets } from "./tie-order.ts";
 
 export type Intended = {
   readonly whyNoProgramSuffers: string;
@@ -11,6 +12,8 @@ export type Intended = {
   covers(difference: Difference, program: Program): boolean;
   /** With this, the entry holds only if some runs start later, but none of them later than in this variant on the release. */
   readonly startsLike?: (program: Program) => Program;
+  /** For a change whose effects spread too far to describe: turns it off in the loaded build, which must then agree with the release. */
+  readonly turnOff?: (checkout: string) => Promise<void>;
 };
 
 export const intended: readonly Intended[] = [
@@ -24,5 +27,13 @@ export const intended: readonly Intended[] = [
       "With them, the alert's turn can happen to move slow jobs into the time when they fail at once, or to swap two priorities' turns.",
     covers: ({ kind }, { nodes }) => (kind === "later" || kind === "alert") && nodes !== undefined,
     startsLike: (program) => ({ ...program, hasNoAlerts: true }),
+  },
+  {
+    whyNoProgramSuffers:
+      "A queue's runs that are due in the same millisecond start in the order in which they were added, and a new job no longer " +
+      "takes the place of a cancelled one. The release promised no order among the former, and the oldest first for the latter. " +
+      "No run is held back for another, so only which of them goes first can differ.",
+    covers: () => false,
+    turnOff: withoutTickets,
   },
 ];
