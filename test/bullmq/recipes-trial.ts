@@ -4,10 +4,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
+import { libraryLimits } from "../../src/limits/library.ts";
 import { until } from "../support/processes.ts";
 import { HOUR_MS, startBullmq, startPawl, type Counts, type Side } from "./sides.ts";
 
 const WAIT_MS = 10_000;
+const CLOSE_MARGIN_MS = 2_000;
 const none: Counts = { waiting: 0, running: 0, delayed: 0, failed: 0, completed: 0 };
 
 /** The application. A job whose name begins with "slow" runs until it is released, and one that begins with "bad" fails at first. */
@@ -64,11 +66,14 @@ recipe("closing a worker waits for its running job", async (side, shop) => {
   const worker = await side.work(1);
   await shop.started(1);
   const closing = worker.close().then(() => shop.starts.push("closed"));
-  await new Promise(setImmediate);
+  // Without a grace period, the worker would have given up on its job by the time that this one is due.
+  await side.add("later", { delayMs: libraryLimits.farewellMs + CLOSE_MARGIN_MS });
+  await side.work(2);
+  await shop.started(3);
   shop.starts.push("released");
   shop.release();
   await closing;
-  assert.deepEqual(shop.starts, ["slow-0", "released", "closed"]);
+  assert.deepEqual(shop.starts, ["slow-0", "slow-1", "later", "released", "closed"]);
 });
 
 recipe("a worker is paused, and continues with a lower concurrency", async (side, shop) => {

@@ -4,7 +4,7 @@ import type { TestContext } from "node:test";
 import { load } from "../../bench/peers/packages.ts";
 import { Store } from "../../bench/peers/stores.ts";
 import { createNode } from "../../src/index.ts";
-import { connect, defineJob } from "../../src/library/index.ts";
+import { connect, defineJob, type PawlConnection } from "../../src/library/index.ts";
 import { temporaryFolder } from "../support/processes.ts";
 
 export const HOUR_MS = 3_600_000;
@@ -34,11 +34,12 @@ export interface Side {
 
 export async function startPawl(t: TestContext, run: Handler): Promise<Side> {
   const dataDir = temporaryFolder(t, async (): Promise<void> => {
-    await pawl.close();
+    await Promise.all([pawl, ...workers].map((each) => each.close()));
     await node.stop();
   });
   const node = await createNode({ dataDir, listen: "127.0.0.1:0" });
-  const pawl = connect({ node, namespace: "shop", logger: { warn: () => undefined } });
+  const open = (): PawlConnection => connect({ node, namespace: "shop", logger: { warn: () => undefined } });
+  const [pawl, workers] = [open(), [] as PawlConnection[]];
   const job = defineJob("welcome", { queue: "shop:email", run: (name: string) => run(name) });
   const [queue, jobs] = [pawl.queue("shop:email"), pawl.jobs(job)];
   const ids = new Map<string, string>();
@@ -50,12 +51,14 @@ export async function startPawl(t: TestContext, run: Handler): Promise<Side> {
     async work(concurrency, perHour) {
       if (perHour !== undefined) await queue.set({ rate: `${perHour}/1h`, burst: perHour - 1 });
       const stop = new AbortController();
-      const working = pawl.work([job], { concurrency, signal: stop.signal, grace: "1d" });
+      const own = open();
+      workers.push(own);
+      const working = own.work([job], { concurrency, signal: stop.signal, grace: "1d" });
       const pause = (): Promise<unknown> => {
         stop.abort();
         return working;
       };
-      return { pause, close: () => pawl.close() };
+      return { pause, close: () => own.close() };
     },
     setGlobalConcurrency: (concurrency) => queue.set({ concurrency }),
     pause: () => queue.pause(),
