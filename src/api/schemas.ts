@@ -402,6 +402,7 @@ const previewedRedrive = {
   preview_steps: optional(Type.Enum(["resume", "fresh"], { description: "That redrive's `steps`" })),
   preview_retry: optional(Type.String({ minLength: 1, description: "Its `retry`, with one name per line" })),
   preview_force: optional(Type.Boolean({ description: "Its `force`" })),
+  preview_large_values: optional(Type.Boolean({ description: "Its `large_values`" })),
 };
 export const deadLettersQuery = input({ ...page, ...ofDeadLetters, sort: byFailure, ...previewedRedrive });
 const BY_TYPE = "Group by job type first, and also mask URLs, addresses and times";
@@ -415,13 +416,13 @@ const retrySteps = optional(Type.Array(Type.String({ minLength: 1, maxLength: li
   minItems: 1, maxItems: limits.stepsMax, description: "Resumes, and runs these steps again although their failures are stored",
 }));
 const forceRedrive = optional(Type.Boolean({ description: "Redrives a workflow although it may have been undone" }));
-export const redrive = input({ execution_id: optional(executionId), steps, retry: retrySteps, force: forceRedrive });
-export const executionRedrive = input({ steps, retry: retrySteps, force: forceRedrive });
+const enlarge = optional(Type.Boolean({ description: "For a redrive: gives a failed one-off job `large_values`" }));
+const redriveChoice = { steps, retry: retrySteps, force: forceRedrive, large_values: enlarge };
+export const redrive = input({ execution_id: optional(executionId), ...redriveChoice });
+export const executionRedrive = input(redriveChoice);
 export const redrives = input({
   jobs: Type.Array(input({ job_id: anyJobId, execution_id: optional(executionId) }), { minItems: 1, maxItems: limits.redrivesMax }),
-  steps,
-  retry: retrySteps,
-  force: forceRedrive,
+  ...redriveChoice,
 });
 export type RedrivesBody = Static<typeof redrives>;
 export const asideQuery = input({
@@ -470,6 +471,7 @@ export const newOperation = input({
   final: optional(Type.Boolean({ description: "For cancel: keep the ids taken, and also cancel failed jobs, with a workflow's onCancel" })),
   steps,
   force: forceRedrive,
+  large_values: enlarge,
   reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "For put_aside: stored with each execution" })),
 });
 export const backfill = input({

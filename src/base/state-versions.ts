@@ -172,6 +172,8 @@ export const introducedIn = {
   hooksInTurn: 7,
   /** A bulk cancellation can be final. */
   finalInBulk: 7,
+  /** An update gives `large_values` to a job's unfinished runs, and a redrive gives it to a failed job. */
+  lateLargeValues: 7,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -353,11 +353,13 @@ function deadLetterCalls(caller: Caller, json: Json) {
     redrive: (jobId: string, options: RedriveOptions & { execution_id?: string | undefined } = {}) =>
       change<Redriven>("POST", path(jobId, "/redrive"), options, {
         execution_id: options.execution_id, steps: options.steps, retry: options.retry, force: options.force,
+        large_values: options.large_values || undefined,
       }),
     /** A thousand at most, each once. */
     redriveAll: (jobs: readonly { job_id: string; execution_id?: string | undefined }[], options?: RedriveOptions) =>
       change<AllRedriven>("POST", `${all}/redrive`, options, {
         jobs, steps: options?.steps, retry: options?.retry, force: options?.force || undefined,
+        large_values: options?.large_values || undefined,
       }),
     /** Nothing more is to be done about the failure. */
     putAside: (jobId: string, reason: string, options: ChangeOptions & { execution_id?: string | undefined } = {}) =>

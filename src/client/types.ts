@@ -161,6 +161,8 @@ export type RedriveOptions = ChangeOptions & {
   retry?: readonly string[] | undefined;
   /** Redrives a job although its work may have been undone. */
   force?: boolean | undefined;
+  /** Gives a failed one-off job `large_values`. */
+  large_values?: boolean | undefined;
 };
 export type AllRedriven = Shape<typeof answers.allRedriven>;
 

@@ -3,7 +3,7 @@
 
 import { triggersOverlap } from "../definition/overlap.ts";
 import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects, type RepeatedWork } from "../definition/actions.ts";
-import { isStepTooLarge, STEP_TOO_LARGE } from "../definition/large-values.ts";
+import { isStepTooLarge, STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../definition/large-values.ts";
 import { count } from "./humanize.ts";
 import type { DescribedJob, DescribedLetter } from "./responses.ts";
 
@@ -126,7 +126,7 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
     steps !== "fresh" && failure && `Resuming won't run ${failure} again, so the handler gets the error that was stored.`,
     lost &&
       `Resuming starts ${lost.join(", ")} over and repeats that work, because a job was set aside, cancelled or deleted, or has expired.`,
-    isStepTooLarge(error) && `${STEP_TOO_LARGE}.`,
+    isStepTooLarge(error) && `${SIZE_WARNINGS.find((each) => letter.redrive_warning?.includes(each)) ?? STEP_NOT_STORED}.`,
   );
   // The server's warning advises an API call for lost children, and can't say what became of the hook.
   const warning = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;
@@ -140,9 +140,13 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
 
 const undoneText = (reason: string): string => `Its work may have been undone, because ${reason}.`;
 
+/** The others begin with the last one. */
+const SIZE_WARNINGS = [STEP_NEEDS_ROOM, STEP_TOO_LARGE, STEP_NOT_STORED];
+const isAboutSize = (warning = ""): boolean => SIZE_WARNINGS.includes(warning);
+
 /** Whether a redrive of several leaves it out, unless it is forced. */
 function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
-  const warning = letter.restart_warning === STEP_TOO_LARGE ? undefined : letter.restart_warning;
+  const warning = isAboutSize(letter.restart_warning) ? undefined : letter.restart_warning;
   return (steps === "fresh" && letter.workflow ? (warning ?? letter.needs_force) : letter.may_be_undone) !== undefined;
 }
 
@@ -163,7 +167,7 @@ export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps,
     `${running.length === 0 ? "No job" : count(running.length, "job")} will run again.`,
     steps === "resume" && running.length > 0 && "Steps that have succeeded aren't repeated.",
     steps === "fresh" && effectsText(sumOfEffects(running), false),
-    running.some((each) => each.workflow && each.restart_warning === STEP_TOO_LARGE) && `\n\n${STEP_TOO_LARGE}.`,
+    running.some((each) => each.workflow && isAboutSize(each.restart_warning)) && `\n\n${STEP_NOT_STORED}.`,
     caution && `\n\n${caution}.`,
     doubtful.length > 0 &&
       `\n\n${which} (${others.length > 0 ? "for example, " : ""}${reason})${isForced ? "" : ", and will be left out"}.`,

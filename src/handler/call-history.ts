@@ -6,7 +6,7 @@ import type { CallOutcome, SignalOutcome, StoppedCall, WaitAtStart } from "../de
 import { waitLabel } from "../definition/workflows.ts";
 import type { CallPromise } from "./call-promise.ts";
 import { stepErrorOf } from "./step-errors.ts";
-import type { NumberedStep } from "./step-runtime.ts";
+import type { NumberedStep, StepOptions } from "./step-runtime.ts";
 import type { WorkOutcome } from "./workflow-types.ts";
 
 /** `after` is the position after the newest outcome that the handler had when it made the call. */
@@ -21,6 +21,7 @@ export class CallHistory {
   readonly stopped = new Map<string, StoppedCall>();
   private readonly stored: ReadonlyMap<string, NumberedStep>;
   private readonly waits: ReadonlyMap<string, WaitAtStart>;
+  private readonly reported = new Set<string>();
   private changedTopics: string | undefined;
 
   constructor(stored: ReadonlyMap<string, NumberedStep>, waits: ReadonlyMap<string, WaitAtStart>) {
@@ -58,6 +59,17 @@ export class CallHistory {
     return Object.fromEntries(entries);
   }
 
+  /** Names a call left `pending`. An async callback, as in `forEach`, awaits its call although nobody awaits the callback. */
+  unfinished(pending: Iterable<string>, awaited: ReadonlySet<string>, given: number): string | undefined {
+    for (const label of pending) {
+      const after = this.made.get(label)?.after;
+      if (label.startsWith("step")) return `the handler returned before ${label} succeeded`;
+      // Without an outcome since the call, the child can't have lost a race.
+      if (!awaited.has(label) || (label.startsWith("call") && after === given)) return `${label} was never awaited`;
+    }
+    return undefined;
+  }
+
   /** Names an outcome that the handler should have read. It ended at the position `given`. */
   unread(awaited: ReadonlySet<string>, given: number): string | undefined {
     for (const [label, outcome] of this.stored) {
@@ -73,6 +85,24 @@ export class CallHistory {
     return undefined;
   }
 
+  /** Call it as a stop returns. A stop that an earlier attempt has got beyond was reported then. */
+  reportLateSuccesses(advise: StepOptions["advise"]): void {
+    const late = [...this.stopped].flatMap(([label, call]) => {
+      const stored = this.stored.get(label);
+      return isWork(call) && !this.reported.has(label) && stored !== undefined && outcomeOf(stored).status === "completed" ? label : [];
+    });
+    for (const label of late) this.reported.add(label);
+    const isReplayed = [...this.stored.keys(), ...this.waits.keys()].some((label) => !this.made.has(label) && !this.stopped.has(label));
+    if (late.length === 0 || isReplayed) return;
+    advise?.(`${listed(late)} succeeded during stopWork. A stopped call never returns, so undo it by the outcomes that stopWork returns`);
+  }
+
+  reportChildrenBesideHook(advise: StepOptions["advise"]): void {
+    const open = [...this.waits].flatMap(([label, { kind }]) => (kind === "call" ? label : []));
+    if (open.length === 0) return;
+    advise?.(`onFailure starts although ${listed(open)} may still be running; wait with Promise.allSettled, or set stopOnFailure`);
+  }
+
   compareTopics(label: string, asked: readonly string[] = []): void {
     const { topics = asked } = this.waits.get(label) ?? {};
     if (topics.every((topic) => asked.includes(topic)) && asked.every((topic) => topics.includes(topic))) return;
@@ -86,12 +116,15 @@ export class CallHistory {
     });
     const unasked = labels.filter((label) => !this.made.has(label));
     if (unasked.length === 0) return this.changedTopics;
-    const more = unasked.length > NAMED_MAX ? ` and ${unasked.length - NAMED_MAX} more` : "";
-    return `the code didn't ask for ${unasked.slice(0, NAMED_MAX).join(", ")}${more}, which an earlier attempt began`;
+    return `the code didn't ask for ${listed(unasked)}, which an earlier attempt began`;
   }
 }
 
-function isWork({ kind }: Call): boolean {
+function listed(labels: readonly string[]): string {
+  return labels.slice(0, NAMED_MAX).join(", ") + (labels.length > NAMED_MAX ? ` and ${labels.length - NAMED_MAX} more` : "");
+}
+
+function isWork({ kind }: Pick<Call, "kind">): boolean {
   return kind === "step" || kind === "call";
 }
 

@@ -2,6 +2,7 @@
 // same context everywhere, and what it returns or throws means the same.
 
 import type { UpstreamRun } from "../jobs/about.ts";
+import { ADVISOR, type Advisor } from "./advice.ts";
 import { IS_LAST_ATTEMPT, withSignalOf, type AttemptContext, type SignalSource } from "./context.ts";
 import { SUPERVISE, WORKFLOW } from "./errors.ts";
 import type { RunOutcome, StepHost } from "./host.ts";
@@ -12,7 +13,7 @@ import { Losses, checkpointText, progressJson, succeededWith } from "./values.ts
 import type { LastAttempt } from "../definition/steps.ts";
 
 /** An attempt, and the transport for its reports. Checkpoints, progress and results travel as JSON text. */
-export type HostedAttempt = Omit<StepOptions, "host" | "signal"> &
+export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
   Pick<AttemptContext, "payload" | "jobId" | "namespace" | "traceparent" | "token" | "scheduledAtMs"> & {
     readonly labels?: AttemptContext["labels"] | undefined;
     readonly inputs?: AttemptContext["inputs"] | undefined;
@@ -27,6 +28,9 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal"> &
     readonly stepHost?: (() => StepHost | undefined) | undefined;
   };
 
+/** What a host knows beyond the attempt. `warn` writes to the worker's own log. */
+export type HostAdvice = Pick<Advisor, "chosenSettings"> & { warn(message: string): void };
+
 type Facts = { isLast: boolean; progress: string | undefined };
 
 /** Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. Never rejects. */
@@ -34,17 +38,23 @@ export async function runHandler(
   host: HostedAttempt,
   stop: SignalSource,
   handler: (context: AttemptContext) => unknown,
+  worker?: HostAdvice,
 ): Promise<RunOutcome> {
+  const advise = (message: string): void => {
+    host.output.write("log", `warn ${message}\n`);
+    worker?.warn(`job ${host.jobId}: ${message}`);
+  };
   const facts: Facts = { isLast: host.lastAttempt !== undefined, progress: undefined };
   const stepHost = (): StepHost | undefined =>
     host.lastAttempt === "unless_step" ? onStored(host.stepHost?.(), () => void (facts.isLast = false)) : host.stepHost?.();
-  const steps = new AttemptSteps(() => ({ ...host, signal: stop.signal, host: stepHost(), lastProgress: () => facts.progress }));
+  const steps = new AttemptSteps(() => ({ ...host, advise, signal: stop.signal, host: stepHost(), lastProgress: () => facts.progress }));
+  Object.assign(steps.supervise, { [ADVISOR]: { advise, chosenSettings: () => worker?.chosenSettings() } satisfies Advisor });
   try {
-    const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps, facts))));
+    const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps, facts, advise))));
     if (steps.suspension !== undefined) return steps.suspension;
     const warning = steps.warning(host.stepHost?.()?.atStart?.stored);
     if (host.keepsResult !== true || value === undefined) return warning === undefined ? { ok: true } : { ok: true, warning };
-    const losses = new Losses("result", host.output);
+    const losses = new Losses("result", host.output, advise);
     const outcome = succeededWith(value, host, losses.replacer);
     const warnings = [outcome.warning ?? losses.warning, warning].filter((each) => each !== undefined);
     return warnings.length === 0 ? outcome : { ...outcome, warning: warnings.join("; ") };
@@ -69,6 +79,7 @@ function contextOf(
   host: HostedAttempt,
   { step, sleep, supervise, workflow }: AttemptSteps,
   facts: Facts,
+  advise: Advisor["advise"],
 ): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown; [WORKFLOW]: unknown } {
   const { payload, executionId, jobId, namespace, token, attempt, scheduledAtMs, traceparent, upstream, checkpoint, output } = host;
   const line = (level: string) => (message: string) => output.write("log", `${level} ${message}\n`);
@@ -80,7 +91,7 @@ function contextOf(
     inputs: { ...host.inputs },
     logger: { info: line("info"), warn: line("warn"), error: line("error") },
     heartbeat: () => host.heartbeat?.(),
-    save: (value) => host.save?.(checkpointText(value, (losses ??= new Losses("checkpoint", output)).replacer)),
+    save: (value) => host.save?.(checkpointText(value, (losses ??= new Losses("checkpoint", output, advise)).replacer)),
     progress(value) {
       const text = (facts.progress = progressJson(value));
       host.heartbeat?.();

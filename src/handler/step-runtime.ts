@@ -6,6 +6,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { nextTick as currentNextTick } from "node:process";
 import { durationMsOf } from "../base/duration-option.ts";
 import { orElse } from "../base/values.ts";
+import { withSizeRemedy } from "../definition/large-values.ts";
 import { stepLabel, stepNameProblem, stepSizeProblem, type FinishedStep, type Snooze, type StoredStep } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import { CurrentStep } from "./current-step.ts";
@@ -31,6 +32,7 @@ export type StepOptions = {
   readonly hasLargeValues?: boolean | undefined;
   readonly signal: AbortSignal;
   readonly output: OutputSink;
+  readonly advise?: ((message: string) => void) | undefined;
   readonly mask?: ((text: string) => string) | undefined;
   /** As JSON. */
   readonly lastProgress?: () => string | undefined;
@@ -203,7 +205,7 @@ export abstract class StepRuntime {
   }
 
   protected finishedStep(name: string, result: unknown, durationMs: number): FinishedStep {
-    const losses = new Losses(`value of step "${name}"`, this.options.output);
+    const losses = new Losses(`value of step "${name}"`, this.options.output, this.options.advise);
     const value = this.orGiveUp(`step "${name}" returned a value that JSON can't hold`, () => jsonOf(result, losses));
     this.needRoom(name, Buffer.byteLength(value), 0);
     // A later attempt may complete the run, so the cluster keeps the warning if it can.
@@ -246,7 +248,7 @@ export abstract class StepRuntime {
 
   protected needRoom(name: string, valueBytes: number, count: number): void {
     const problem = stepSizeProblem(name, valueBytes, count, this.bytes, this.options.hasLargeValues ? "large" : "usual");
-    if (problem !== undefined) this.giveUp(problem);
+    if (problem !== undefined) this.giveUp(withSizeRemedy(problem, this.options.hasLargeValues === true));
     this.bytes += valueBytes;
   }
 

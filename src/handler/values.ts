@@ -1,11 +1,12 @@
 // Serializes results, checkpoints and progress as size-limited JSON. If a result can't be stored, the run succeeds with a warning.
 
 import { PawlError } from "../base/errors.ts";
+import { lostGetters } from "../base/lost-getters.ts";
 import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
 import { thrownText } from "./thrown.ts";
-import { bothLimits } from "../definition/large-values.ts";
+import { bothLimits, HAS_LARGE_VALUES } from "../definition/large-values.ts";
 
 type Success = Extract<RunOutcome, { ok: true }>;
 type Replacer = (key: string, value: unknown) => unknown;
@@ -19,10 +20,13 @@ export class Losses {
   warning: string | undefined;
   readonly replacer: Replacer;
 
-  constructor(what: string, output: OutputSink) {
+  constructor(what: string, output: OutputSink, advise?: (message: string) => void) {
     this.replacer = (key, value) => {
-      const kind = this.warning === undefined ? lostKind(value, key === "") : undefined;
-      if (kind === undefined) return value;
+      const kind = lostKind(value, key === "");
+      // Most handlers never read those getters, so they don't mark the run.
+      const getters = kind === undefined ? lostGetters(value) : undefined;
+      if (getters !== undefined) advise?.(`in the ${what}, ${getters}`);
+      if (kind === undefined || this.warning !== undefined) return value;
       this.warning = `the ${what} lost data: JSON can't hold ${kind}`;
       output.write("log", `warn ${this.warning}\n`);
       return value;
@@ -44,7 +48,8 @@ export function succeededWith(value: unknown, context: ResultContext, replacer?:
     if (result === undefined) return { ok: true };
     const bytes = Buffer.byteLength(result);
     if (bytes <= (context.hasLargeValues ? limits.largeValueMaxBytes : limits.resultMaxBytes)) return { ok: true, result };
-    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${bothLimits(limits.resultMaxBytes)}`, context);
+    const limit = bothLimits(limits.resultMaxBytes) + (context.hasLargeValues ? HAS_LARGE_VALUES : "");
+    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${limit}`, context);
   } catch (error) {
     const why = thrownText(error).slice(0, REASON_MAX_CHARS).toWellFormed();
     return resultOmitted(/BigInt|circular/.test(why) ? "JSON can't represent a BigInt or a circular reference" : why, context);

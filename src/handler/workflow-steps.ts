@@ -53,6 +53,7 @@ export class WorkflowSteps extends StepRuntime {
   private readonly calls: CallHistory;
   private readonly canStop: boolean;
   private stopsOnFailure = false;
+  private hasOnFailure = false;
   private needsUpgrade = false;
   /** The label of the stop that is under way. Until it returns, every other call is stopped as well. */
   private stopping: string | undefined;
@@ -100,9 +101,10 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   /** Calls the user's function. */
-  async run(handler: () => unknown, stopsOnFailure = false): Promise<unknown> {
+  async run(handler: () => unknown, stopsOnFailure = false, hasOnFailure = false): Promise<unknown> {
     if (stopsOnFailure && !this.canStop) return this.awaitUpgrade();
     this.stopsOnFailure = stopsOnFailure;
+    this.hasOnFailure = hasOnFailure;
     try {
       return await handler();
     } catch (error) {
@@ -449,6 +451,7 @@ export class WorkflowSteps extends StepRuntime {
 
   private endStop(label: string): void {
     this.stopping = undefined;
+    this.calls.reportLateSuccesses(this.options.advise);
     this.given = Math.max(this.given, this.calls.reach);
     this.deliver(label, this.stored.get(label) as NumberedStep);
   }
@@ -483,17 +486,10 @@ export class WorkflowSteps extends StepRuntime {
     this.close(unawaitedError ?? ending);
   }
 
-  /** An async callback, as in `forEach`, awaits its call although nobody awaits the callback. */
   private leftBehind(): string | undefined {
-    for (const label of this.pending.keys()) {
-      const after = this.calls.made.get(label)?.after;
-      if (label.startsWith("step")) return `the handler returned before ${label} succeeded`;
-      // Without an outcome since the call, the child can't have lost a race.
-      if (!this.awaited.has(label) || (label.startsWith("call") && after === this.given)) return `${label} was never awaited`;
-    }
-    const unread = this.calls.unread(this.awaited, this.given);
+    const unread = this.calls.unfinished(this.pending.keys(), this.awaited, this.given) ?? this.calls.unread(this.awaited, this.given);
     const advice = "to choose between signals, or a signal and a deadline, use one waitFor with `on` and `timeout`";
-    if (unread?.startsWith("signal")) this.options.output.write("log", `warn ${unread}; ${advice}\n`);
+    if (unread?.endsWith("arrived, but was never read")) this.options.output.write("log", `warn ${unread}; ${advice}\n`);
     return unread;
   }
 
@@ -512,6 +508,8 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   private close(ending: HandlerEnd): void {
+    const isFinal = "error" in ending && !this.isCancelled && !this.options.signal.aborted && this.refusal === undefined;
+    if (isFinal && this.hasOnFailure && !this.stopsOnFailure) this.calls.reportChildrenBesideHook(this.options.advise);
     this.isOver = true;
     this.ending = undefined;
     for (const timer of [this.polling, this.idling, ...this.backoffs]) timer?.cancel();

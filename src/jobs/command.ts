@@ -301,10 +301,10 @@ function encodeDecision(out: ByteWriter, command: Extract<Command, { kind: "redr
   out.string(command.jobId);
   out.u48(command.sequence);
   if (command.kind === "redrive") {
-    const { steps = "", retry, force, isBulk } = command;
-    const hasMore = (retry ?? force ?? isBulk) !== undefined;
+    const { steps = "", retry, force, isBulk, hasLargeValues } = command;
+    const hasMore = (retry ?? force ?? isBulk ?? hasLargeValues) !== undefined;
     if (steps !== "" || hasMore) out.string(steps);
-    return hasMore ? out.string(JSON.stringify({ retry, force, isBulk })) : undefined;
+    return hasMore ? out.string(JSON.stringify({ retry, force, isBulk, hasLargeValues })) : undefined;
   }
   out.string(command.by);
   out.string(command.reason);

@@ -46,6 +46,8 @@ export type RedriveChoice = {
   readonly steps?: RedriveSteps | undefined;
   readonly retry?: readonly string[] | undefined;
   readonly force?: boolean | undefined;
+  /** Gives the job `large_values`. Since state version 7. */
+  readonly hasLargeValues?: true | undefined;
   /** Nobody has looked at this job by itself. Since state version 6. */
   readonly isBulk?: true | undefined;
   /** Set by apply alone, when a workflow retries a call. */

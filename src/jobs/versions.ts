@@ -156,6 +156,8 @@ function workflowField(change: Parameters<typeof neededBy>[0]): string | undefin
 }
 
 function workflowNeed(change: Parameters<typeof neededBy>[0]): Need | undefined {
+  const isEnlarging = (change.kind === "redrive" || change.kind === "operate") && change.hasLargeValues === true;
+  if (isEnlarging) return { version: introducedIn.lateLargeValues, field: "large_values" };
   if (waitsForTarget(change)) return { version: introducedIn.targetWaits, field: "wait_for_target" };
   if (usesLargeValues(change)) return { version: introducedIn.largeValues, field: "large_values" };
   if (change.kind === "store_steps" && change.writes.some(usesStops)) return { version: introducedIn.stoppingWork, field: "stops" };

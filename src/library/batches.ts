@@ -11,10 +11,10 @@ import { libraryLimits } from "../limits/library.ts";
 import { API, parseObject, type ClusterLink } from "./link.ts";
 import { byteLength, JsonText } from "./payload.ts";
 import type { JobHandle } from "./types.ts";
-import { COUNTED_FROM, type WireFields } from "./fields.ts";
+import { COUNTED_FROM, orderKeyOf, type WireFields } from "./fields.ts";
 import { clockHeaders } from "../base/clock-header.ts";
 
-export type CreateReply = Pick<JobHandle, "status" | "receipt">;
+export type CreateReply = Pick<JobHandle, "status" | "receipt"> & { readonly warning?: string };
 
 type Problem = {
   readonly code: ErrorCode;
@@ -134,11 +134,6 @@ export class JobBatches {
 
 function outageIn(error: unknown): PawlError | undefined {
   return error instanceof PawlError && (error.code === "unavailable" || error.code === "no_quorum") ? error : undefined;
-}
-
-/** The job's concurrency key, if that orders it. */
-export function orderKeyOf({ concurrency_key: key, max_concurrent: limit }: WireFields): string | undefined {
-  return typeof key === "string" && (limit ?? 1) === 1 ? key : undefined;
 }
 
 function jobJson(job: WireFields): string {

@@ -80,8 +80,10 @@ export class JobChanges {
     }
   }
 
-  replace(job: WireJob, parameters: ReplaceParameters): Promise<CreateReply> {
-    return this.upsert(job, "replace", parameters, "set()");
+  async replace(job: WireJob, parameters: ReplaceParameters): Promise<CreateReply> {
+    const reply = await this.upsert(job, "replace", parameters, "set()");
+    if (reply.warning !== undefined) this.link.warnOnce(`set ${String(job["job_type"])}`, reply.warning);
+    return reply;
   }
 
   keepUnfinished(job: WireJob, parameters: ReplaceParameters = { declare_type: true }): Promise<CreateReply> {

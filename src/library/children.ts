@@ -43,7 +43,7 @@ export function childRequest(parent: Parent, job: JobDefinition, given: unknown,
         ...settings,
         queue: queueIn(parent.namespace ?? "default", settings["queue"]),
         traceparent,
-        payload: await checkedPayload(job, given, "payload"),
+        payload: await checkedPayload(job, given, "payload", warnerOf(parent)),
       });
     },
     errorOf({ job_id: id, status, error, execution_id: runId }) {

@@ -44,13 +44,19 @@ export function isoDuration(value: Duration | undefined, field: string): string 
   return value === undefined ? undefined : `PT${durationMsOf(value, field) / 1_000}S`;
 }
 
+/** The job's concurrency key, if that orders it. */
+export function orderKeyOf({ concurrency_key: key, max_concurrent: limit }: WireFields): string | undefined {
+  return typeof key === "string" && (limit ?? 1) === 1 ? key : undefined;
+}
+
 /** All fields except the id, namespace and payload. */
 export function jobFields(link: ClusterLink, job: JobDefinition, options: EnqueueOptions): Record<string, unknown> {
   const fields = { job_type: job.type, keep_result: true };
   if (mayHaveSettings(job.options) || mayHaveSettings(options)) {
     link.noteQueue(addDefined(fields, settingFields(job.options, options))["queue"]);
     warnOfLost(link, job, options, SETTINGS);
-    if ((options.cron ?? options.every) !== undefined) warnOfUnused(link, job, "schedule", options);
+    if ((options.cron ?? options.every) === undefined) link.noteOrderingKey(orderKeyOf(fields), (fields as WireFields)["queue"]);
+    else warnOfUnused(link, job, "schedule", options);
   }
   if ("retry" in fields) warnOfCap(link, job, options);
   const nowMs = link.system.wallMs();

@@ -44,8 +44,8 @@ export async function prepareList(
   warnOfUnused(link, job, "list");
   if (then !== undefined) warnOfUnused(link, then, "summary");
   const [summaryPayload, payloads] = await Promise.all([
-    then && storedPayload(then, "thenPayload" in options ? options.thenPayload : { key }, "thenPayload"),
-    Promise.all(list.map((payload, at) => storedPayload(job, payload, `payloads.${at}`))),
+    then && storedPayload(then, "thenPayload" in options ? options.thenPayload : { key }, "thenPayload", link),
+    Promise.all(list.map((payload, at) => storedPayload(job, payload, `payloads.${at}`, link))),
   ]);
   for (const each of [fields, summaryFields ?? {}]) {
     if (isRelativeQueue(each["queue"])) each["queue"] = queueIn(await link.namespace(), each["queue"]);

@@ -1,10 +1,12 @@
 // Turns definitions into plain handlers, which any host can run: checks the payload, and calls `around`. Each hook of a definition becomes
 // the handler of one more type, which is how a worker declares it (base/abilities.ts).
 
+import { ADVISOR, type Advisor } from "../handler/advice.ts";
 import { withLastAttemptOf, withSignalOf, type LastAttemptSource } from "../handler/context.ts";
 import { GiveUp, SUPERVISE, WORKFLOW } from "../handler/errors.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
+import { settingsCheck } from "./ignored-settings.ts";
 import { refusalOf, validated } from "./payload.ts";
 import type { AroundHook, JobContext, JobDefinition, RunLogger } from "./types.ts";
 import { abilityType, hookedJobId, hookNames, type HookName, type HookPayload } from "../base/abilities.ts";
@@ -56,11 +58,12 @@ export function toHandlers(
     checkDefinition(job, "jobs");
     if (job.options.run === undefined) throw invalid("jobs", `${job.type} has no \`run\` function`);
     if (handlers.has(job.type)) throw invalid("jobs", `two definitions have the type ${job.type}`);
-    handlers.set(job.type, (host) =>
-      around === undefined
-        ? runDefinition(job, host, contextOf(job, host))
-        : runAround(job, host, around, contextOf(job, host), runDefinition),
-    );
+    const checkSettings = settingsCheck(job);
+    handlers.set(job.type, (host) => {
+      checkSettings?.((host[SUPERVISE] as { readonly [ADVISOR]?: Advisor } | undefined)?.[ADVISOR], host.namespace);
+      const context = contextOf(job, host);
+      return around === undefined ? runDefinition(job, host, context) : runAround(job, host, around, context, runDefinition);
+    });
     if (job.isWorkflow === true) handlers.set(abilityType(job.type, "workflow"), declarationOnly);
     for (const hook of hookNames) {
       if (job.options[hook] !== undefined) handlers.set(abilityType(job.type, hook), (host) => runHook(job, hook, host, around));
@@ -124,7 +127,8 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
     call: (name: string, job: JobDefinition, payload: unknown, own?: CallOptions) =>
       runtime.call(name, childRequest(host, job, payload, own)),
   };
-  return await runtime?.run(() => options.run?.(verdict.value, Object.assign(context, waits)), options.stopOnFailure);
+  const run = (): unknown => options.run?.(verdict.value, Object.assign(context, waits));
+  return await runtime?.run(run, options.stopOnFailure, options.onFailure !== undefined);
 }
 
 async function runHook(job: JobDefinition, hook: HookName, host: HostContext, around: AroundHook | undefined): Promise<void> {

@@ -34,6 +34,8 @@ export type JobDetails<Payload = unknown, Result = unknown> = {
   readonly dueAt?: Date;
   /** When the running or last attempt began. It is missing between attempts. */
   readonly startedAt?: Date;
+  /** When the run's first step or wait began, if that was in an earlier attempt. A workflow's duration counts from here. */
+  readonly firstStartedAt?: Date;
   readonly finishedAt?: Date;
   /** The next attempt, the end of a sleep, or else the next scheduled time. */
   readonly nextRunAt?: Date;
@@ -64,8 +66,15 @@ export type JobDetails<Payload = unknown, Result = unknown> = {
   readonly parentId?: string;
 };
 
-/** `details` adds the payload, times, attempts, hook and parent. Other values are ignored, so that `ids.map(pawl.status)` works. */
-export type JobStatusOptions = { readonly details?: boolean | undefined } | Ignored;
+/** Other values are ignored, so that `ids.map(pawl.status)` works. */
+export type JobStatusOptions =
+  | {
+      /** Adds the payload, times, attempts, hook and parent. */
+      readonly details?: boolean | undefined;
+      /** Adds the run's output, which has the stack of each error. */
+      readonly output?: boolean | undefined;
+    }
+  | Ignored;
 
 /** Whatever a function gets when it is passed as a callback. */
 type Ignored = NonNullable<unknown> | null | void;
@@ -145,6 +154,8 @@ type RedriveSettings = {
   readonly steps?: "resume" | "fresh" | undefined;
   /** Also redrives jobs whose work may have been undone. */
   readonly force?: boolean | undefined;
+  /** Gives failed one-off jobs this setting, for a step or a result that was too large. */
+  readonly largeValues?: boolean | undefined;
   /** With `id`: resumes, and runs these failed steps or children again. */
   readonly retry?: readonly string[] | undefined;
 };

@@ -74,8 +74,9 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
     },
     async redrive(options = {}, second?: unknown) {
       const isDry = isDryRun(link, "redrive", options, second);
-      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "dryRun"]);
-      const choice = { steps: options.steps, force: options.force || undefined, retry: options.retry };
+      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "largeValues", "dryRun"]);
+      const { steps, force, retry, largeValues } = options;
+      const choice = { steps, force: force || undefined, retry, large_values: largeValues || undefined };
       if (options.id !== undefined) return decide(options, isDry, "POST", "/redrive", choice);
       if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
       return operate("redrive", isDry, { labels: options.labels, error: options.error }, choice);

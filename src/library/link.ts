@@ -9,7 +9,7 @@ import { Rights } from "../jobs/access.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { System } from "../system.ts";
 import { invalid } from "./errors.ts";
-import { QueueNames } from "./queue-names.ts";
+import { KeyQueues, QueueNames } from "./queue-names.ts";
 
 export const API = "/api/v1";
 const NEW_NAMES = ["if_exists", "at_latest", "declare_type", "restart", "keep_signals", "traceparent", "finished"];
@@ -36,6 +36,7 @@ export class ClusterLink {
   private knownNamespace: Promise<string> | undefined;
   private readonly warned = new Set<string>();
   private readonly queues = new QueueNames();
+  private readonly keyQueues = new KeyQueues();
   private fallbackUntilMs: number | undefined;
 
   constructor(options: ClusterLinkOptions) {
@@ -58,6 +59,12 @@ export class ClusterLink {
   noteQueue(name: unknown): void {
     const warning = typeof name === "string" && this.queues.add(name);
     if (warning) this.warnOnce(warning, warning);
+  }
+
+  noteOrderingKey(key: string | undefined, queue: unknown): void {
+    const isOwn = typeof queue !== "string" || queue === (this.options.namespace ?? "default");
+    const warning = key !== undefined && this.keyQueues.add(key, isOwn ? "" : queue);
+    if (warning) this.warnOnce("key order", warning);
   }
 
   json<T>(call: ClientCall): Promise<T> {

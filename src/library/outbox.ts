@@ -8,7 +8,7 @@ import { outboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject, orElse } from "../base/values.ts";
 import { worthRetrying } from "../client/caller.ts";
 import { libraryLimits } from "../limits/library.ts";
-import { orderKeyOf } from "./batches.ts";
+import { orderKeyOf } from "./fields.ts";
 import type { JobChanges, ReplaceParameters, WireJob } from "./changes.ts";
 import { checkDatabase, isOrmPool, isBuilder, sqlOn, withSenderLock, type RunSql } from "./databases.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";

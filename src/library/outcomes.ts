@@ -10,6 +10,7 @@ import { explainOlderMember } from "./job-set-reader.ts";
 import { JobFailed, checkNames, hasCode } from "./errors.ts";
 import { API, hasFinished, jobPath, type ClusterLink } from "./link.ts";
 import type { JobReference, JobResultOptions, JobSnapshot } from "./types.ts";
+import { textOf } from "../client/caller.ts";
 
 export type WireOutcome = {
   readonly done: boolean;
@@ -23,6 +24,8 @@ export type WireOutcome = {
   readonly seen?: unknown;
   readonly waits?: unknown;
 };
+
+type OutputPart = { readonly text: string };
 
 /** One call of `result()`. */
 export type PendingResult = JobReference & {
@@ -84,11 +87,26 @@ function failureOf(id: string, { status, error, execution_id, result_omitted: om
 /** Details are read last, so they are never the older part. */
 export async function readStatus(link: ClusterLink, job: JobReference, options: unknown): Promise<JobSnapshot> {
   const withDetails = isObject(options) && wantsDetails(options["details"]);
-  const snapshot = snapshotOf(await readOutcome(link, job));
+  const outcome = await readOutcome(link, job);
+  const snapshot = snapshotOf(outcome);
+  if (isObject(options) && options["output"] === true) Object.assign(snapshot, { output: await readOutput(link, outcome.execution_id) });
   if (!withDetails) return snapshot;
   const run = job.receipt === undefined ? "" : `&receipt=${encodeURIComponent(job.receipt)}`;
   const request = link.json<{ details: object }>({ method: "GET", path: `${jobPath(job.id)}?details=true${run}` });
   return Object.assign(snapshot, { details: detailsFrom((await request.catch(explainOlderMember)).details) });
+}
+
+/** A run that hasn't begun has no output yet, and an old one no longer. */
+async function readOutput(link: ClusterLink, runId: string | undefined): Promise<string> {
+  if (!runId) return "";
+  const call = { method: "GET", path: `${API}/executions/${runId}/logs`, headers: { accept: "application/json" } } as const;
+  const parts = await link.caller
+    .run(call, async (response) => JSON.parse(await textOf(response)) as OutputPart[])
+    .catch((error: unknown) => {
+      if (!hasCode(error, "not_found", "gone")) throw error;
+      return [];
+    });
+  return parts.map(({ text }) => text).join("");
 }
 
 function snapshotOf(outcome: WireOutcome): JobSnapshot {

@@ -5,6 +5,8 @@ import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { invalid } from "./errors.ts";
 import type { SchemaVerdict, StandardSchema } from "../base/json-types.ts";
+import { lostGetters } from "../base/lost-getters.ts";
+import type { Warner } from "./setting-warnings.ts";
 import type { JobDefinition } from "./types.ts";
 
 const ISSUES_SHOWN = 5;
@@ -29,19 +31,21 @@ export class JsonText {
 }
 
 /** Returns a copy of the payload, as the worker will see it. */
-export async function storedPayload(job: JobDefinition, payload: unknown, field: string): Promise<unknown> {
-  return (await checkedPayload(job, payload, field))?.toJSON();
+export async function storedPayload(job: JobDefinition, payload: unknown, field: string, warner: Warner): Promise<unknown> {
+  return (await checkedPayload(job, payload, field, warner))?.toJSON();
 }
 
 /** Serializes the payload before the first `await`, so the caller can go on changing the original. */
 export async function checkedPayload(
-  { options: { input } }: JobDefinition,
+  { type, options: { input } }: JobDefinition,
   payload: unknown,
   field: string,
+  warner: Warner,
 ): Promise<JsonText | undefined> {
   if (payload === null && input === undefined) throw invalid(field, "null would arrive as undefined; pass undefined, or an object");
-  if (payload !== undefined && !isPlainData(payload, PLAIN_DEPTH_MAX)) checkJson(payload, field, input !== undefined, []);
-  const text = JSON.stringify(payload ?? null);
+  const isPlain = payload === undefined || isPlainData(payload, PLAIN_DEPTH_MAX);
+  if (!isPlain) checkJson(payload, field, input !== undefined, []);
+  const text = JSON.stringify(payload ?? null, isPlain ? undefined : gettersCheck(type, warner));
   const bytes = byteLength(text);
   if (bytes > limits.payloadMaxBytes) {
     const size = `${bytes} bytes as JSON, but the limit is ${limits.payloadMaxBytes}`;
@@ -52,6 +56,14 @@ export async function checkedPayload(
     if (verdict.issues !== undefined) throw refusalOf(verdict, field);
   }
   return text === "null" ? undefined : new JsonText(text);
+}
+
+function gettersCheck(type: string, warner: Warner): (key: string, value: unknown) => unknown {
+  return (_, value) => {
+    const lost = lostGetters(value);
+    if (lost !== undefined) warner.warnOnce(lost, `in a payload of ${type}, ${lost}`);
+    return value;
+  };
 }
 
 /** Accepts the usual payload several times faster than `checkJson`, which keeps track of paths and parents for its errors. */

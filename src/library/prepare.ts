@@ -29,7 +29,7 @@ export async function prepareJob(link: ClusterLink, job: JobDefinition, given: u
   const key = "key" in options ? keyText(options.key) : undefined;
   if (key === undefined && isUnique(job.options, options)) throw invalid("key", `${job.type} is unique while unfinished, so it needs one`);
   const fields = jobFields(link, job, options);
-  fields["payload"] = await checkedPayload(job, given, "payload");
+  fields["payload"] = await checkedPayload(job, given, "payload", link);
   const namespace = key === undefined && !isRelativeQueue(fields["queue"]) ? link.options.namespace : await link.namespace();
   if ("queue" in fields) fields["queue"] = queueIn(namespace as string, fields["queue"]);
   fields["job_id"] = key === undefined ? randomId(link.system) : await derivedId(namespace as string, job.type, key);

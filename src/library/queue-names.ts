@@ -25,3 +25,19 @@ export class QueueNames {
     return `"${shared}" and "${owned}" are different queues, each with its own jobs, limits and pause; write ":${shared}" for both`;
   }
 }
+
+/** The queue in which one connection last used each of its recent concurrency keys. */
+export class KeyQueues {
+  private readonly queues = new Map<string, string>();
+
+  /** Returns a warning if the key was in another queue. */
+  add(key: string, queue: string): string | undefined {
+    // ":mail" and "shop:mail" are one queue.
+    const [earlier, name] = [this.queues.get(key), queue.slice(Math.max(0, queue.indexOf(":")))];
+    if (this.queues.size >= libraryLimits.queueNamesMax) this.queues.clear();
+    this.queues.set(key, name);
+    if (earlier === undefined || earlier === name) return undefined;
+    const both = [earlier, name].map((each) => (each === "" ? "the namespace's own queue" : `"${each}"`)).join(" and ");
+    return `jobs with one concurrency key are in ${both}, so they can start in any order; if their order matters, give them one queue`;
+  }
+}

@@ -29,7 +29,8 @@ export function warnOfUnused(warner: Warner, { type, options }: JobDefinition, r
 export function warnOfLost(warner: Warner, { type, options }: JobDefinition, own: object, names: readonly string[]): void {
   const check = (name: string, value: unknown): void => {
     const kind = lostKind(value);
-    if (kind !== undefined) warn(warner, type, name, `is ${kind}, and is ignored; pass a plain value in the options of each call`);
+    const advice = typeof value === "number" ? "pass a finite number" : "pass a plain value in the options of each call";
+    if (kind !== undefined) warn(warner, type, name, `is ${kind}, and is ignored; ${advice}`);
   };
   for (const name of names) {
     const value: unknown = Reflect.get(own, name) ?? Reflect.get(options, name);
@@ -41,6 +42,7 @@ export function warnOfLost(warner: Warner, { type, options }: JobDefinition, own
 }
 
 function lostKind(value: unknown): string | undefined {
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
   if (typeof value === "function" || typeof value === "symbol") return `a ${typeof value}`;
   return value instanceof Map ? "a Map" : value instanceof Promise ? "a promise" : undefined;
 }

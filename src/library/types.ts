@@ -355,6 +355,8 @@ export type JobSnapshot<Result = unknown> = {
   readonly waits?: readonly WorkflowWait[];
   /** With `details: true`. */
   readonly details?: JobDetails<unknown, Result>;
+  /** With `output: true`: what the run's attempts have logged, and the stacks of their errors. */
+  readonly output?: string;
 };
 
 /** Options for `work`. */

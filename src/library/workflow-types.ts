@@ -3,6 +3,7 @@
 import type { WorkflowFunctions } from "../handler/workflow-types.ts";
 import type { AttemptFacts, JobHooks } from "./handler-types.ts";
 import type {
+  DefineOptions,
   JobContext,
   JobDefinition,
   JobKey,
@@ -82,6 +83,7 @@ export type WorkflowCalls = SignalSender & {
 
 /** What `defineWorkflow` takes. `retry` and `timeout` apply to each step. */
 export type WorkflowOptions<Payload, Result> = JobSettings &
+  Pick<DefineOptions<Payload, Result>, "unique" | "waitWhenStopped"> &
   JobHooks<Payload> & {
     /** If the run fails, cancels its unfinished descendants. `onFailure` then waits until they have ended. */
     readonly stopOnFailure?: boolean | undefined;

@@ -145,7 +145,8 @@ function decision(state: State, change: Extract<Change, { kind: "redrive" | "put
   const sequence = executionId === undefined ? 0 : (parseExecutionId(state.idSpace, executionId) ?? NO_SEQUENCE);
   if (change.kind === "redrive") {
     const isBulk = supports(state, "families") ? change.isBulk : undefined;
-    return { kind: "redrive", key, jobId, sequence, steps: change.steps, retry: change.retry, force: change.force, isBulk };
+    const { steps, retry, force, hasLargeValues } = change;
+    return { kind: "redrive", key, jobId, sequence, steps, retry, force, isBulk, hasLargeValues };
   }
   return { kind: "aside", key, jobId, sequence, by: change.by?.principal ?? ADMIN, reason: change.reason };
 }

@@ -22,10 +22,11 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   const by = { number: change.by?.number ?? 0, principal: change.by?.principal ?? "admin" };
   const end = state.jobs.rows.rowCount();
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
-  const { action, select, rate, isDry, running, dependants, final, steps, force, note } = change;
+  const { action, select, rate, isDry, running, dependants, final, steps, force, hasLargeValues, note } = change;
   const at = selectsDeadLetters(action) ? "" : "1";
   const byWords = selectsByWords(state, change);
-  return begin({ action, select, byWords, rate, isDry, running, dependants, final, steps, force, note, by, end, at }, [], key);
+  const choices = { running, dependants, final, steps, force, hasLargeValues, note };
+  return begin({ action, select, byWords, rate, isDry, ...choices, by, end, at }, [], key);
 }
 
 /** A deletion matches one literal text. Words match more jobs, so a script written for an older release would delete too many. */

@@ -21,6 +21,7 @@ export const jobDetails = Type.Object(
     created_at: instant,
     due_at: optional(instant),
     started_at: optional(instant),
+    first_started_at: optional(instant),
     finished_at: optional(instant),
     next_run_at: optional(instant),
     attempts: optional(count),

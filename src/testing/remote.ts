@@ -19,6 +19,7 @@ import { presentUpstreamRun } from "../worker/upstream.ts";
 import { sentStart, sentVerdict } from "../protocol/take-steps.ts";
 import { invalidOption } from "./script.ts";
 import { Stepper } from "./test-pawl.ts";
+import { chosenSettings } from "../definition/chosen-settings.ts";
 
 type RemoteStart = { readonly now: string; readonly types: readonly string[]; readonly tags: readonly string[]; readonly seed: number };
 type SentStep = Parameters<typeof stepFrom>[0];
@@ -113,6 +114,7 @@ function remoteAttempt(type: string, context: RunContext): Partial<Record<keyof 
     at_most_once: context.deliverOnce,
     last_attempt: context.lastAttempt,
     large_values: context.hasLargeValues,
+    chosen_settings: context.settings && chosenSettings(context.settings),
     checkpoint: checkpoint === undefined ? undefined : JSON.parse(checkpoint),
     upstream: context.upstream?.map(presentUpstreamRun),
   };

@@ -9,6 +9,7 @@ import type { Alternative, EndedTokens, PodRef } from "../jobs/pods.ts";
 import type { Usage } from "../jobs/views.ts";
 import type { Briefing } from "./alerts/context.ts";
 import type { SecretOf } from "./secrets/references.ts";
+import type { SpecSettings } from "../definition/spec.ts";
 
 export { outputStreams, type OutputSink, type OutputStream, type RunOutcome, type StepHost } from "../handler/host.ts";
 
@@ -52,6 +53,7 @@ export type ExecutorHost = {
 /** One attempt, as an executor sees it. */
 export type RunContext = HostedAttempt & {
   readonly tokenCounter: number;
+  readonly settings?: SpecSettings | undefined;
   /** Aborts at the timeout, at a cancellation, and when the token has become void. */
   readonly signal: AbortSignal;
   readonly timeoutMs: number;

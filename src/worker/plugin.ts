@@ -6,7 +6,7 @@ import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { forgetMeasuredJson } from "../definition/stored.ts";
 import type { Briefing, FailedRun, Late } from "./alerts/context.ts";
-import type { Executor } from "./executor.ts";
+import type { Executor, RunContext } from "./executor.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
 import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
@@ -15,7 +15,8 @@ import { Template, wordsOf } from "./alerts/templates.ts";
 import type { TemplateValues } from "./alerts/templates.ts";
 import { thrownText } from "../handler/thrown.ts";
 import type { AttemptContext } from "../handler/context.ts";
-import { runHandler } from "../handler/run.ts";
+import { chosenSettings } from "../definition/chosen-settings.ts";
+import { runHandler, type HostAdvice } from "../handler/run.ts";
 import { payloadWith } from "./inputs.ts";
 
 export type { HandlerLogger } from "../handler/context.ts";
@@ -90,8 +91,12 @@ export function pluginExecutor(plugin: Plugin): Executor {
       if (news === undefined) return plugin.run(own);
       const template = new Template(wordsOf(news, executionId));
       return plugin.run({ ...own, payload: template.fill(payload), news: handlerNews(news, template.words) });
-    }),
+    }, adviceIn(context)),
   };
+}
+
+function adviceIn({ settings, logger }: RunContext): HostAdvice {
+  return { chosenSettings: () => settings && chosenSettings(settings), warn: (message) => logger.warn({}, message) };
 }
 
 function handlerNews({ events, more, runs = [], undelivered, late }: Briefing, { title, text, details }: TemplateValues): HandlerNews {

@@ -389,6 +389,7 @@ export class Runner {
       jobId: details.jobId,
       namespace: details.namespace,
       labels: details.labels,
+      settings: details.settings,
       traceparent: details.traceparent,
       attempt,
       token: tokenText(token, this.options.shard),

@@ -3,6 +3,7 @@
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { executionId } from "../base/token.ts";
+import type { SpecSettings } from "../definition/spec.ts";
 import type { LastAttempt, StepsAtStart } from "../definition/steps.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
@@ -58,6 +59,7 @@ export type StartDetails = {
   readonly namespace?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly traceparent?: string | undefined;
+  readonly settings?: SpecSettings;
 };
 
 /** The lengths, and a short `about`. */
@@ -147,7 +149,7 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number, f
   const { namespace, labels, traceparent, class: { delivery, resources, heartbeatMs } } = spec;
   const deliverOnce = delivery === "at_most_once";
   const details: { -readonly [Key in keyof StartDetails]: StartDetails[Key] } = {
-    jobId, executionId: executionId(columns.idSpace, sequence), payload, deliverOnce, namespace, labels, traceparent,
+    jobId, executionId: executionId(columns.idSpace, sequence), payload, deliverOnce, namespace, labels, traceparent, settings: spec,
   };
   const codes = spec.exitCodes ?? spec.statusCodes;
   const inputs = inputsOfRun(spec.inputs, about?.inputs);

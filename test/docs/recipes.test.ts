@@ -173,7 +173,39 @@ test("an album names the photos whose children failed", async () => {
 test("a chat that restarts itself replies to every message once, in order", async () => {
   const [sent, replies] = [Array.from({ length: 110 }, (_, at) => String(at)), [] as string[]];
   await using own = await play({ reply: (text) => replies.push(text) });
-  for (const text of sent) await own.pawl.signal(own.recipes.chat, order.id, "message", text, { start: order });
+  for (const text of sent) await own.recipes.onMessage(order.id, text);
   await own.pawl.advance("1m");
   assert.deepEqual(replies, sent);
+  assert.equal((await Array.fromAsync(own.pawl.jobs().list({ labels: { user: order.id } }))).length, 1);
+  await own.pawl.advance("31d");
+  await own.recipes.onMessage(order.id, "back again");
+  await own.pawl.advance("1m");
+  assert.equal(replies.at(-1), "back again");
+});
+
+test("both trips undo a booking that succeeds after another has failed", async () => {
+  for (const name of ["trip", "quickTrip"] as const) {
+    const undone: string[] = [];
+    const book = (part: string): unknown => (part === "hotel" ? down() : part === "flight" && own.pawl.delay("10m"));
+    await using own: Play = await play({ book, unbook: (part) => undone.push(part) });
+    const job = await own.pawl.enqueue(own.recipes[name], order);
+    await own.pawl.advance("1h");
+    assert.deepEqual([undone, (await own.pawl.status(job)).status], [["flight", "car"], "failed"]);
+  }
+});
+
+test("the agent keeps an answer that is a getter", async () => {
+  class Reply {
+    readonly toolCalls: string[];
+    constructor(messages: readonly unknown[]) {
+      this.toolCalls = messages.length === 1 ? ["weather"] : [];
+    }
+    get text(): string {
+      return "sunny";
+    }
+  }
+  const shop = { askModel: (messages: readonly unknown[]) => new Reply(messages), useTool: () => "20 degrees" };
+  const { agent } = loadRecipes("docs/recipes.md", shop);
+  await using pawl = await testPawl({ jobs: [agent], now, strict: true });
+  assert.equal(await (await pawl.enqueue(agent, "How is it?")).result(), "sunny");
 });

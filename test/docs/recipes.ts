@@ -7,7 +7,11 @@ import { blocksOf, pageAt } from "./pages.ts";
 
 type ById = library.JobDefinition<{ id: string }>;
 
-export type Recipes = Record<"order" | "purchase" | "sale" | "expense" | "checkout" | "bonus" | "reminders" | "report" | "chat", ById> & {
+type Names = "order" | "trip" | "quickTrip" | "purchase" | "sale" | "expense" | "checkout" | "bonus" | "reminders" | "report" | "chat";
+
+export type Recipes = Record<Names, ById> & {
+  readonly agent: library.JobDefinition<string>;
+  readonly onMessage: (id: string, text: string) => Promise<void>;
   readonly parcel: library.JobDefinition<string>;
   readonly ship: library.JobDefinition<string>;
   readonly album: library.JobDefinition<string[]>;

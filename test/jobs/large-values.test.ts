@@ -11,7 +11,8 @@ import { valueSizes } from "../../src/jobs/steps.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
-import { Machine, NOON, at, spec } from "./machine.ts";
+import { Shop } from "../planner/shop.ts";
+import { HOUR, Machine, NOON, at, spec } from "./machine.ts";
 
 test("results of any length are cut into whole messages, and one beyond the limit becomes a warning", () => {
   const writer = new ResultWriter();
@@ -58,4 +59,20 @@ test("before the upgrade, a large child fails only its own call, and a payload i
   const creation: Change = { kind: "create", jobId: "a", spec: spec(at(NOON), { jobType: "order" }, { payload: { id: 1 } }) };
   assert.notDeepEqual(withPayloadText(creation), creation);
   assert.deepEqual(gate.fitted(withPayloadText(creation)), creation);
+});
+
+test("H47f: only from state version 7 does the setting reach an unfinished run, or a failed job", () => {
+  for (const version of [6, 7]) {
+    const shop = new Shop({ version });
+    const { state } = shop.machine;
+    shop.change({ kind: "create", jobId: "a", spec: spec(at(NOON + HOUR)) });
+    shop.change({ kind: "trigger", jobId: "a" });
+    shop.change({ kind: "update", jobId: "a", patch: { class: { hasLargeValues: true } } });
+    assert.equal(state.classOfLive(state.live.pool.nextUsed(0)).hasLargeValues, version === 7 || undefined);
+    const changes: Change[] = [
+      { kind: "redrive", jobId: "a", hasLargeValues: true },
+      { kind: "operate", action: "redrive", select: {}, hasLargeValues: true },
+    ];
+    for (const change of changes) assert.equal(upgradePending(version, change)?.field, version === 7 ? undefined : "large_values");
+  }
 });

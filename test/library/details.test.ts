@@ -256,3 +256,22 @@ test("an order names the child that it waits for, and keeps its attempts after a
   await pawl.advance("1m");
   await assertDetails(failed.id, { status: "cancelled", attempts });
 });
+
+test("details have a workflow's first start, and the output has a dead letter's stack", async () => {
+  const flow = defineWorkflow("flow", {
+    async run(_: void, { sleep }) {
+      await sleep("nap", "1h");
+      throw new RangeError("no address");
+    },
+  });
+  await using _ = (pawl = await testPawl({ jobs: [flow], now, strict: true }));
+  const { id } = await pawl.enqueue(flow, undefined, { in: "1m" });
+  assert.equal((await pawl.status(id, { output: true })).output, "");
+  await pawl.advance("2m");
+  await assertDetails(id, { firstStartedAt: minute(1), startedAt: undefined });
+  await pawl.advance("1h");
+  await assertDetails(id, { firstStartedAt: minute(1), startedAt: minute(61) });
+  assert.match(String((await pawl.status(id, { output: true })).output), /RangeError: no address\n +at .*details\.test\.ts/);
+  await pawl.jobs(flow).setAside();
+  await assertDetails(id, { firstStartedAt: minute(1) });
+});

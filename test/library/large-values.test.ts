@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { redriveAdvice } from "../../src/cli/format/steps.ts";
-import { defineJob } from "../../src/library/index.ts";
+import { defineJob, type JobSet } from "../../src/library/index.ts";
 import { limits } from "../../src/limits.ts";
 import { testPawl } from "../../src/testing/index.ts";
-import { WorkflowPlay, now, type Program } from "./workflow-play.ts";
+import { WorkflowPlay, down, now, type Program } from "./workflow-play.ts";
 
 const { enqueue, finish, start } = WorkflowPlay;
 const MAX = limits.largeValueMaxBytes;
@@ -44,7 +44,7 @@ test("steps can have 4 MiB with their escapes, and the hook gets them all", asyn
   }
 });
 
-test("a step that is too large names the setting, and nothing advises a resume", async () => {
+test("a step that is too large names the setting, and the command that gives it", async () => {
   await using play = await start(async ({ step }, { note }) => {
     await step("first", () => note("first"));
     return step("ask", () => text(70_000));
@@ -54,8 +54,61 @@ test("a step that is too large names the setting, and nothing advises a resume",
   assert.ok(letter !== undefined);
   assert.match(letter.error, /returned 70000 bytes, but the limit is 65536, or 262144 with large_values/);
   assert.match(String(letter.redrive_warning), /A redrive repeats that work/);
-  assert.doesNotMatch(redriveAdvice(letter, await play.run()), /--resume/);
+  for (const advice of [letter.error, redriveAdvice(letter, await play.run())])
+    assert.match(advice, /redrive \S+ --resume --large-values`$/);
   assert.match((await pawl.client.jobs.why(id)).text, /A redrive repeats that work/);
+});
+
+const REPLIES = 40;
+
+/** Outgrows the usual limits at its 35th step. It fails once more at its end, for another reason. */
+const agent: Program = async ({ step, sleep }, { note, notes }) => {
+  await sleep("first", "1h");
+  for (let round = 1; round <= REPLIES; round++) await step(`ask-${round}`, () => (note("ask"), text(30_000)));
+  await step("send", () => (note("send"), notes.at(-2)?.endsWith("ask") && down()), { retry: { attempts: 1 } });
+};
+
+test("H47f: an update gives the setting to a sleeping run, and nothing else", async () => {
+  await using play = await start(agent);
+  await play.pawl.client.jobs.update(play.id, { large_values: true, payload: "changed" });
+  assert.equal((await play.pawl.status(play.id, { details: true })).details?.payload, null);
+  await play.pawl.advance("2h");
+  assert.deepEqual([(await play.run()).error, play.notes.length], ["503", REPLIES + 1]);
+});
+
+test("H47f: a redrive gives a failed job the setting for good, by id or in bulk, and repeats only the step that didn't fit", async () => {
+  for (const isById of [true, false]) {
+    await using play = await start(agent);
+    const { pawl, job, id } = play;
+    await pawl.advance("2h");
+    const resume = (options: object): ReturnType<JobSet["redrive"]> =>
+      pawl.jobs(job).redrive({ steps: "resume", ...(isById && { id }), ...options });
+    assert.equal((await resume({})).refused, 1);
+    assert.deepEqual(await resume({ largeValues }), { changed: 1, refused: 0, refusals: [] });
+    await pawl.advance("1m");
+    assert.deepEqual([(await play.run()).error, play.notes.length], ["503", REPLIES + 2]);
+    await resume({});
+    await pawl.advance("1m");
+    assert.deepEqual([(await play.run()).status, (await pawl.client.jobs.get(id)).large_values], ["completed", true]);
+  }
+});
+
+test("a redrive doesn't change a recurring job, and nothing advises the setting where it can't help", async () => {
+  const report = defineJob("report", { run: (bytes: number, { step }) => step("read", () => text(bytes)).then(() => undefined) });
+  await using pawl = await testPawl({ jobs: [report], now, strict: true });
+  const { id } = await pawl.set(report, 70_000, { key: "k", every: "1d" });
+  const huge = [await pawl.enqueue(report, MAX + 1), await pawl.enqueue(report, MAX + 1, { largeValues })];
+  await pawl.advance("25h");
+  await assert.rejects(pawl.client.deadLetters.redrive(id, { large_values: true }), { code: "conflict", message: /update it with large/ });
+  await pawl.client.jobs.update(id, { large_values: true });
+  await pawl.client.deadLetters.redrive(id, { large_values: true });
+  await pawl.advance();
+  const letters = (await pawl.client.deadLetters.page({})).items;
+  assert.deepEqual(new Set(letters.map(({ job_id: each }) => each)), new Set(huge.map((each) => each.id)));
+  for (const { job_id: each, error, redrive_warning: warning } of letters) {
+    assert.match(`${error}|${warning}`, /return its id\|.*unless the step returns less$/);
+    assert.equal(error.includes("which this job has"), each === huge[1]?.id);
+  }
 });
 
 test("signals can have 256 KiB each and 4 MiB in all, but only for such a job", async () => {

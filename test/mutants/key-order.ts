@@ -46,6 +46,12 @@ export const keyOrder: readonly Mutant[] = [
   mutant("H46g", "a run that waits for its own job blocks its key", units, {
     file: "src/planner/lines.ts", find: "this.state.keys.runningWith(key) === 0", put: "false",
   }),
+  mutant("H46h", "jobs of one millisecond start type by type", "test/library/key-order.test.ts", {
+    file: "src/planner/line.ts", find: " || one.ticket - other.ticket", put: "",
+  }),
+  mutant("H46h", "a new job gets the place of a cancelled one", "test/library/key-order.test.ts", {
+    file: "src/planner/tickets.ts", find: "this.holders[place] === this.holderOf(item)", put: "true",
+  }),
   mutant("H9d", "a schedule replays the times that passed while it waited for a limit", "test/library/key-order.test.ts", {
     file: "src/planner/planner.ts", find: "!hasWaitedForLimit(line, dueMs)", put: "true",
   }),

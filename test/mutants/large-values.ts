@@ -22,6 +22,15 @@ export const largeValues: readonly Mutant[] = [
   mutant("H47b", "any job takes a large signal", library, {
     file: "src/jobs/apply/signals.ts", find: 'signalSizeProblem(value, sizes === "large")', put: "undefined",
   }),
+  mutant("H47f", "an update doesn't reach an unfinished run", simulated, {
+    file: "src/jobs/apply/applychanges.ts", find: "enlargeRuns(state, job);", put: "",
+  }),
+  mutant("H47f", "a redrive doesn't give the job the setting", library, {
+    file: "src/jobs/apply/applyfailures.ts", find: "if (enlarged !== undefined) enlargeJob(state, job, enlarged);", put: "",
+  }),
+  mutant("H47e", "an update reaches unfinished runs before the upgrade", units, {
+    file: "src/jobs/apply/enlarged-runs.ts", find: ' || !supports(state, "lateLargeValues")', put: "",
+  }),
   mutant("H47c", "all large results leave at once", "test/worker/session.test.ts", {
     file: "src/worker/result-window.ts", find: "this.sentBytes >= limits.resultsInFlightBytes", put: "false",
   }),

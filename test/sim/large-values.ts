@@ -1,6 +1,6 @@
 // Simulates jobs whose handlers return large results, on both kinds of worker. Some workers are too old for them.
 // (I86) A job with `large_values` runs only on a worker that supports it, and its result reaches the state whole. No other job keeps such
-//       a result.
+//       a result. An update gives the setting to the job's unfinished runs, but an attempt that has begun by then may go either way.
 
 import { supports } from "../../src/base/state-versions.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
@@ -8,6 +8,7 @@ import { endings } from "../../src/jobs/history.ts";
 import { resultOutcome } from "../../src/jobs/items.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { extrasOf } from "../../src/jobs/views/abouts.ts";
+import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { ResultColumns } from "../../src/worker/results.ts";
 import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
@@ -26,9 +27,11 @@ const isOlder = (worker: string): boolean => worker.endsWith("1");
 const resultOf = (sequence: number): string => `"${String(sequence).padEnd((SIZES[sequence % SIZES.length] as number) - 2, "x")}"`;
 
 export class LargeValues {
-  readonly counts = { kept: 0, omitted: 0, onOlderWorkers: 0, onHttpWorkers: 0 };
+  readonly counts = { kept: 0, omitted: 0, onOlderWorkers: 0, onHttpWorkers: 0, enlarged: 0 };
   private readonly around: WorkerSimContext;
-  private readonly open = new Map<number, { readonly jobId: string; readonly isLarge: boolean }>();
+  private readonly open = new Map<number, { readonly jobId: string; readonly isLarge: boolean; readonly isUnsure: boolean }>();
+  /** By run: the newest token when it was first seen with its job's update. */
+  private readonly enlargedAt = new Map<number, number>();
   private submitted = 0;
 
   constructor(around: WorkerSimContext) {
@@ -45,14 +48,13 @@ export class LargeValues {
     world.at(world.between(0, 1_000), () => this.begin(nodes));
     const node = world.pick(nodes);
     if (!node.up || !supports(judge.reference.state, "largeValues")) return;
-    const policy = { jobType: LARGE_TYPE, ...(world.chance(0.7) && { hasLargeValues: true }) };
+    const policy = { jobType: LARGE_TYPE, ...(world.chance(0.5) && { hasLargeValues: true }) };
     const job = { ...spec(at(Math.floor(world.wallMs)), policy), keepsResult: true };
-    node.assembled?.replica.submit(
-      { kind: "create", jobId: `${LARGE_TYPE}-${this.submitted++}`, spec: job },
-      undefined,
-      200,
-      () => undefined,
-    );
+    const jobId = `${LARGE_TYPE}-${this.submitted++}`;
+    const submit = (change: Change): void => node.assembled?.replica.submit(change, undefined, 200, () => undefined);
+    submit({ kind: "create", jobId, spec: job });
+    if (policy.hasLargeValues || !world.chance(0.5)) return;
+    world.at(world.between(0, 500), () => node.up && submit({ kind: "update", jobId, patch: { class: { hasLargeValues: true } } }));
   }
 
   /** It returns a large result whatever the job allows. */
@@ -89,16 +91,26 @@ export class LargeValues {
       const run = this.open.get(sequence);
       if (run === undefined || endings[ending] !== "completed") continue;
       const { result } = extrasOf(state, sequence, run.jobId) ?? {};
-      demand(result === (run.isLarge ? resultOf(sequence) : undefined), "I86", `${run.jobId} has a result of ${result?.length} bytes`);
+      const isRight = result === (run.isLarge ? resultOf(sequence) : undefined) || (run.isUnsure && result === undefined);
+      demand(isRight, "I86", `${run.jobId} has a result of ${result?.length} bytes`);
       this.counts[run.isLarge ? "kept" : "omitted"]++;
     }
     for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
       const { jobType, hasLargeValues: isLarge = false } = state.classOfLive(slot);
       const node = nodes.withSession(live.session[slot] as number);
-      if (!state.occupies(slot) || jobType !== LARGE_TYPE || node?.worker === undefined) continue;
-      const { jobId } = definitionOf(state, live.job[slot] as number);
-      demand(!isLarge || !isOlder(node.id), "I86", `${jobId} runs on ${node.id}, which doesn't support large values`);
-      this.open.set(live.sequence[slot] as number, { jobId, isLarge });
+      if (jobType !== LARGE_TYPE) continue;
+      const [job, sequence] = [live.job[slot] as number, live.sequence[slot] as number];
+      const { jobId } = definitionOf(state, job);
+      const isGiven = supports(state, "lateLargeValues") && state.classOf(job).spec.hasLargeValues === true;
+      demand(isLarge || !isGiven, "I86", `${jobId} has large_values, but its run doesn't`);
+      if (isLarge && state.jobs.revision[job] !== 1 && !this.enlargedAt.has(sequence)) {
+        this.enlargedAt.set(sequence, state.tokenCounter);
+        this.counts.enlarged += Number(live.version[slot] === 1);
+      }
+      if (!state.occupies(slot) || node?.worker === undefined) continue;
+      const isUnsure = (live.token[slot] as number) <= (this.enlargedAt.get(sequence) ?? 0);
+      demand(!isLarge || isUnsure || !isOlder(node.id), "I86", `${jobId} runs on ${node.id}, which doesn't support large values`);
+      this.open.set(sequence, { jobId, isLarge, isUnsure });
       this.counts.onOlderWorkers += Number(isOlder(node.id));
       this.counts.onHttpWorkers += Number(isLarge && node.id.startsWith("h"));
     }

@@ -15,6 +15,7 @@ export function presentDetails({ outcome, hook, deadLetter: letter, ...view }: D
     created_at: instant(view.createdAtMs),
     due_at: instant(view.dueAtMs),
     started_at: instant(view.startedAtMs),
+    first_started_at: instant(view.firstStartedAtMs),
     finished_at: instant(view.finishedAtMs),
     next_run_at: instant(view.nextRunAtMs),
     attempts: view.attempts,

@@ -116,7 +116,7 @@ function throwNotFound(id: string): never {
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
-  const { action, all, rate, dry_run: isDry, running, dependants, steps, force, reason } = body;
+  const { action, all, rate, dry_run: isDry, running, dependants, steps, force, large_values: isLarge, reason } = body;
   const select = selectionOf(body);
   if (Object.keys(select).every((name) => name === "paused" || CANCEL_FILTERS.includes(name)) && select.paused !== true && all !== true) {
     const problem = select.paused === undefined ? "is empty" : "only leaves out paused jobs";
@@ -126,8 +126,8 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     const field = running === undefined ? "dependants" : "running";
     throw new PawlError("unprocessable", `${field}: only applies to cancel`, { field });
   }
-  if (action !== "redrive" && (steps ?? force) !== undefined) {
-    const field = steps === undefined ? "force" : "steps";
+  if (action !== "redrive" && (steps ?? force ?? isLarge) !== undefined) {
+    const field = steps !== undefined ? "steps" : force === undefined ? "large_values" : "force";
     throw new PawlError("unprocessable", `${field}: only applies to redrive`, { field });
   }
   if (action !== "put_aside" && reason !== undefined)
@@ -139,6 +139,7 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     ...finalityOf(body),
     ...(steps && { steps }),
     ...(force === true && { force }),
+    ...(isLarge === true && { hasLargeValues: isLarge }),
   };
   const warning = await searchWarning(backend, origin, { action, select });
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);

@@ -147,6 +147,7 @@ const attempt = Type.Object({
   steps: optional(Type.Array(Type.Object({ name: text, kind: Type.Enum(jobStepKinds), value: text }), { description: "Don't run these" })),
   workflow: optional(workflow),
   large_values: optional(Type.Boolean({ description: "Its result and steps can have up to 256 KiB each" })),
+  chosen_settings: optional(Type.Array(text, { description: "With this feature: the job's fields that aren't at their defaults" })),
   step_key: optional(Type.String({ description: "The start of each step's key. Default: execution_id" })),
   ask_first: optional(Type.Boolean({ description: "Ask for room before the first step or sleep" })),
   news: optional(Type.Object({ title: text, text })),

@@ -24,6 +24,7 @@ import { need, type Requester } from "../access/authentication.ts";
 import { sentStart, sentVerdict } from "../../protocol/take-steps.ts";
 import { memoized } from "../../base/kept.ts";
 import { withChild } from "./children.ts";
+import { chosenSettings } from "../../definition/chosen-settings.ts";
 
 export type SentResult = NonNullable<TakeBody["results"]>[number];
 export type SentAttempt = TakeReply["attempts"][number];
@@ -190,7 +191,8 @@ function delayMsOf(text: string, field: string): number {
 
 export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {
   const { starts } = taken;
-  const attempts = starts === undefined ? [] : Array.from({ length: starts.count }, (_, i) => attemptFrom(starts, i, wallMs));
+  const namesSettings = body.features?.includes("chosen_settings") === true;
+  const attempts = starts ? Array.from({ length: starts.count }, (_, i) => attemptFrom(starts, i, wallMs, namesSettings)) : [];
   return {
     attempts,
     newest: attempts.at(-1)?.token ?? body.newest ?? "0",
@@ -232,7 +234,7 @@ export function replyJson(reply: TakeReply): Buffer {
   return out;
 }
 
-function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt {
+function attemptFrom(starts: StartBatch, i: number, nowMs: number, namesSettings: boolean): SentAttempt {
   const details = detailsOf(starts.details, i, starts.sequences[i] as number, "json");
   assert(details !== undefined, "every start for an HTTP worker has its details");
   const {
@@ -269,6 +271,7 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt 
   if (details.steps) Object.assign(sent, sentStart(details.steps));
   if (details.lastAttempt) sent.last_attempt = details.lastAttempt;
   if (details.hasLargeValues) sent.large_values = true;
+  if (namesSettings && details.settings) sent.chosen_settings = chosenSettings(details.settings);
   if (inputs) sent.inputs = inputs;
   if (upstream) sent.upstream = upstream.map(presentUpstreamRun);
   if (heartbeatMs !== undefined) sent.heartbeat_timeout_ms = heartbeatMs;

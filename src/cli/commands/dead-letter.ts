@@ -320,6 +320,7 @@ async function previewRedrive(
     ...(steps && { preview_steps: steps }),
     ...(retry && { preview_retry: retry.join("\n") }),
     preview_force: options.force === true,
+    ...(options.largeValues && { preview_large_values: true }),
   };
   const find = (preview: DeadLetterFilter): AsyncIterable<Target> =>
     options.all ? deadLetters.list({ ...preview, ...lettersOf(options), limit: limits.redrivesMax }) : lookUp(ids, deadLetters, preview);

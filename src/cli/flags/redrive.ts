@@ -10,6 +10,7 @@ export type StepFlags = {
   readonly fresh?: boolean;
   readonly retry?: readonly string[];
   readonly force?: boolean;
+  readonly largeValues?: boolean;
 };
 
 export function addStepFlags(command: Command): Command {
@@ -17,6 +18,7 @@ export function addStepFlags(command: Command): Command {
     .option("--resume", "keep the failed run's stored steps, and run only the rest")
     .option("--fresh", "run every step again, with new keys")
     .option("--retry <step>", "resume, and run this step again although its failure is stored (repeatable)", collect)
+    .option("--large-values", "give failed one-off jobs the larger limits for results, steps and signals")
     .option("--force", "redrive jobs although their work may have been undone");
 }
 
@@ -24,20 +26,21 @@ function collect(name: string, earlier: readonly string[] = []): string[] {
   return [...earlier, name];
 }
 
-export function stepChoice({ resume, fresh, retry }: StepFlags): {
-  readonly steps?: "resume" | "fresh";
-  readonly retry?: readonly string[];
-} {
+type StepChoice = { readonly steps?: "resume" | "fresh"; readonly retry?: readonly string[]; readonly large_values?: true };
+
+export function stepChoice({ resume, fresh, retry, largeValues }: StepFlags): StepChoice {
   if (resume && fresh) throw new PawlError("invalid", "give either --resume or --fresh, not both");
   if (retry && fresh) throw new PawlError("invalid", "--retry resumes the run, so it can't be combined with --fresh");
-  if (retry) return { steps: "resume", retry };
-  return resume || fresh ? { steps: resume ? "resume" : "fresh" } : {};
+  const room = largeValues && { large_values: largeValues };
+  if (retry) return { steps: "resume", retry, ...room };
+  return { ...((resume || fresh) && { steps: resume ? "resume" : "fresh" }), ...room };
 }
 
 /** For an operation, which selects jobs that nobody has looked at. */
 export function bulkStepChoice(flags: StepFlags & SelectionFlags & { readonly skipPaused?: boolean }): {
   readonly steps?: "resume" | "fresh";
   readonly force?: true;
+  readonly large_values?: true;
 } {
   if (flags.retry) {
     const filter = deadLetterWords(flags);

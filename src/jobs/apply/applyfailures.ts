@@ -32,6 +32,7 @@ import { adoptChild } from "../families/children.ts";
 import { salvageMailbox } from "./mail.ts";
 import { redriveWarning, setAsideWarning, withRepeatedCalls } from "../families/redrives.ts";
 import { listJob } from "../tables/unfiled.ts";
+import { enlargedClass, enlargeJob, enlargingProblem } from "./enlarged-redrives.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
@@ -78,7 +79,9 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   const { steps } = choice;
   const found = findJob(state, jobId);
   const isPutBack = wasPutBack(state, found, letter.sequence);
-  const job = found || revive(state, findEnded(state, jobId) as Ended);
+  const ended = found === 0 ? (findEnded(state, jobId) as Ended) : undefined;
+  const enlarged = choice.hasLargeValues && enlargedClass(ended ? decodeDefinition(ended.definition) : definitionOf(state, found), choice);
+  const job = ended ? revive(state, ended, enlarged) : found;
   const log = steps === "resume" && letter.steps ? required(state.steps.take(letter.sequence)) : undefined;
   const mailbox = log === undefined && letter.steps !== undefined ? salvageMailbox(state, letter.sequence) : undefined;
   clearDeadLetter(state, job, jobId);
@@ -86,6 +89,7 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   if (letter.parent !== undefined && family?.sequence) adoptChild(state, family, job, letter.parent);
   noteHook(state, job, jobId);
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
+  if (enlarged !== undefined) enlargeJob(state, job, enlarged);
   if (steps === "resume") resumeLog(state, slot, letter.sequence, log, choice.retry);
   if (mailbox !== undefined) attachMailbox(state, slot, mailbox);
   const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};
@@ -115,10 +119,12 @@ export function redriveProblem(state: State, jobId: string, letter: DeadLetterRo
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
   // The job may be gone: state version 2 could purge a finished job but leave its dead letter behind.
   if (found === 0 && ended === undefined) return refused("not_found", "no such job");
+  const definition = ended ? decodeDefinition(ended.definition) : definitionOf(state, found);
   return (
     everyNodeProblem(state, jobId, ended) ??
     (ended && reviveProblem(state, ended)) ??
-    resumeProblem(state, letter, choice, ended ? decodeDefinition(ended.definition) : definitionOf(state, found))
+    enlargingProblem(state, found, definition, choice) ??
+    resumeProblem(state, letter, choice, definition)
   );
 }
 

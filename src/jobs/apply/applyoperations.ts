@@ -18,7 +18,7 @@ import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { cancel, current, findJob, hasDependants, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
-import { putAside, redrive } from "./applyfailures.ts";
+import { previewRedrive, putAside, redrive } from "./applyfailures.ts";
 import { unstoppedAttempts } from "./deleted-runs.ts";
 import { cancelLive, makeExecution, origin } from "./executions.ts";
 import { cancelFailed, keepId } from "./final-cancel.ts";
@@ -295,12 +295,12 @@ class Step {
   }
 
   private changeLetter(jobId: string, sequence: number): Reply | undefined {
-    const { action, isDry, steps, force, by, note = "" } = this.operation;
+    const { action, isDry, steps, force, hasLargeValues, by, note = "" } = this.operation;
     if (action === "cancel") return cancelFailed(this.state, jobId, sequence, this.index, isDry);
     if (action === "redrive") {
       return isDry === true
         ? stepsRefusal(this.state, jobId, this.operation)
-        : redrive(this.state, jobId, sequence, this.index, { steps, force, isBulk: true });
+        : redrive(this.state, jobId, sequence, this.index, { steps, force, hasLargeValues, isBulk: true });
     }
     return isDry === true ? undefined : putAside(this.state, jobId, sequence, { by: by.principal, reason: note }, this.index);
   }
@@ -337,7 +337,12 @@ export function isLeftOut({ jobs }: State, { select }: Pick<OperationFields, "se
 }
 
 /** Returns the refusal that a redrive of this dead letter would get because of its stored steps, so that a dry run can report it. */
-export function stepsRefusal(state: State, jobId: string, { steps, force }: Pick<OperationRow, "steps" | "force">): Reply | undefined {
+export function stepsRefusal(
+  state: State,
+  jobId: string,
+  { steps, force, hasLargeValues }: Pick<OperationRow, "steps" | "force" | "hasLargeValues">,
+): Reply | undefined {
+  if (hasLargeValues === true) return previewRedrive(state, jobId, 0, { steps, force, hasLargeValues, isBulk: true });
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined || ((letter.steps ?? letter.parent) === undefined && steps !== "resume")) return undefined;
   const choice = { steps, force, isBulk: true } as const;

@@ -11,7 +11,8 @@ import { waitsOf } from "../waits.ts";
 import { endExecution, ending } from "./executions.ts";
 import { countFailure } from "./failing.ts";
 import { changeKind, openLog } from "./steplife.ts";
-import { escapeBytes } from "../../definition/large-values.ts";
+import { supports } from "../../base/state-versions.ts";
+import { escapeBytes, withSizeRemedy } from "../../definition/large-values.ts";
 import { valueSizes } from "../steps.ts";
 
 /** A write that fails its run. */
@@ -26,7 +27,10 @@ export function addStep(state: State, slot: number, log: StepLog, step: LoggedSt
   const sizes = valueSizes(state, state.classOfLive(slot));
   const escaped = sizes === "large" ? escapedSoFar(state, log) + escapeBytes(step.value) : 0;
   const problem = badName ?? stepSizeProblem(step.name, utf8Length(step.value), count, bytes + escaped, sizes);
-  if (problem !== undefined) return { code: badName === undefined ? "too_large" : "invalid", message: problem };
+  if (problem !== undefined) {
+    const message = supports(state, "lateLargeValues") ? withSizeRemedy(problem, sizes === "large") : problem;
+    return { code: badName === undefined ? "too_large" : "invalid", message };
+  }
   if (sizes === "large") log.extras = { ...log.extras, escapeBytes: escaped };
   steps.append(log, step);
   log.forgiven = step.attempt - 1 - live.lossesOf(slot) - log.snoozes;

@@ -21,7 +21,7 @@ import { isFailedStep, waitsOf } from "../waits.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";
-import { isStepTooLarge, STEP_TOO_LARGE } from "../../definition/large-values.ts";
+import { isStepTooLarge, needsLargeValues, STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../../definition/large-values.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
@@ -46,7 +46,7 @@ type FailedRun = { readonly log: StepLog; readonly stored: readonly LoggedStep[]
 export function judgeRedrive(state: State, letter: DeadLetterRow, choice: RedriveChoice = {}): RedriveJudgment {
   const { retry = [], isByParent = false } = choice;
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
-  const refusal = isLeftBehind ? "its parent has gone on without it" : ownReason(letter);
+  const refusal = isLeftBehind ? "its parent has gone on without it" : ownReason(letter, choice);
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
   const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent));
@@ -80,9 +80,11 @@ function failedRun({ steps }: State, sequence: number): FailedRun {
   return { log, stored, retried: retriedOnResume(log, stored) };
 }
 
-function ownReason({ steps }: DeadLetterRow): string | undefined {
+function ownReason({ steps, error }: DeadLetterRow, { hasLargeValues }: RedriveChoice = {}): string | undefined {
   if (steps?.isWorkflow !== true) return undefined;
   if (steps.hasHook === true) return "it has an onFailure hook";
+  // No `catch` sees that a value is too large, so nothing has compensated for it.
+  if (hasLargeValues === true && needsLargeValues(error)) return undefined;
   return steps.failed === undefined && steps.count > 0 ? "its error came from outside a step" : undefined;
 }
 
@@ -207,9 +209,16 @@ export function redriveWarning(state: State, jobId: string, letter: DeadLetterRo
     repeated.length > 0 && `A descendant that is gone starts over and repeats its work: ${repeated.slice(0, NAMED_MAX).join(", ")}`,
     redriven && repeatText(redriven),
     outdatedHook(state, jobId, letter),
-    isStepTooLarge(letter.error) && STEP_TOO_LARGE,
+    sizeWarning(state, letter, choice),
   ];
   return sentences.filter(Boolean).join(". ") || undefined;
+}
+
+function sizeWarning(state: State, { error }: DeadLetterRow, { hasLargeValues }: RedriveChoice): string | undefined {
+  if (!isStepTooLarge(error)) return undefined;
+  if (!supports(state, "lateLargeValues")) return STEP_TOO_LARGE;
+  if (!needsLargeValues(error)) return STEP_NOT_STORED;
+  return hasLargeValues === true ? undefined : STEP_NEEDS_ROOM;
 }
 
 /** Such a hook is never refused, because it may be a refund. */

@@ -85,6 +85,8 @@ export type OperationFields = {
   readonly steps?: RedriveSteps | undefined;
   /** For a redrive. Requires state version 6. */
   readonly force?: true | undefined;
+  /** For a redrive. Requires state version 7. */
+  readonly hasLargeValues?: true | undefined;
   /** Why dead letters are set aside. */
   readonly note?: string | undefined;
   readonly backfill?: BackfillSpec | undefined;

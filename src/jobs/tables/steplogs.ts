@@ -162,6 +162,10 @@ export class StepLogs {
     return [...rows, tail].flatMap(decodeSteps);
   }
 
+  firstPage({ root, pages, tail }: StepLog): LoggedStep[] {
+    return decodeSteps(pages === 0 ? tail : required(this.cold.get(coldKeys.stepPage(root, 0), "once")));
+  }
+
   /** Reads only the pages that hold the steps from this position on. */
   stepsFrom(log: StepLog, position: number): LoggedStep[] {
     const wanted = stepCount(log) - position;

@@ -22,6 +22,7 @@ export type DetailsView = {
   readonly createdAtMs: number;
   readonly dueAtMs: number | undefined;
   readonly startedAtMs: number | undefined;
+  readonly firstStartedAtMs?: number | undefined;
   readonly finishedAtMs: number | undefined;
   readonly nextRunAtMs: number | undefined;
   readonly attempts: number | undefined;

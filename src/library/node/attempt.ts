@@ -82,7 +82,8 @@ export class TakenRun {
       this.end(this.stopped?.ending ?? { outcome: "declined" });
       throw new Error("the attempt was handed back before its handler started");
     };
-    const outcome = await runHandler(this.hosted(), this.controller, (context) => handler(Object.assign(context, { begin })));
+    const advice = { chosenSettings: () => this.taken.chosen_settings, warn: (message: string) => this.owner.warn(message) };
+    const outcome = await runHandler(this.hosted(), this.controller, (context) => handler(Object.assign(context, { begin })), advice);
     // A handler that returns because its signal aborted hasn't finished its work.
     this.end(this.stopped?.ending ?? this.endingOf(outcome));
   }

@@ -30,6 +30,8 @@ export type TakeSettings = {
   readonly lostAfterMs: number;
   readonly graceMs: number;
   readonly lightTypes?: LightTypes;
+  /** Whether a definition has settings that its jobs could lack. */
+  readonly comparesSettings?: boolean;
 };
 
 type Lane = "main" | "second" | "side";
@@ -232,7 +234,8 @@ export class TakeSession {
   private post(fields: object, waitMs: number, stop: AbortController): Promise<TakeAnswer | PawlError> {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort(NO_RESPONSE));
     const path = `${API}/workers/${this.settings.name}/take`;
-    const features = `"features":["steps"${this.offersLargeValues ? ',"large_values"' : ""}${this.mayMove ? ',"move"' : ""}],`;
+    const others = (this.mayMove ? ',"move"' : "") + (this.settings.comparesSettings === true ? ',"chosen_settings"' : "");
+    const features = `"features":["steps"${this.offersLargeValues ? ',"large_values"' : ""}${others}],`;
     const newer = (this.offersSteps ? features : "") + (this.mayOverrun ? this.overrunField : "");
     this.lightTypes?.expire(this.system.monotonicMs());
     const types = this.lightTypes?.types.filter((type) => Object.hasOwn(this.settings.handlers, type)) ?? [];

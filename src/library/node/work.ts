@@ -7,6 +7,7 @@ import { libraryLimits } from "../../limits/library.ts";
 import { checkNames, invalid } from "../errors.ts";
 import { toHandlers } from "../handlers.ts";
 import { randomId } from "../ids.ts";
+import { settingsIn } from "../ignored-settings.ts";
 import type { ClusterLink } from "../link.ts";
 import type { AroundHook, JobDefinition, WorkOptions } from "../types.ts";
 import { processLightTypes } from "./light-types.ts";
@@ -78,5 +79,6 @@ export function workSettings(link: ClusterLink, jobs: readonly JobDefinition[], 
   if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(name))
     throw invalid("name", "expected 1 to 63 letters, digits, . _ or -, starting with a letter or digit");
   const description = { instance, types: Object.keys(handlers), slots, tags, namespaces, lost_after: `${lostAfterMs}ms` };
-  return { name, description, handlers, lostAfterMs, graceMs: durationMsOf(options.grace ?? limits.workerGraceMs, "grace") };
+  const graceMs = durationMsOf(options.grace ?? limits.workerGraceMs, "grace");
+  return { name, description, handlers, lostAfterMs, graceMs, comparesSettings: jobs.some((job) => settingsIn(job.options).length > 0) };
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import inspect
 import json
+import logging
 import re
 import threading
 import time
@@ -20,7 +21,9 @@ from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
 from ._step_errors import StepError
-from ._steps import LARGE_VALUE_MAX_BYTES, OR_LARGE, Answered, Steps, StepStore, awaiting_upgrade, run_now, stored_steps, unreached_warning
+from ._steps import (
+    HAS_LARGE, LARGE_VALUE_MAX_BYTES, OR_LARGE, Answered, Steps, StepStore, awaiting_upgrade, run_now, stored_steps, unreached_warning,
+)
 from ._workflow import ReceivedSignal, WorkflowSteps
 
 VALUE_MAX_BYTES = 4096
@@ -352,6 +355,11 @@ class Attempt:
         """Marks the run with a warning if it succeeds."""
         self._warning = _one_line(f"{message}")
 
+    def _advise(self, message: str) -> None:
+        """Advice doesn't mark the run, since that fires alerts."""
+        self.log(f"warn {message}")
+        logging.getLogger("pawl").warning("job %s: %s", self.job_id, message)
+
     def _describe_ended_run(self, hook: Literal["on_failure", "on_cancel"]) -> None:
         """A hook is a job of its own, whose payload describes the run that has ended."""
         if "~" not in self.job_id:
@@ -442,8 +450,9 @@ class Attempt:
                 if (size := len(to_json(result))) <= (LARGE_VALUE_MAX_BYTES if self._sent.get("large_values") else VALUE_MAX_BYTES):
                     extra["result"] = result
                 else:
-                    self.log(f"The result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}, {OR_LARGE}.")
-                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {VALUE_MAX_BYTES}, {OR_LARGE}"
+                    limit = f"{VALUE_MAX_BYTES}, {OR_LARGE}" + (HAS_LARGE if self._sent.get("large_values") else "")
+                    self.log(f"The result was left out: it has {size} bytes, and the limit is {limit}.")
+                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {limit}"
                     if self._warning is not None:
                         extra["warning"] += f"; {self._warning}"
             except (TypeError, ValueError, RecursionError) as error:

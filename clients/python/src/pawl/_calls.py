@@ -37,6 +37,7 @@ class Calls:
         self.stopped: dict[Label, dict[str, Any]] = {}
         self._stored = stored
         self._waits = waits
+        self._reported: set[Label] = set()
         self._changed_topics: str | None = None
         for (kind, _), outcome in stored.items():
             self.stop(json.loads(outcome["value"] or "[]") if kind == "sleep" else ())
@@ -96,21 +97,38 @@ class Calls:
             elif label[0] == "step" and label not in self.returned:
                 yield f"the handler returned before {what} succeeded"
 
+    def late_successes(self) -> str | None:
+        """Call it as a stop returns. A stop that an earlier attempt has got beyond was reported then."""
+        ended = [label for label in self.stopped if label[0] in WORK and label in self._stored and label not in self._reported]
+        late = [label for label in ended if _outcome_of(self._stored[label]).status == "completed"]
+        self._reported.update(late)
+        if not late or {*self._stored, *self._waits} - {*self.after, *self.stopped}:
+            return None
+        return f"{_listed(late)} succeeded during stop_work. A stopped call never returns, so undo it by the outcomes that stop_work returns"
+
+    def children_beside_hook(self) -> str | None:
+        children = [label for label in self._waits if label[0] == "call"]
+        advice = "wait for every branch, or set stop_on_failure"
+        return f"on_failure starts although {_listed(children)} may still be running; {advice}" if children else None
+
     def compare_topics(self, label: Label, asked: list[str]) -> None:
         if set(topics := self._waits.get(label, {}).get("topics", asked)) != set(asked):
             self._changed_topics = f"{text_of(label)} still listens on {' or '.join(topics)}, although the code now asks for {' or '.join(asked)}"
 
     def mismatch(self) -> str | None:
         """A handler that can only wait has made every call that earlier attempts made, unless its code has changed."""
-        unasked = [text_of(label) for label in [*self._stored, *self._waits] if label[0] != "sleep" and label not in self.after]
+        unasked = [label for label in [*self._stored, *self._waits] if label[0] != "sleep" and label not in self.after]
         if not unasked:
             return self._changed_topics
-        more = f" and {len(unasked) - NAMED_MAX} more" if len(unasked) > NAMED_MAX else ""
-        return f"the code didn't ask for {', '.join(unasked[:NAMED_MAX])}{more}, which an earlier attempt began"
+        return f"the code didn't ask for {_listed(unasked)}, which an earlier attempt began"
 
 
 def text_of(label: Label) -> str:
     return '{} "{}"'.format(*label)
+
+
+def _listed(labels: list[Label]) -> str:
+    return ", ".join(map(text_of, labels[:NAMED_MAX])) + (f" and {len(labels) - NAMED_MAX} more" if len(labels) > NAMED_MAX else "")
 
 
 def _is_abandoned_gather(callback: object) -> bool:

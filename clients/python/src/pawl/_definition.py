@@ -15,7 +15,7 @@ from ._caller import UNSET
 from ._errors import Rejected, invalid
 from ._options import is_unique, merge, queue_in, setting_fields, traceparent_of
 from ._runner import Handler, finished, is_async
-from ._setting_warnings import process_warnings
+from ._setting_warnings import chosen_settings, process_warnings
 from ._values import Mismatch, decode, encode, signature_of
 
 P = TypeVar("P")
@@ -154,10 +154,20 @@ class JobDefinition(Generic[P, R]):
 
         return on_loop if is_async(hook) else in_thread
 
+    def _warn_of_lacking_settings(self, attempt: Attempt) -> bool:
+        lacking = [name for name in chosen_settings(self._fields, attempt.namespace) if name not in attempt._sent["chosen_settings"]]
+        if lacking:
+            names = ", ".join(f"`{'tags' if name == 'placement' else name}`" for name in lacking)
+            advice = "Such settings take effect only where a job is enqueued, so use the same definition there"
+            attempt._advise(f"this job was enqueued without {names}, which the worker's definition of {self.type} has. {advice}")
+        return bool(lacking)
+
     def _handler(self, around: Around) -> Handler:
-        run, kind = self.run, self._kinds[0]
+        run, kind, wanted = self.run, self._kinds[0], set(chosen_settings(self._fields))
 
         def call(attempt: Attempt) -> Any:
+            if not wanted.issubset(attempt._sent.get("chosen_settings", wanted)) and self._warn_of_lacking_settings(attempt):
+                wanted.clear()
             try:
                 payload = decode(kind, attempt.payload, "payload")
             except Mismatch as mismatch:
@@ -168,6 +178,8 @@ class JobDefinition(Generic[P, R]):
                 attempt._open_steps().enter_workflow("workflow" in attempt._sent)
             if self._stops_on_failure:
                 attempt._workflow("stop_on_failure").stop_on_failure()
+            elif self._is_workflow and "on_failure" in self._hooks:
+                attempt._workflow("on_failure").has_on_failure = True
             return run(*(payload, attempt)[: len(self._parameters)])
 
         def in_thread(attempt: Attempt) -> Any:

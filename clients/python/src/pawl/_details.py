@@ -71,6 +71,11 @@ class JobDetails(Generic[P]):
     #: The job has changed or run again since this run. If the run has ended, `payload` is None.
     superseded: bool = False
 
+    @property
+    def first_started_at(self) -> datetime | None:
+        """When the run's first step or wait began, if that was in an earlier attempt. A workflow's duration counts from here."""
+        return vars(self).get("_first_started_at")
+
 
 NESTED = {"current_step": CurrentStep, "dead_letter": DeadLetterDetails, "hook": HookDetails}
 HOOK_NAMES = {"onFailure": "on_failure", "onCancel": "on_cancel"}
@@ -84,7 +89,8 @@ def check_details(details: object) -> None:
 def details_from(sent: dict[str, Any], kind: Any = JobDetails) -> Any:
     if kind is HookDetails:
         sent = {**sent, "name": HOOK_NAMES.get(sent["name"], sent["name"])}
-    return kind(**{field.name: _value(field.name, sent.get(field.name)) for field in fields(kind)})
+    value = kind(**{field.name: _value(field.name, sent.get(field.name)) for field in fields(kind)})
+    return with_extras(value, first_started_at=_value("first_started_at", sent.get("first_started_at")))
 
 
 def _value(name: str, sent: Any) -> Any:

@@ -186,19 +186,21 @@ class JobSet(Generic[P]):
     def redrive(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET,
         steps: Literal["resume", "fresh"] | None = None, id: str = UNSET, force: bool = False, retry: Sequence[str] | None = None,
-        dry_run: bool = False,
+        dry_run: bool = False, large_values: bool = False,
     ) -> JobSetChange:
         """Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them.
 
         `force` includes jobs whose work may have been undone. With `id`, `retry` resumes and runs these failed steps or children again.
+        `large_values` gives failed one-off jobs that setting.
         """
         select = _filter(status, ("failed",), labels, error, id)
         if id is not UNSET:
-            choice = _without_none({"steps": steps, "force": force or None, "retry": retry})
+            choice = _without_none({"steps": steps, "force": force or None, "retry": retry, "large_values": large_values or None})
             return self._decide(select, dry_run, lambda: self._pawl.client.dead_letters.redrive(id, **choice))
         if retry is not None:
             raise invalid("retry", "needs the id of one job")
-        return self._operate("redrive", {**select, "status": None}, dry_run, steps=steps, force=force or None)
+        flags = {"force": force or None, "large_values": large_values or None}
+        return self._operate("redrive", {**select, "status": None}, dry_run, steps=steps, **flags)
 
     def wake(
         self, *, status: Literal["retrying", "sleeping", "scheduled"] = "retrying", labels: Mapping[str, str] = UNSET, dry_run: bool = False

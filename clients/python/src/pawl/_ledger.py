@@ -34,6 +34,8 @@ class Ledger:
         self.newest = 0
         self.is_leaving = False
         self.offers_steps = self.offers_large_values = self.has_workflows = self.may_move = False
+        #: A definition has settings that its jobs could lack.
+        self.compares_settings = False
         #: The job types whose handlers Pawl waits for after a timeout.
         self.overrun_types: list[str] = []
         self._async_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]

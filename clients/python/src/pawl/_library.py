@@ -30,10 +30,10 @@ from ._options import (
     ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, is_unique, iso_duration, merge, queue_in, setting_fields, time_fields,
 )
 from ._queues import QueueHandle
-from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, result_of, wait_for_outcome
+from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, read_output, result_of, wait_for_outcome
 from ._runner import is_inside_handler, log
 from ._schedules import Schedule, ScheduleChanges, build_schedules, send_schedules
-from ._setting_warnings import SettingWarnings
+from ._setting_warnings import SettingWarnings, chosen_settings
 from ._settings import FilePath, find_devs, find_servers
 from ._steps import LARGE_VALUE_MAX_BYTES, OR_LARGE
 from ._values import encode
@@ -237,12 +237,17 @@ class Pawl:
         value = result_of(job_id, self._wait(job_id, receipt, timeout, on_progress))
         return value if of is None else of.read_result(value)
 
-    def status(self, job: str | JobHandle[Any], *, receipt: str | None = None, details: bool = False) -> JobSnapshot:
-        """Returns a job's status, progress and result without waiting. `details` adds its payload, times, attempts, hook and parent."""
+    def status(self, job: str | JobHandle[Any], *, receipt: str | None = None, details: bool = False, output: bool = False) -> JobSnapshot:
+        """Returns a job's status, progress and result without waiting.
+
+        `details` adds its payload, times, attempts, hook and parent. `output` adds its run's output, with the traceback of each error.
+        """
         check_details(details)
         job_id, receipt = _reference(job, receipt)
         outcome = read_outcome(self.client._caller.json, job_id, receipt)
         snapshot = JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
+        if output:
+            with_extras(snapshot, output=read_output(self.client._caller.json, outcome.get("execution_id")))
         if not details:
             return snapshot
         with on_new_members("status"):
@@ -342,6 +347,7 @@ class Pawl:
         jobs = [checked(job) for job in jobs]
         for job in jobs:
             self._warnings.note_queue(job._fields.get("queue"))
+        worker._compares_settings = any(chosen_settings(job._fields) for job in jobs)
         for job_type, handler in handlers_of(jobs, around or self._around).items():
             worker.handler(job_type)(handler)
         return worker
@@ -391,6 +397,8 @@ class Pawl:
         when = time_fields(options, self._now())
         if "schedule" in when:
             self._warnings.unused(job.type, "schedule", settings)
+        else:
+            self._warnings.note_ordering_key(settings, self._known_namespace)
         if "queue" in settings:
             self._warnings.note_queue(settings["queue"])
             settings["queue"] = queue_in(self._own_namespace, settings["queue"])
@@ -435,6 +443,7 @@ class Pawl:
 
     def _handle(self, job: JobDefinition[Any, R], reply: Any, key: Key) -> JobHandle[R]:
         job_id, receipt = reply["job_id"], reply.get("receipt")
+        self._warnings.note_reply(job.type, reply)
         # A random id can only have been taken by an earlier try of the same call.
         status: Any = "submitted" if key is UNSET else reply.get("status", "submitted")
         return JobHandle(job_id, status, receipt, lambda **options: self.result(job_id, of=job, receipt=receipt, **options))

@@ -46,6 +46,11 @@ class JobSnapshot:
         """With `details=True`. Its payload is plain JSON."""
         return vars(self).get("_details")
 
+    @property
+    def output(self) -> str | None:
+        """With `output=True`: what the run's attempts have logged, and the tracebacks of their errors."""
+        return vars(self).get("_output")
+
 
 @dataclass(frozen=True)
 class JobHandle(Generic[R]):
@@ -85,6 +90,17 @@ def read_outcome(get: Callable[[Call], Any], job_id: str, receipt: str | None, w
     run = get(Call("GET", f"/api/v1/executions/{segment(job['execution_id'])}"))
     omitted = re.search("(?:result omitted|the result was left out): (.+)", run.get("warning") or "")
     return {**outcome, "result": run.get("result"), "result_omitted": omitted and omitted[1]}
+
+
+def read_output(get: Callable[[Call], Any], execution_id: str | None) -> str:
+    """A run that hasn't begun has no output yet, and an old one no longer."""
+    try:
+        parts = get(Call("GET", f"/api/v1/executions/{segment(execution_id)}/logs")) if execution_id else []
+    except Rejected as error:
+        if error.code not in ("not_found", "gone"):
+            raise
+        return ""
+    return "".join(part["text"] for part in parts)
 
 
 def wait_for_outcome(caller: Caller, job_id: str, receipt: str | None, timeout: Duration | None, on_progress: OnProgress | None) -> Any:

@@ -428,13 +428,14 @@ class ExecutionsRoutes:
         return self._caller.json(call)
 
     def redrive(self, execution_id: str, *, steps: Optional[Literal["resume", "fresh"]] = None, retry: Optional[builtins.list[str]] = None,
-            force: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
+            force: Optional[bool] = None, large_values: Optional[bool] = None,
+            idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
         """POST /api/v1/executions/{execution_id}/redrive
 
         Redrives a failed execution, if it is its job's latest
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/redrive", body=fields_body({}, {"steps": steps, "retry": retry,
-                "force": force}), key=key_or_new(idempotency_key))
+                "force": force, "large_values": large_values}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
 
@@ -561,25 +562,25 @@ class DeadLettersRoutes:
         return self._caller.json(call)
 
     def redrive_many(self, *, jobs: builtins.list[types.DeadLettersRedriveManyJobsItem], steps: Optional[Literal["resume", "fresh"]] = None,
-            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None,
+            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None, large_values: Optional[bool] = None,
             idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveManyResponse:
         """POST /api/v1/dead-letters/redrive
 
         Redrives many dead letters, each at most once, and lists those that were refused. Those with an execution id count as bulk
         """
         call = Call("POST", "/api/v1/dead-letters/redrive", body=fields_body({"jobs": jobs}, {"steps": steps, "retry": retry,
-                "force": force}), key=key_or_new(idempotency_key))
+                "force": force, "large_values": large_values}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def redrive(self, job_id: str, *, execution_id: Optional[str] = None, steps: Optional[Literal["resume", "fresh"]] = None,
-            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None,
+            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None, large_values: Optional[bool] = None,
             idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
         """POST /api/v1/dead-letters/{job_id}/redrive
 
         Redrives a job whose last execution failed. With an execution id, only if that is still the last one
         """
         call = Call("POST", f"/api/v1/dead-letters/{segment(job_id)}/redrive", body=fields_body({}, {"execution_id": execution_id,
-                "steps": steps, "retry": retry, "force": force}), key=key_or_new(idempotency_key))
+                "steps": steps, "retry": retry, "force": force, "large_values": large_values}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def put_aside(self, job_id: str, *, reason: Optional[str] = None, execution_id: Optional[str] = None,

@@ -153,6 +153,8 @@ class Session:
         declared = ["steps", "large_values"] if self._ledger.offers_large_values else ["steps"]
         if self._ledger.may_move:
             declared.append("move")
+        if self._ledger.compares_settings:
+            declared.append("chosen_settings")
         features = {"features": declared} if self._ledger.offers_steps else {}
         if self._ledger.overrun_types:
             features["overrun_types"] = self._ledger.overrun_types

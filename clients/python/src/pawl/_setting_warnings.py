@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any
 
+from ._job import to_timedelta
 from ._runner import log
 
 QUEUE_NAMES_MAX = 1000
@@ -23,6 +25,8 @@ class SettingWarnings:
         self._warned: set[str] = set()
         # The first name that was used, by the part after its colon.
         self._queues: dict[str, str] = {}
+        # The queue in which each recent concurrency key was last used.
+        self._key_queues: dict[str, str] = {}
 
     def unused(self, job_type: str, role: str, settings: Mapping[str, object]) -> None:
         for name, reason in _REASONS[role].items():
@@ -38,10 +42,44 @@ class SettingWarnings:
             both = f'"{shared}" and "{earlier if name == shared else name}"'
             self._once(f'{both} are different queues, each with its own jobs, limits and pause; write ":{shared}" for both')
 
-    def _once(self, message: str) -> None:
-        if message not in self._warned:
-            self._warned.add(message)
+    def note_ordering_key(self, settings: Mapping[str, Any], namespace: str | None) -> None:
+        key, queue = settings.get("concurrency_key"), settings.get("queue")
+        if not isinstance(key, str) or settings.get("max_concurrent", 1) != 1:
+            return
+        # ":mail" and "shop:mail" are one queue.
+        name = queue[max(0, queue.find(":")) :] if isinstance(queue, str) and queue != (namespace or "default") else ""
+        earlier = self._key_queues.get(key, name)
+        if len(self._key_queues) >= QUEUE_NAMES_MAX:
+            self._key_queues.clear()
+        self._key_queues[key] = name
+        if earlier != name:
+            both = " and ".join(f'"{each}"' if each else "the namespace's own queue" for each in (earlier, name))
+            advice = "if their order matters, give them one queue"
+            self._once(f"jobs with one concurrency key are in {both}, so they can start in any order; {advice}", "key order")
+
+    def note_reply(self, job_type: str, reply: Mapping[str, Any]) -> None:
+        if "warning" in reply:
+            self._once(reply["warning"], f"set {job_type}")
+
+    def _once(self, message: str, topic: str | None = None) -> None:
+        if (topic or message) not in self._warned:
+            self._warned.add(topic or message)
             log.warning("%s", message)
+
+
+def chosen_settings(fields: Mapping[str, Any], namespace: str | None = None) -> list[str]:
+    """The fields of a definition that aren't at their defaults, as the cluster names them for a job."""
+    retry = fields.get("retry", {})
+    is_chosen = {
+        "delivery": fields.get("delivery") == "at_most_once",
+        "retry": retry.get("max_attempts", 3) != 3 or to_timedelta(retry.get("initial_delay", 1), "delay").total_seconds() != 1,
+        "timeout": to_timedelta(fields.get("timeout", 3600), "timeout").total_seconds() != 3600,
+        "queue": fields.get("queue") not in (None, "default", namespace),
+        "priority": fields.get("priority", "medium") != "medium",
+        "placement": fields.get("placement", {}).get("tags"),
+        **{name: fields.get(name) for name in ("heartbeat_timeout", "concurrency_key", "max_concurrent", "rate", "keep", "large_values")},
+    }
+    return [name for name, value in is_chosen.items() if value]
 
 
 #: For a workflow's calls, which belong to no connection.

@@ -32,6 +32,7 @@ NAME_MAX_BYTES = 128
 VALUE_MAX_BYTES = 65_536
 LARGE_VALUE_MAX_BYTES = 262_144
 OR_LARGE = f"or {LARGE_VALUE_MAX_BYTES} with large_values"
+HAS_LARGE = ", which this job has"
 MESSAGE_MAX_CHARS = 2048
 UPGRADE_WAIT_MAX_SECONDS = 90
 NAMED_MAX = 3
@@ -399,8 +400,11 @@ class Steps:
         except Exception as problem:
             self._fail(f"{what} can't be stored: {problem}")
         if len(text) > self._value_max_bytes:
+            limit = f"{VALUE_MAX_BYTES}, {OR_LARGE}" + (HAS_LARGE if self._value_max_bytes == LARGE_VALUE_MAX_BYTES else "")
             advice = "store large data elsewhere, and return its id"
-            self._fail(f"{what} returned {len(text)} bytes, but the limit is {VALUE_MAX_BYTES}, {OR_LARGE}; {advice}")
+            if len(text) <= LARGE_VALUE_MAX_BYTES:
+                advice += ", or run `pawl dead-letter redrive JOB --resume --large-values`"
+            self._fail(f"{what} returned {len(text)} bytes, but the limit is {limit}; {advice}")
         return text
 
     def _send(self, step: dict[str, Any]) -> _Signal:

@@ -58,7 +58,7 @@ class Worker:
         self._handlers: dict[str, Handler] = {}
         # Looked up now, because gevent may have replaced the class since this module was imported.
         self._mailbox: Mailbox = queue.SimpleQueue()
-        self._has_run = False
+        self._has_run = self._compares_settings = False
 
     def handler(self, job_type: str) -> Callable[[H], H]:
         """Registers a function for a job type. It gets an Attempt. A `def` runs in a thread, and an `async def` on the event loop."""
@@ -130,6 +130,7 @@ class Worker:
         lost_after = f"{round(self._lost_after * 1000)}ms"
         description = {"instance": uuid.uuid4().hex, "types": list(self._handlers), "lost_after": lost_after, **self._offer}
         ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"])
+        ledger.compares_settings = self._compares_settings
         home = (os.getpid(), *sorted(each.server.url for each in caller.servers))
         _warn_of_shared_types(home, description)
         free_name = _claim_name(home, name, description)

@@ -121,7 +121,7 @@ class WorkflowSteps(Steps):
         self._given = 0
         self._calls = Calls(self._stored, self._waits)
         self._can_stop: bool = workflow.get("can_stop", False)
-        self._stops_on_failure = False
+        self._stops_on_failure = self.has_on_failure = False
         #: The stop that is under way. Until it returns, every other call is stopped as well.
         self._stopping: Label | None = None
         #: The stopped calls whose stop the handler has reached in this attempt.
@@ -225,7 +225,10 @@ class WorkflowSteps(Steps):
         with self._lock:
             self._stopping = None
             self._given = max(self._stored[label]["position"] + 1 for label in self._calls.after if label in self._stored)
-            return self._calls.outcomes()
+            outcomes, advice = self._calls.outcomes(), self._calls.late_successes()
+        if advice is not None:
+            self._attempt._advise(advice)
+        return outcomes
 
     def _drop(self, blocks: bool) -> NoReturn:
         raise (AttemptOver if blocks else asyncio.CancelledError)("the call was stopped")
@@ -574,6 +577,9 @@ class WorkflowSteps(Steps):
         if self._attempt.cancelled and "error" not in (self._ending or {}):
             return self._attempt._stopped_outcome()
         has_failed = isinstance(error, Exception) and self._attempt._branch not in self._unwound
+        is_final = "error" in self._ending if self._ending else has_failed
+        if self.has_on_failure and is_final and (advice := self._calls.children_beside_hook()) is not None:
+            self._attempt._advise(advice)
         if self._stops_on_failure and has_failed:
             # The run's earlier writes may come from code without the option.
             self._send(self._sync_fields())

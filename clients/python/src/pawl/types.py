@@ -482,6 +482,7 @@ class _JobDetailsOptional(TypedDict, total=False):
     superseded: bool
     due_at: str
     started_at: str
+    first_started_at: str
     finished_at: str
     next_run_at: str
     attempts: int
@@ -1566,6 +1567,7 @@ class _TakenAttemptOptional(TypedDict, total=False):
     steps: list[TakenAttemptStepsItem]
     workflow: TakenAttemptWorkflow
     large_values: bool
+    chosen_settings: list[str]
     step_key: str
     ask_first: bool
     news: TakenAttemptNews
@@ -1635,6 +1637,7 @@ class _JobsSubmitResponseRequired(TypedDict):
 
 class _JobsSubmitResponseOptional(TypedDict, total=False):
     receipt: str
+    warning: str
     managed_by: str
 
 

@@ -25,6 +25,7 @@ import type { DetailsStatus, DetailsView, HookDetails } from "../../../jobs/view
 import { showHook } from "../../../jobs/views/hooks.ts";
 import { showLive, showRecord } from "../../../jobs/views/show.ts";
 import { showWaits } from "../../../jobs/views/steps.ts";
+import { waitsOf } from "../../../jobs/waits.ts";
 import { recordOfRun } from "../erasure-plans.ts";
 import type { FamilyViews } from "../families/family-views.ts";
 import type { JobList } from "../joblist.ts";
@@ -90,6 +91,7 @@ function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | und
     createdAtMs: job.createdAtMs,
     dueAtMs: run?.scheduledAtMs ?? (job.spec.schedule.kind === "at" ? job.spec.schedule.atMs : nextDueAtMs),
     startedAtMs: run?.startAtMs,
+    firstStartedAtMs: run && firstStartOf(state, run),
     finishedAtMs: live ? undefined : (job.endedAtMs ?? run?.endAtMs),
     nextRunAtMs: live?.nextAttemptAtMs ?? nextDueAtMs,
     attempts: run ? attemptsOf(sources, run) : attemptsWithoutRun(sources, job, row, outcome),
@@ -101,6 +103,15 @@ function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | und
   const ofRun = { outcome, error: outcome?.error ?? details.error, progress: reported?.progress, currentStep: live?.currentStep };
   const waitingFor = details.waitingFor ?? (live?.status === "sleeping" ? awaitedText(live) : undefined);
   return { ...details, ...ofRun, waitingFor, deadLetter, hook: hasLostId ? undefined : hookOf(sources, job, run) };
+}
+
+/** The state has only the newest attempt's start, so an earlier one is known by its steps. A resumed run has those that it took over. */
+function firstStartOf(state: State, { startAtMs = Infinity, executionId, jobId }: ExecutionView): number | undefined {
+  const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
+  const log = state.steps.find(sequence);
+  const steps = log ? [...state.steps.firstPage(log), ...waitsOf(log)] : (extrasOf(state, sequence, jobId)?.timeline ?? []);
+  const firstMs = Math.min(...steps.map((step) => step.startAtMs));
+  return firstMs < startAtMs ? firstMs : undefined;
 }
 
 /** A final cancellation ends a failed workflow with a redrive that never starts. The attempts are then those of the failed run. */
@@ -170,6 +181,7 @@ function otherRun(sources: Sources, job: JobView, asked: OutcomeView): DetailsVi
     createdAtMs: job.createdAtMs,
     dueAtMs: run?.scheduledAtMs,
     startedAtMs: run?.startAtMs,
+    firstStartedAtMs: run && firstStartOf(sources.state, run),
     finishedAtMs: run?.endAtMs,
     nextRunAtMs: undefined,
     attempts: run ? attemptsOf(sources, run) : mayHaveRun(asked) ? undefined : 0,

@@ -1,0 +1,32 @@
+// Gives a job's unfinished runs the `large_values` that the job has got. It is the one change that reaches their pinned definitions (H12),
+// because a run that has outgrown its limits can't go on without it.
+
+import { utf8Text } from "../../base/bytes.ts";
+import { supports } from "../../base/state-versions.ts";
+import { payloadJsonIn, specBytes } from "../../definition/stored.ts";
+import { settingsOf, type Definition } from "../definition.ts";
+import type { State } from "../state.ts";
+import { addDefinition, dropDefinition, findDefinition } from "../tables/definitionrows.ts";
+
+export function specWithLargeValues(definition: Definition): Uint8Array {
+  const spec = settingsOf(definition);
+  const payloadJson = utf8Text(payloadJsonIn(definition.specJson));
+  return specBytes({ ...spec, class: { ...spec.class, hasLargeValues: true }, payload: null }, payloadJson);
+}
+
+/** The caller must arm the runs again, since fewer workers may now take them. */
+export function enlargeRuns(state: State, job: number): void {
+  const { jobs, live } = state;
+  if (state.classOf(job).spec.hasLargeValues !== true || !supports(state, "lateLargeValues")) return;
+  const versions = new Set<number>();
+  for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {
+    versions.add(live.version[slot] as number);
+  }
+  for (const version of versions) {
+    const pinned = findDefinition(state, job, version);
+    if (pinned === undefined || settingsOf(pinned).class.hasLargeValues === true) continue;
+    const specJson = specWithLargeValues(pinned);
+    dropDefinition(state, job, version);
+    addDefinition(state, job, version, { ...pinned, specJson });
+  }
+}

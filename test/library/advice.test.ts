@@ -1,0 +1,122 @@
+// What the library says about code that runs, but may not do what its author expects. No such advice marks a run.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { defineJob, defineWorkflow, stopWork, type JobSettings } from "../../src/library/index.ts";
+import { Application } from "../lifecycle/application.ts";
+import { WorkflowPlay, down, type Program } from "./workflow-play.ts";
+
+const once = { retry: { attempts: 1 } };
+const run = (): void => undefined;
+const parcel = defineWorkflow("parcel", { run: (_: void, { sleep }) => sleep("pack", "1h") });
+
+async function adviceFor({ pawl }: Pick<Application, "pawl">, id: string): Promise<string[]> {
+  const { output = "" } = await pawl.status(id, { output: true });
+  return output.split("\n").filter((line) => line.startsWith("warn ") && !line.endsWith(" failed"));
+}
+
+test("a success during a stop is logged once, however often the stop is replayed", async () => {
+  const program: Program = async (ctx, { pawl }) => {
+    const work = [ctx.step("flight", () => pawl.delay("10s")), ctx.step("hotel", down, once), ctx.call("parcel", parcel)];
+    await Promise.all(work).catch(() => stopWork(ctx, "stop"));
+    await ctx.sleep("rest", "1m");
+    await stopWork(ctx, "again");
+  };
+  await using play = await WorkflowPlay.start(program, { others: [parcel] });
+  await play.pawl.advance("1d");
+  const [advice, ...more] = await adviceFor(play, play.id);
+  assert.match(String(advice), /^warn step "flight" succeeded during stopWork/);
+  assert.deepEqual([more, (await play.run()).status, (await play.run()).warning], [[], "completed", undefined]);
+});
+
+test("an onFailure hook that starts beside a child is logged, unless the failure stops the child or waits for it", async () => {
+  const racing: Program = ({ call, step }) => Promise.all([call("parcel", parcel), step("invoice", down, once)]);
+  const waiting: Program = ({ call, step }) => Promise.allSettled([call("parcel", parcel), step("invoice", down, once)]).then(down);
+  for (const [program, options, count] of [
+    [racing, { onFailure: run }, 1],
+    [racing, { onFailure: run, stopOnFailure: true }, 0],
+    [racing, {}, 0],
+    [waiting, { onFailure: run }, 0],
+  ] as const) {
+    await using play = await WorkflowPlay.start(program, { others: [parcel], ...options });
+    await play.pawl.advance("2h");
+    const advice = await adviceFor(play, play.id);
+    assert.deepEqual([(await play.run()).status, advice.length], ["failed", count]);
+    for (const each of advice) assert.match(each, /onFailure starts although call "parcel" may still be running/);
+  }
+});
+
+test("a worker names, once, the settings of its definition that a job lacks", async () => {
+  // oxfmt-ignore
+  const settings: JobSettings = {
+    retry: { attempts: 5 }, timeout: "1m", heartbeatTimeout: "30s", queue: ":pay", priority: "high", concurrencyKey: "bank",
+    maxConcurrent: 2, rate: "10/1s", tags: ["gpu"], keep: { completed: "1d" }, largeValues: true,
+  };
+  const pay = defineJob("pay", { ...settings, run });
+  const wire = defineJob("wire", { delivery: "at_most_once", run });
+  const usual = defineJob("usual", { retry: { attempts: 3, invalid: true }, timeout: "1h", queue: "default", priority: "medium", run });
+  await using app = await Application.start([pay, wire, usual], ["gpu"]);
+  const named = [];
+  for (const job of [pay, wire, ...["pay", "pay", "wire", "usual"].map((type) => defineJob(type))]) {
+    const { id } = await app.pawl.enqueue(job);
+    await app.pawl.advance("1s");
+    named.push((await adviceFor(app, id)).flatMap((line) => line.match(/(?<=`)\w+(?=`)/g) ?? []));
+  }
+  assert.deepEqual(named, [[], [], Object.keys(settings), [], ["delivery"], []]);
+});
+
+test("getters that JSON drops are named once for each class, in steps, results and payloads", async () => {
+  const replyClass = (name: string): new () => { readonly text: string } => {
+    class Reply {
+      readonly parts = ["hi"];
+      get text(): string {
+        return this.parts.join("");
+      }
+    }
+    return Object.defineProperty(class extends Reply {}, "name", { value: name });
+  };
+  const [Asked, Returned, Sent] = [replyClass("Asked"), replyClass("Returned"), replyClass("Sent")];
+  const agent = defineWorkflow("agent", {
+    async run(_: object, { step }) {
+      for (const name of ["one", "two"]) await step(name, () => ({ at: new Date(0), replies: [new Asked()] }));
+      return new Returned();
+    },
+  });
+  await using app = await Application.start([agent]);
+  const { id } = await app.pawl.enqueue(agent, { inner: new Sent() });
+  await app.pawl.advance("1s");
+  assert.deepEqual(
+    [...(await adviceFor(app, id)), ...app.warnings].map((line) => /the class (\w+) \(text\)/.exec(line)?.[1]),
+    ["Asked", "Returned", "Sent"],
+  );
+  assert.equal((await app.pawl.runs(agent))[0]?.warning, undefined);
+});
+
+test("a restart that drops labels gives a warning", async () => {
+  await using app = await Application.start([parcel]);
+  const restart = (labels: Record<string, string>): Promise<unknown> => app.pawl.set(parcel, undefined, { key: 1, restart: true, labels });
+  await restart({ user: "42", plan: "free" });
+  await restart({ user: "42", plan: "paid" });
+  assert.equal(app.warnings.length, 0);
+  await restart({ plan: "paid" });
+  assert.match(app.warnings.join(), /^the restart of default:parcel:1 dropped its label user,/);
+});
+
+test("a concurrency key that is used in two queues gives one warning", async () => {
+  const save = defineJob("save", { queue: ":documents", run });
+  await using app = await Application.start([save]);
+  const harmless = [{}, { queue: "default:documents" }, { queue: ":other", maxConcurrent: 2 }, { queue: ":other", concurrencyKey: "b" }];
+  for (const options of harmless) await app.pawl.enqueue(save, undefined, { concurrencyKey: "a", ...options });
+  assert.equal(app.warnings.length, 0);
+  for (const queue of [":remove", "default"]) await app.pawl.enqueue(save, undefined, { concurrencyKey: "a", queue });
+  assert.equal(app.warnings.length, 1);
+  assert.match(String(app.warnings[0]), /are in ":documents" and ":remove", so they can start in any order/);
+});
+
+test("a setting that isn't a finite number gives a warning", async () => {
+  const job = defineJob("job", { maxConcurrent: Number(undefined), retry: { attempts: Infinity }, concurrencyKey: "a", run });
+  await using app = await Application.start([job]);
+  await app.pawl.enqueue(job);
+  const named = app.warnings.flatMap((warning) => /`(.+)` of job is (\w+), and is ignored/.exec(warning)?.slice(1).join(" ") ?? []);
+  assert.deepEqual(named, ["retry.attempts Infinity", "maxConcurrent NaN"]);
+});
