@@ -531,7 +531,7 @@ class DeadLettersRoutes:
             child: Optional[bool] = None, error: Optional[str] = None, error_like: Optional[str] = None,
             error_pattern: Optional[str] = None, prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None,
             preview: Optional[Literal["by_id", "in_bulk"]] = None, preview_steps: Optional[Literal["resume", "fresh"]] = None,
-            preview_retry: Optional[str] = None, preview_force: Optional[bool] = None,
+            preview_retry: Optional[str] = None, preview_force: Optional[bool] = None, preview_large_values: Optional[bool] = None,
             cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
@@ -541,8 +541,8 @@ class DeadLettersRoutes:
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
                 "label": label, "labels": labels, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused,
                 "child": child, "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort,
-                "preview": preview, "preview_steps": preview_steps, "preview_retry": preview_retry, "preview_force": preview_force},
-                headers={"Cache-Control": cache_control})
+                "preview": preview, "preview_steps": preview_steps, "preview_retry": preview_retry, "preview_force": preview_force,
+                "preview_large_values": preview_large_values}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def errors(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, namespace: Optional[str] = None,
@@ -958,14 +958,15 @@ class OperationsRoutes:
             select: types.OperationsStartSelect, all: Optional[bool] = None, rate: Optional[int] = None, dry_run: Optional[bool] = None,
             running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
             final: Optional[bool] = None, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
-            reason: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
+            large_values: Optional[bool] = None, reason: Optional[str] = None,
+            idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
         """POST /api/v1/operations
 
         Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs
         """
         call = Call("POST", "/api/v1/operations", body=fields_body({"action": action, "select": select}, {"all": all, "rate": rate,
                 "dry_run": dry_run, "running": running, "dependants": dependants, "final": final, "steps": steps, "force": force,
-                "reason": reason}), key=key_or_new(idempotency_key))
+                "large_values": large_values, "reason": reason}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
