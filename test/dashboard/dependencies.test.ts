@@ -106,6 +106,9 @@ test("each alert kind has a label, and creates the same job as the CLI", () => {
     ["alert-email-2", "alert-email"],
   );
   assert.equal(alertCommand(late), "pawl alert add late --on overdue --after 1h30m --match 'etl-*' --email a@b.example");
+  const orders = { ...late, pattern: "", type: "order", skipsChildren: true };
+  assert.match(JSON.stringify(alertDefinition(orders)), /"match":{"job_type":"order","skip_children":true}/);
+  assert.match(alertCommand(orders), / --type order --skip-children --email /);
   for (const wrong of [{ target: "" }, { on: [] }, { after: "soon" }]) assert.throws(() => alertDefinition({ ...late, ...wrong }));
 });
 

@@ -16,6 +16,7 @@ import {
   describeMatch,
   type NewAlert as Typed,
 } from "./describe.ts";
+import { isObject } from "../../base/values.ts";
 import { Text } from "../editor/text-field.tsx";
 import { textIn, withField, type Fields } from "../editor/draft.ts";
 import { DurationField } from "../editor/policy-fields.tsx";
@@ -42,9 +43,11 @@ export function AddAlertForm({ taken, ...props }: CreateProps & { readonly taken
       </label>
       <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
       <Text label="Jobs matching" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
+      <Text label="Jobs of type" hint="any" value={typed.type ?? ""} set={(type) => put({ type })} />
       <Text label="Alert name" hint={name} value={typed.id} set={(id) => put({ id })} />
       <Events on={typed.on} set={(on) => put({ on })} />
       {typed.on.includes("overdue") ? <Text label="Overdue after" hint="30m" value={typed.after} set={(after) => put({ after })} /> : null}
+      <SkipChildren isOn={typed.skipsChildren === true} set={(skipsChildren) => put({ skipsChildren })} />
       <Warnings typed={typed} />
     </CreateForm>
   );
@@ -54,7 +57,9 @@ export function AlertFields({ alert, set }: { readonly alert: Fields; readonly s
   const [on, after] = [alert["on"] as Typed["on"], textIn(alert, "after")];
   const setEvents = (next: Typed["on"]): void =>
     set(withField({ ...alert, on: next }, "after", next.includes("overdue") ? after || "PT30M" : ""));
-  const setPattern = (text: string): void => set({ ...alert, match: withField(alert["match"], "job_id", text.trim()) });
+  const setMatch = (name: string) => (text: string) => set({ ...alert, match: withField(alert["match"], name, text.trim()) });
+  const others = withField(alert["match"], "skip_children", "");
+  const setSkipping = (isOn: boolean): void => set({ ...alert, match: isOn ? { ...others, skip_children: true } : others });
   const bound = (name: string) => ({
     field: `alert.${name}`,
     value: textIn(alert, name),
@@ -69,13 +74,32 @@ export function AlertFields({ alert, set }: { readonly alert: Fields; readonly s
           field="alert.match"
           hint="all, or etl-*"
           value={textIn(alert["match"], "job_id")}
-          set={setPattern}
+          set={setMatch("job_id")}
           note={`It watches ${describeMatch(alert["match"] ?? {})}`}
+        />
+        <Text
+          label="Jobs of type"
+          field="alert.match.job_type"
+          hint="any"
+          value={textIn(alert["match"], "job_type")}
+          set={setMatch("job_type")}
         />
         <DurationField label="At most one message every" hint="5m" {...bound("at_most_every")} />
         {on.includes("overdue") ? <DurationField label="Overdue after" {...bound("after")} /> : null}
       </div>
+      <SkipChildren isOn={isObject(alert["match"]) && alert["match"]["skip_children"] === true} set={setSkipping} />
     </>
+  );
+}
+
+function SkipChildren({ isOn, set }: { readonly isOn: boolean; readonly set: (isOn: boolean) => void }) {
+  return (
+    <fieldset class="events">
+      <legend>In workflows</legend>
+      <label>
+        <input type="checkbox" checked={isOn} onChange={() => set(!isOn)} /> leave out children
+      </label>
+    </fieldset>
   );
 }
 

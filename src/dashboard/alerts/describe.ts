@@ -70,6 +70,8 @@ export type NewAlert = {
   readonly on: readonly string[];
   readonly after: string;
   readonly pattern: string;
+  readonly type?: string;
+  readonly skipsChildren?: boolean;
   readonly id: string;
 };
 
@@ -81,24 +83,31 @@ export function defaultAlertName(kind: AlertKind, taken: readonly string[]): str
   return names.find((name) => !taken.includes(name)) ?? "";
 }
 
-export function alertDefinition({ kind, target, on, after, pattern, id }: NewAlert): object {
+export function alertDefinition({ kind, target, on, after, pattern, type = "", skipsChildren, id }: NewAlert): object {
   if (target.trim() === "") throw new Error(`${alertChannels[kind].asks} is required`);
   if (on.length === 0) throw new Error("Choose at least one event");
   const isOverdue = on.includes("overdue");
   const iso = toIsoDuration(after);
   if (isOverdue && iso === undefined) throw new Error("Overdue after: enter a duration, like 30m or 1h 30m");
+  const match = {
+    ...(pattern.trim() !== "" && { job_id: pattern.trim() }),
+    ...(type.trim() !== "" && { job_type: type.trim() }),
+    ...(skipsChildren && { skip_children: true }),
+  };
   return {
     ...(id.trim() === "" ? {} : { job_id: id.trim() }),
     ...alertForms[kind](target.trim()),
-    alert: { on, ...(isOverdue ? { after: iso } : {}), ...(pattern.trim() === "" ? {} : { match: { job_id: pattern.trim() } }) },
+    alert: { on, ...(isOverdue ? { after: iso } : {}), ...(Object.keys(match).length > 0 && { match }) },
   };
 }
 
-export function alertCommand({ kind, target, on, after, pattern, id }: NewAlert): string {
+export function alertCommand({ kind, target, on, after, pattern, type = "", skipsChildren, id }: NewAlert): string {
   const options = [
     ...["--on", on.join(",")],
     ...(on.includes("overdue") ? ["--after", after.replaceAll(" ", "")] : []),
     ...(pattern.trim() === "" ? [] : ["--match", pattern.trim()]),
+    ...(type.trim() === "" ? [] : ["--type", type.trim()]),
+    ...(skipsChildren ? ["--skip-children"] : []),
     ...[`--${kind}`, target.trim() || alertChannels[kind].hint],
   ];
   return typeable(["pawl", "alert", "add", ...(id.trim() === "" ? [] : [id.trim()]), ...options]);
