@@ -3,7 +3,7 @@
 
 import { benchBurst, benchReminders } from "./burst.ts";
 import { benchAged } from "./aged.ts";
-import { benchGrowth } from "./aged/growth.ts";
+import { benchCopies, benchGrowth } from "./aged/growth.ts";
 import { benchApply } from "./apply.ts";
 import { benchChains } from "./chains.ts";
 import { benchCustomers } from "./customers.ts";
@@ -61,7 +61,8 @@ export const benches: readonly Bench[] = [
   { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },
   { name: "aged", about: "five million finished jobs of 1 KB, and 200,000 dead letters", run: benchAged },
-  { name: "aged-growth", about: "what changes from ten to 50 million finished jobs", run: benchGrowth },
+  { name: "aged-growth", about: "new jobs, reads and restarts at ten and 50 million finished jobs", run: benchGrowth },
+  { name: "aged-copies", about: "a join, backups and a restore at those sizes", run: benchCopies },
   { name: "ended", about: "2,000 one-off jobs a second that finish and expire", run: benchEnded },
   { name: "loop", about: "delays of the core threads", run: benchLoop },
   { name: "recovery", about: "a restart and a join with a million schedules", run: benchRecovery },

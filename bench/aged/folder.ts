@@ -1,4 +1,4 @@
-// The folder of `aged-growth`: the filled data, the figures of finished steps, and scratch space. No step changes the filled data, so one
+// The folder of `aged-growth` and `aged-copies`: the filled data, the figures of finished steps, and scratch space. No step changes the filled data, so one
 // that was killed simply begins again.
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
@@ -43,6 +43,18 @@ export class GrowthFolder {
       await hold.release();
       tidy();
     }
+  }
+
+  /** Keeps the data as it is now, so that the other benchmark finds it after the fill has gone on. */
+  async keepFilled(jobs: number): Promise<void> {
+    const kept = join(this.path, `${jobs}-filled`);
+    remove(kept);
+    await copyData(this.filled, kept);
+  }
+
+  filledWith(jobs: number): string {
+    const kept = join(this.path, `${jobs}-filled`);
+    return existsSync(kept) ? kept : this.filled;
   }
 
   backupsAt(jobs: number): string {

@@ -28,16 +28,48 @@ const JOBS_MIN = 5_000;
 const HURRIED = { checkpointMaxMs: 200, stateUpkeepMs: 200 };
 
 /** With a `settleMs` of 0, nothing waits for background work, and the run ends after the smaller size. */
-type Run = { readonly folder: GrowthFolder; readonly build: string; readonly settleMs: number };
+type Run = { readonly folder: GrowthFolder; readonly build: string; readonly settleMs: number; readonly work: Work };
+
+/** `steps` run at both sizes, and `extra` at the smaller one only. */
+type Work = {
+  readonly name: string;
+  readonly steps: Readonly<Record<string, (run: Run, ledger: Ledger) => Promise<Figure[]>>>;
+  extra(run: Run, ledger: Ledger): Promise<Figure[]>;
+};
+
+const everyday: Work = {
+  name: "everyday",
+  steps: { fill: fillFigures, "new-jobs": (run, ledger) => onCopy(run, ledger, (rig) => everydayFigures(rig, ledger, run.settleMs)) },
+  extra: withoutFilter,
+};
+
+const copies: Work = {
+  name: "copies",
+  steps: {
+    fill: fillFigures,
+    join: (run, ledger) => onCopy(run, ledger, (rig) => memberFigures(rig, ledger)),
+    backups: keepBackups,
+    restore: restoreFigures,
+  },
+  extra: upkeepFigures,
+};
 
 export function benchGrowth(scale: Scale, options: BenchOptions): Promise<Figure[]> {
+  return benchWork(everyday, scale, options);
+}
+
+export function benchCopies(scale: Scale, options: BenchOptions): Promise<Figure[]> {
+  return benchWork(copies, scale, options);
+}
+
+function benchWork(work: Work, scale: Scale, options: BenchOptions): Promise<Figure[]> {
   const build = resolve(options.build ?? join(import.meta.dirname, "..", ".."));
   const [jobs, settleMs, freeMinBytes] = scale === "full" ? [options.jobs ?? 50 * MILLION, 5_000, FREE_MIN_BYTES] : [JOBS_MIN, 0, 0];
   if (jobs % JOBS_MIN !== 0) refuse(`--jobs must be a multiple of ${JOBS_MIN}`);
   return GrowthFolder.with(options.data, freeMinBytes, (folder) => {
     const planned = folder.read<number>("jobs") ?? folder.write("jobs", jobs);
     if (planned !== jobs) refuse(`${options.data} belongs to a run with --jobs ${planned}`);
-    return growthFigures({ folder, build, settleMs }, { jobs, early: jobs / JOBS_PER_EARLY_JOB });
+    return growthFigures({ folder, build, settleMs, work }, { jobs, early: jobs / JOBS_PER_EARLY_JOB });
   });
 }
 
@@ -45,8 +77,10 @@ async function growthFigures(run: Run, ledger: Ledger): Promise<Figure[]> {
   const fifth = { ...ledger, jobs: ledger.jobs / GROWTH };
   if (!existsSync(run.folder.filled)) await found(run, ledger);
   const small = await measure(run, fifth);
-  const extras = await measureExtras(run, fifth);
-  const predicted = await run.folder.once("prediction", async () => figuresOf(`predicted for ${sizeOf(ledger)}`, prediction(small)));
+  const extras = await run.folder.once(`${fifth.jobs}-${run.work.name}-extra`, () => run.work.extra(run, fifth));
+  const predicted = await run.folder.once(`${run.work.name}-prediction`, async () =>
+    figuresOf(`predicted for ${sizeOf(ledger)}`, prediction(small)),
+  );
   if (run.settleMs === 0) return [...small, ...predicted, ...extras];
   const large = await measure(run, ledger);
   const compared = figuresOf("at five times the size", comparison(small, large, ledger.jobs - fifth.jobs));
@@ -78,46 +112,39 @@ function onCopy(
 ): Promise<Figure[]> {
   return Rig.with(build, use, {
     atMs: timeOf(ledger, ledger.jobs) + MINUTE_MS,
-    fills: (dataDir) => copyData(folder.filled, dataDir),
+    fills: (dataDir) => copyData(folder.filledWith(ledger.jobs), dataDir),
     ...options,
     limits: { scrubFirstStepMs: limits.scrubStepMs, ...(settleMs === 0 && HURRIED), ...options?.limits },
   });
 }
 
 async function measure(run: Run, ledger: Ledger): Promise<Figure[]> {
-  const steps = {
-    fill: () => fillFigures(run, ledger),
-    "new-jobs": () => onCopy(run, ledger, (rig) => everydayFigures(rig, ledger, run.settleMs)),
-    join: () => onCopy(run, ledger, (rig) => memberFigures(rig, ledger)),
-    backups: () => keepBackups(run, ledger),
-    restore: () => restoreFigures(run, ledger),
-  };
   const figures: Figure[] = [];
-  for (const [name, step] of Object.entries(steps)) {
+  for (const [name, step] of Object.entries(run.work.steps)) {
     figures.push(...(await run.folder.once(`${ledger.jobs}-${name}`, async () => figuresOf(sizeOf(ledger), await step()))));
   }
   remove(run.folder.backupsAt(ledger.jobs));
   return figures;
 }
 
-/** These are taken at the smaller size only. */
-async function measureExtras(run: Run, ledger: Ledger): Promise<Figure[]> {
-  const step = (name: string, of: string, use: (rig: Rig) => Promise<Figure[]>, options: RigOptions): Promise<Figure[]> =>
-    run.folder.once(`${ledger.jobs}-${name}`, async () => figuresOf(`${sizeOf(ledger)}, ${of}`, await onCopy(run, ledger, use, options)));
+async function withoutFilter(run: Run, ledger: Ledger): Promise<Figure[]> {
   const fills = async (dataDir: string): Promise<void> => {
-    await copyData(run.folder.filled, dataDir);
+    await copyData(run.folder.filledWith(ledger.jobs), dataDir);
     for (const filters of globSync("state-*/filters", { cwd: dataDir })) remove(join(dataDir, filters));
   };
-  const upkeep = async (rig: Rig): Promise<Figure[]> => [...(await scrubFigures(rig)), ...(await erasureFigures(rig, ledger))];
-  const unfiltered = (rig: Rig): Promise<Figure[]> => unfilteredFigures(rig, ledger, run.settleMs);
-  return [
-    ...(await step("unfiltered", "without the filter of ids", unfiltered, { fills, limits: { filterStepMs: DAY_MS } })),
-    ...(await step("upkeep", "upkeep", upkeep, { limits: { scrubFirstStepMs: 1, scrubStepMs: 1 } })),
-  ];
+  const use = (rig: Rig): Promise<Figure[]> => unfilteredFigures(rig, ledger, run.settleMs);
+  const figures = await onCopy(run, ledger, use, { fills, limits: { filterStepMs: DAY_MS } });
+  return figuresOf(`${sizeOf(ledger)}, without the filter of ids`, figures);
+}
+
+async function upkeepFigures(run: Run, ledger: Ledger): Promise<Figure[]> {
+  const use = async (rig: Rig): Promise<Figure[]> => [...(await scrubFigures(rig)), ...(await erasureFigures(rig, ledger))];
+  return figuresOf(`${sizeOf(ledger)}, upkeep`, await onCopy(run, ledger, use, { limits: { scrubFirstStepMs: 1, scrubStepMs: 1 } }));
 }
 
 async function fillFigures({ folder, settleMs }: Run, ledger: Ledger): Promise<Figure[]> {
   const name = `${ledger.jobs}-fill-so-far`;
+  const isSmaller = ledger.jobs !== folder.read<number>("jobs");
   const none = { jobs: 0, cpuUs: 0, wallUs: 0, bytes: 0 };
   const sum = folder.read<typeof none>(name) ?? none;
   let [before, sinceMs] = [process.resourceUsage(), performance.now()];
@@ -132,6 +159,7 @@ async function fillFigures({ folder, settleMs }: Run, ledger: Ledger): Promise<F
     if (jobs % MILLION < added) say(`${jobs.toLocaleString("en")} finished jobs, at ${Math.round(sum.cpuUs / sum.jobs)} us each`);
   });
   if (settleMs > 0) await finishCompactions(folder.filled, settleMs);
+  if (isSmaller) await folder.keepFilled(ledger.jobs);
   return known([
     { figure: "filling, processor time per job", value: sum.cpuUs / sum.jobs, unit: "us" },
     { figure: "filling, wall time per job", value: sum.wallUs / sum.jobs, unit: "us" },
