@@ -21,7 +21,7 @@ import { output, plain, shownOn } from "./output.ts";
 import type { Io } from "./output.ts";
 import { StaleAnswers } from "./connect/stale-reads.ts";
 import { commandAt, reworded, withGroup } from "./parser/rewrite-args.ts";
-import { instantOfShown, timesFor, withTimes } from "./format/timestamps.ts";
+import { instantOfShown, ownTime, timesFor, withLongTime, withTimes } from "./format/timestamps.ts";
 import { warnOfMisspelledVariables } from "./variables.ts";
 import { NodeClock } from "./connect/node-clock.ts";
 
@@ -111,9 +111,11 @@ function complaint(error: unknown, asJson: boolean, { stderr, env }: Io): string
 }
 
 /** A time that a command printed can be pasted into any option that takes one. */
-function readShownTimes(command: Command, { env }: Io): void {
+function readShownTimes(command: Command, { env, system }: Io): void {
   for (const option of command.options.filter(({ flags }) => /<(?:time|instant)>/.test(flags))) {
-    const instant = instantOfShown(String(command.getOptionValue(option.attributeName())), env);
+    const typed: unknown = command.getOptionValue(option.attributeName());
+    if (typeof typed !== "string") continue;
+    const instant = instantOfShown(withLongTime(typed, ownTime(new Date(system.wallMs()).toISOString(), env)), env);
     if (instant !== undefined) command.setOptionValue(option.attributeName(), instant);
   }
 }

@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { fittedLines } from "../../src/cli/format/fit-table.ts";
 import { widthOf } from "../../src/cli/format/table-layout.ts";
+import { withLongTime, withShortTimes } from "../../src/cli/format/timestamps.ts";
 import type { DeadLetter, Job, ListedJob } from "../../src/client/index.ts";
 import { troubledShop } from "../lifecycle/troubled-shop.ts";
 import fc from "../support/fc.ts";
@@ -61,12 +62,20 @@ test("a table that fits stays as it is, and one that doesn't gives up the least 
     ["r-2", "2026-11-02 09:00:00 UTC+5:30", "missed", "", ""],
   ];
   assert.equal(fitted(head, rows, 100)[1], "r-1  2026-11-21 09:00:00 CET       failed  1234567");
-  assert.deepEqual(fitted(head, rows, 40), [
-    "RUN  SCHEDULED    STATUS  TOKEN",
-    "r-1  09:00:00     failed  1234567",
-    "r-2  Nov 2 09:00  missed",
+  assert.deepEqual(fitted(head, rows, 45), [
+    "RUN  SCHEDULED             STATUS  TOKEN",
+    "r-1  09:00:00 CET          failed  1234567",
+    "r-2  Nov 2 09:00 UTC+5:30  missed",
   ]);
-  assert.deepEqual(fitted(head, rows, 30).slice(2, 4), ["r-2  Nov 2 09:00  missed", "Too narrow for TOKEN; widen"]);
+  assert.deepEqual(fitted(head, rows, 35).slice(2, 4), ["r-2  Nov 2 09:00 UTC+5:30  missed", "Too narrow for TOKEN; widen the"]);
+});
+
+test("a shortened time can be pasted into an option, and a path is never broken", () => {
+  for (const long of ["2026-11-21 09:00:07 CET", "2026-07-02 09:00:00 CEST", "2027-01-05 09:00:00 CET"])
+    assert.equal(withLongTime(withShortTimes(long, now), now), long);
+  for (const typed of ["09:00:07", "09:00 CET", "2026-11-21 09:00"]) assert.equal(withLongTime(typed, now), typed);
+  const path = `s3://backups/${"folder/".repeat(9)}file`;
+  assert.ok(fitted(["SIZE", "LOCATION"], [["1 MiB", path]], 60).some((line) => line.includes(path)));
 });
 
 test("wrapping loses no text, also of wide characters", () => {

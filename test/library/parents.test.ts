@@ -48,6 +48,17 @@ test("every view names the same parent, and says how it has ended", async () => 
   );
 });
 
+test("a child doesn't take the status of a later job with its parent's id", async () => {
+  await using app = await troubledShop();
+  const child = (await jobsByName(app)).get("order 2002 / label") ?? assert.fail();
+  await app.send("POST", "/jobs?if_exists=replace", {
+    job_id: "default:order:2002",
+    job_type: "order",
+    schedule_time: "2099-01-01T00:00:00Z",
+  });
+  assert.match((await app.send<Why>("GET", `/jobs/${child.job_id}/why`)).text, /It is a child of order 2002 \(default:order:2002\)\./);
+});
+
 test("H18e: an alert can select a type with its hooks, and leave out children", async () => {
   const matches = { labels: { job_type: "label" }, photos: { job_type: "photo", skip_children: true }, tops: { skip_children: true } };
   await using app = await troubledShop(async ({ send }) => {

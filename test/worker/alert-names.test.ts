@@ -71,6 +71,10 @@ test("an email names the job and its parent, and has the commands that lead to t
   assert.match(detailedText({ ...(await briefing()), runs: [] }), /^order 2001 failed .* \(job default:order:2001, run k3x9a2bq-7\)$/m);
 });
 
+test("a key can't become an encoded word of the subject", async () => {
+  assert.doesNotMatch(email(await briefing("order =?utf-8?B?4oCu?=")).subject ?? "", /=\?/);
+});
+
 test("placeholders, a webhook's text and PagerDuty's keys keep the id", async () => {
   const [news, bare] = [await briefing(), { events, more: 0 }];
   assert.deepEqual({ ...wordsOf(news, "x-9"), details: "" }, { ...wordsOf(bare, "x-9"), details: "" });

@@ -22,7 +22,8 @@ export async function showSteps(run: Execution, client: Pick<Client, "jobs">, ou
   if (steps.every(({ source }) => source === "hook") && unread.length === 0) return;
   const rows: string[][] = [];
   for (const step of steps) {
-    const about = isTerminal ? await textWithNames(detailsOf(step), client, out) : shortened(valueOf(step));
+    const [error, note] = await Promise.all([step.error, step.note].map(async (text) => text && textWithNames(text, client, out)));
+    const about = isTerminal ? detailsOf({ ...step, error, note }) : shortened(valueOf(step));
     rows.push([plain(step.name), stateOf(step, out), out.time(step.start), tookText(step, out), plain(about)]);
   }
   for (const { topic, time, value = "" } of unread) rows.push([plain(topic), "unread signal", out.time(time), "", plain(shortened(value))]);

@@ -1,4 +1,4 @@
-// Lays out rows in columns of given widths. Text wraps, but an id or a URL is never broken, because people copy it.
+// Lays out rows in columns of given widths. Text wraps, but an id, a path or a URL is never broken, because people copy it.
 
 import { stripVTControlCharacters } from "node:util";
 
@@ -7,7 +7,7 @@ export const GAP = 2;
 /** The colour that a cell starts with, and the code that ends it. */
 // oxlint-disable-next-line no-control-regex
 const PAINTED = /^(\u001b\[[\d;]*m)[^\u001b]*(\u001b\[[\d;]*m)$/;
-const UNBREAKABLE = /^\(?(?:[\w.:@~-]+|https?:\S+)[),;]*$/;
+const UNBREAKABLE = /^\(?(?:[\w.:@~/-]+|https?:\S+)[),;]*$/;
 const WIDE = /[\p{Emoji_Presentation}\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\u3000-\u303f\u30fc\uff01-\uff60]|\ufe0f/u;
 const ASCII = /^[ -~]*$/;
 let segmenter: Intl.Segmenter | undefined;

@@ -26,14 +26,23 @@ export function timesFor(isTerminal: boolean, env: Env): ShowTime {
 }
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-const SHOWN_TIME = /\b((\d{4})-(\d\d)-(\d\d)) (\d\d:\d\d)(:\d\d) [A-Z]+(?:[+-]\d+(?::\d\d)?)?/g;
+const SHOWN_TIME = /\b((\d{4})-(\d\d)-(\d\d)) (\d\d:\d\d)(:\d\d)(?= [A-Z])/g;
+const SHORT_TIME = /^(?:([A-Z][a-z]{2}) (\d\d?) |(\d{4}-\d\d-\d\d) )?(\d\d:\d\d)(:\d\d)? (\S+)$/;
 
-/** Shortens a terminal's times to "10:30:00" for today, "Nov 23 10:30" for this year, and else "2027-11-23 10:30". */
+/** Shortens a terminal's times to "10:30:00 CET" for today, "Nov 23 10:30 CET" for this year, and else "2027-11-23 10:30 CET". */
 export function withShortTimes(text: string, now: LocalTime | undefined): string {
   return text.replace(SHOWN_TIME, (_, date: string, year: string, month: string, day: string, time: string, seconds: string) => {
     if (date === now?.day) return time + seconds;
     return now?.day.startsWith(year) ? `${MONTHS[Number(month) - 1]} ${Number(day)} ${time}` : `${date} ${time}`;
   });
+}
+
+/** Undoes that. A time with a date and seconds, and any other text, stay as they are. */
+export function withLongTime(text: string, now: LocalTime | undefined): string {
+  const [, month, day = "", date, time, seconds, zone] = SHORT_TIME.exec(text) ?? [];
+  if (now === undefined || zone === undefined || (month ?? date ?? seconds) === undefined) return text;
+  const inYear = month && `${now.day.slice(0, 4)}-${String(MONTHS.indexOf(month) + 1).padStart(2, "0")}-${day.padStart(2, "0")}`;
+  return `${date ?? inYear ?? now.day} ${time}${seconds ?? ":00"} ${zone}`;
 }
 
 /** Parses a time copied from terminal output, like "2026-11-21 10:30:00 CET". Returns undefined for any other text. */

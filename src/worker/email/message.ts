@@ -51,7 +51,9 @@ function subjectAndText({ subject, text }: Email, context: RunContext): { subjec
   const { jobId, news, upstream, scheduledAtMs, executionId } = context;
   if (news !== undefined) {
     const template = new Template(wordsOf(news, executionId));
-    const line = subject === undefined ? alertSubject(news) : template.fill(subject, (word) => word.replaceAll("\n", "; "));
+    // A mail client would decode a key like "=?utf-8?B?...?=".
+    const line =
+      subject === undefined ? alertSubject(news).replaceAll("=?", "= ?") : template.fill(subject, (word) => word.replaceAll("\n", "; "));
     return { subject: String(line), text: String(template.fill(text ?? "{{details}}")) };
   }
   const outcomes = upstream?.map((run) => `${run.jobId} ${run.status}`) ?? [];

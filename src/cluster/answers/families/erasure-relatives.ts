@@ -3,16 +3,15 @@
 import { hookedJobId } from "../../../base/abilities.ts";
 import { executionId } from "../../../base/token.ts";
 import { BUILT_IN_TYPES } from "../../../definition/job-types.ts";
-import type { Definition } from "../../../jobs/definition.ts";
 import type { Relation } from "../../../jobs/erasure-commands.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { findDeadLetter } from "../../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
-import { decodeEarlier } from "../../../jobs/tables/placing.ts";
+import { erasureLimits } from "../../../limits/erasure.ts";
 import { planJob, rowsUnder, type ErasureSources } from "../erasure-plans.ts";
 import { LostParents, redriveChain } from "./lost-parents.ts";
-import { Parents, type Parent } from "./parents.ts";
+import { Parents } from "./parents.ts";
 import { lookUp } from "./stored-jobs.ts";
 import { hasLeftGroup, itemIdsOf, GroupSummaries } from "./summaries.ts";
 
@@ -33,7 +32,7 @@ export class RelativeSearch {
   constructor(sources: ErasureSources, starts: readonly Kin[], isThorough: boolean) {
     this.sources = sources;
     this.parents = new Parents(sources, new LostParents(sources));
-    this.summaries = new GroupSummaries(sources, starts, isThorough);
+    this.summaries = new GroupSummaries(sources, starts, isThorough ? Infinity : erasureLimits.groupJobsSearchedMax);
   }
 
   /** It never turns around, because a parent's other children and a summary's other items may be other people's. */
@@ -51,7 +50,8 @@ export class RelativeSearch {
     if (relation === "child" || relation === "item") return found;
     const parent = await this.parents.of(jobId);
     this.hasLostParent ||= parent?.isLost === true;
-    if (parent?.jobId) found.push({ jobId: parent.jobId, relation: "parent", isReused: await this.wasSetAgain(parent, definition) });
+    if (parent?.jobId)
+      found.push({ jobId: parent.jobId, relation: "parent", isReused: await this.parents.wasSetAgain(parent, definition) });
     add("summary", await this.summaries.all(jobId), (id) => hasLeftGroup(job, lookUp(state, id)));
     return found;
   }
@@ -95,18 +95,6 @@ export class RelativeSearch {
     if (last && !runs.has(last)) for (const run of redriveChain(state, jobId, last)) runs.add(run);
     runs.delete(0);
     return runs;
-  }
-
-  private async wasSetAgain({ jobId = "", record, isSure }: Parent, child: Definition): Promise<boolean> {
-    const parent = lookUp(this.sources.state, jobId);
-    if (parent === undefined || (isSure === true && parent.ended !== undefined)) return false;
-    if (parent.definition.createdAtMs > child.createdAtMs) return true;
-    // A job that is set again before its definition has left the state gets no "earlier" row.
-    const { schedule } = parent.spec;
-    if (parent.revision > 1 && schedule.kind === "at" && schedule.atMs > (record?.scheduledAtMs ?? child.createdAtMs)) return true;
-    if (record === undefined) return false;
-    const earlier = await rowsUnder(this.sources.cold, coldKeys.earlier(jobId));
-    return earlier.some(([, value]) => decodeEarlier(value).ordinal >= record.ordinal);
   }
 }
 

@@ -22,6 +22,7 @@ import type { ChildView } from "../../../jobs/views/attemptviews.ts";
 import { deletedRowOf, showLive } from "../../../jobs/views/show.ts";
 import { childId, timelineStep, waitsOf } from "../../../jobs/waits.ts";
 import { limits } from "../../../limits.ts";
+import { erasureLimits } from "../../../limits/erasure.ts";
 import type { ErasureSources } from "../erasure-plans.ts";
 import { redriveChain } from "./lost-parents.ts";
 import { Parents } from "./parents.ts";
@@ -45,7 +46,7 @@ export class FamilyViews {
   constructor(sources: ErasureSources, jobs: readonly JobView[] = []) {
     this.sources = sources;
     this.parents = new Parents(sources);
-    this.summaries = new GroupSummaries(sources, jobs);
+    this.summaries = new GroupSummaries(sources, jobs, erasureLimits.groupJobsShownMax);
   }
 
   async relativesOf({ jobId, spec }: JobView): Promise<Relatives> {
@@ -78,7 +79,9 @@ export class FamilyViews {
     if (jobId !== undefined && job !== undefined) {
       const name = fullJobName(named(jobId, job.spec.class.jobType, await this.ancestorsOf(jobId, namespace)));
       const isOneOff = job.spec.schedule.kind === "at" || role === "item";
-      return { role, jobId, name, status: isOneOff ? (job.ended?.status ?? "unfinished") : undefined };
+      const child = parent?.record && lookUp(this.sources.state, id);
+      const isLater = parent !== undefined && child !== undefined && (await this.parents.wasSetAgain(parent, child.definition));
+      return { role, jobId, name, status: isOneOff && !isLater ? (job.ended?.status ?? "unfinished") : undefined };
     }
     if (role === "hook") return { role, jobId, name: jobName(jobId ?? "", splitAbilityType(own.jobType)?.jobType ?? "") };
     return this.linkOf(id) && { role, name: `the run ${splitChildId(id)?.runId}` };

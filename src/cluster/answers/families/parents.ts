@@ -5,13 +5,17 @@
 import { hookedJobId } from "../../../base/abilities.ts";
 import { parseExecutionId } from "../../../base/token.ts";
 import { splitChildId } from "../../../definition/job-names.ts";
+import type { Definition } from "../../../jobs/definition.ts";
 import { ancestorsFrom, type Ancestor } from "../../../jobs/families/relatives.ts";
 import type { HistoryRow } from "../../../jobs/history.ts";
 import { mayHaveLostRecord } from "../../../jobs/lost-runs.ts";
+import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
-import { recordOfRun, type ErasureSources } from "../erasure-plans.ts";
+import { decodeEarlier } from "../../../jobs/tables/placing.ts";
+import { recordOfRun, rowsUnder, type ErasureSources } from "../erasure-plans.ts";
 import { Owners } from "../owners.ts";
 import type { LostParents } from "./lost-parents.ts";
+import { lookUp } from "./stored-jobs.ts";
 
 export type Parent = {
   /** What the other job is to this one. */
@@ -51,6 +55,19 @@ export class Parents {
     // A sibling may have finished closer to its parent.
     if (parent.isLost !== true) this.byRoot.set(root, parent);
     return parent;
+  }
+
+  /** Whether the job that has the parent's id now is a later one. */
+  async wasSetAgain({ jobId = "", record, isSure }: Parent, child: Definition): Promise<boolean> {
+    const parent = lookUp(this.sources.state, jobId);
+    if (parent === undefined || (isSure === true && parent.ended !== undefined)) return false;
+    if (parent.definition.createdAtMs > child.createdAtMs) return true;
+    // A job that is set again before its definition has left the state gets no "earlier" row.
+    const { schedule } = parent.spec;
+    if (parent.revision > 1 && schedule.kind === "at" && schedule.atMs > (record?.scheduledAtMs ?? child.createdAtMs)) return true;
+    if (record === undefined) return false;
+    const earlier = await rowsUnder(this.sources.cold, coldKeys.earlier(jobId));
+    return earlier.some(([, value]) => decodeEarlier(value).ordinal >= record.ordinal);
   }
 
   private async workflowOf(root: number, childId: string): Promise<Parent> {

@@ -10,7 +10,6 @@ import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { findJob } from "../../../jobs/tables/job-ids.ts";
 import { bodiesIncomplete, wholeDefinition } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";
-import { erasureLimits } from "../../../limits/erasure.ts";
 import type { ErasureSources } from "../erasure-plans.ts";
 import { placesWith } from "../search/endedindex.ts";
 import { lookUp, type Job } from "./stored-jobs.ts";
@@ -27,9 +26,9 @@ export class GroupSummaries {
   /** Only their summaries are remembered, because there can be millions of items. */
   private readonly wanted: Set<string>;
 
-  constructor(sources: ErasureSources, jobs: readonly { readonly jobId: string }[], isThorough = false) {
+  constructor(sources: ErasureSources, jobs: readonly { readonly jobId: string }[], groupJobsMax: number) {
     this.sources = sources;
-    this.groupJobsMax = isThorough ? Number.POSITIVE_INFINITY : erasureLimits.groupJobsSearchedMax;
+    this.groupJobsMax = groupJobsMax;
     this.wanted = new Set(jobs.map(({ jobId }) => jobId));
   }
 
@@ -43,7 +42,9 @@ export class GroupSummaries {
     const { namespace } = item.spec;
     const types = new Set([...(state.groups.spaces.get(namespace)?.types.keys() ?? []), ...state.endedCounts.typesIn(namespace)]);
     const derived = [...types].map((type) => readableSummaryId(itemId, type));
-    const left = derived.includes(undefined) ? [...(await this.all(itemId))] : derived;
+    // Any job with a long key comes here, so the search must be small.
+    const isSearched = derived.includes(undefined) && state.links.size + state.segments.size <= this.groupJobsMax;
+    const left = isSearched ? [...(await this.all(itemId))] : derived;
     let newest: Definition | undefined;
     await read.runToEnd(() => {
       const id = left.pop();
