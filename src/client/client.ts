@@ -49,6 +49,7 @@ import type { BodyHolders, BodySpan } from "../protocol/bodies.ts";
 import { scheduleSetCalls } from "./schedule-sets.ts";
 import type { SentSignal } from "./trigger-skip.ts";
 import { clockHeaders } from "../base/clock-header.ts";
+import { redriveFields } from "./redrives.ts";
 
 const API = "/api/v1";
 
@@ -352,15 +353,11 @@ function deadLetterCalls(caller: Caller, json: Json) {
     /** Runs the job once more; with `execution_id` only if that is its newest failure. */
     redrive: (jobId: string, options: RedriveOptions & { execution_id?: string | undefined } = {}) =>
       change<Redriven>("POST", path(jobId, "/redrive"), options, {
-        execution_id: options.execution_id, steps: options.steps, retry: options.retry, force: options.force,
-        large_values: options.large_values || undefined,
+        execution_id: options.execution_id, ...redriveFields(options), force: options.force,
       }),
     /** A thousand at most, each once. */
     redriveAll: (jobs: readonly { job_id: string; execution_id?: string | undefined }[], options?: RedriveOptions) =>
-      change<AllRedriven>("POST", `${all}/redrive`, options, {
-        jobs, steps: options?.steps, retry: options?.retry, force: options?.force || undefined,
-        large_values: options?.large_values || undefined,
-      }),
+      change<AllRedriven>("POST", `${all}/redrive`, options, { jobs, ...redriveFields(options ?? {}) }),
     /** Nothing more is to be done about the failure. */
     putAside: (jobId: string, reason: string, options: ChangeOptions & { execution_id?: string | undefined } = {}) =>
       change<Changed<"put_aside">>("DELETE", path(jobId, queryOf({ reason, execution_id: options.execution_id })), options),
