@@ -194,6 +194,22 @@ test("both trips undo a booking that succeeds after another has failed", async (
   }
 });
 
+test("the agent's stop button aborts the model's call", async () => {
+  const signals: AbortSignal[] = [];
+  const askModel = (_: unknown, signal: AbortSignal): Promise<void> => (signals.push(signal), pawl.delay("10s"));
+  const { agent } = loadRecipes("docs/recipes.md", { askModel });
+  await using pawl: TestPawl = await testPawl({ jobs: [agent], now, strict: true });
+  const job = await pawl.enqueue(agent, "How is it?");
+  await pawl.advance("1s");
+  await pawl.cancel(job, { running: true });
+  await pawl.advance("1s");
+  assert.deepEqual(
+    signals.map(({ aborted }) => aborted),
+    [true],
+  );
+  await pawl.advance("1m");
+});
+
 test("the agent keeps an answer that is a getter", async () => {
   class Reply {
     readonly toolCalls: string[];

@@ -33,13 +33,14 @@ async def order(_, attempt):
 
 
 pay = pawl.define_job("pay", delivery="at_most_once", queue=":pay", timeout="1h", large_values=True)(lambda _: 1)
+scrape = pawl.define_workflow("scrape")(lambda _, attempt: len(attempt.step("read", lambda: "x" * 70_000)))
 mail = pawl.define_job("mail", retry={"attempts": 5}, timeout="1m", keep={"completed": "1d"})(lambda _: 1)
 
 
 class AdviceTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.pawl = test_pawl([parcel, trip, order, pay, mail])
+        cls.pawl = test_pawl([parcel, trip, order, pay, mail, scrape])
         cls.addClassCleanup(cls.pawl.close)
 
     def only_warning(self, act):
@@ -64,6 +65,13 @@ class AdviceTest(unittest.TestCase):
         bare = pawl.define_job("pay", input=type(None))
         message = self.only_warning(lambda: [self.pawl.enqueue(each) for each in (pay, mail, bare, bare)])
         self.assertIn("without `delivery`, `queue`, `large_values`, which", message)
+
+    def test_a_step_that_is_too_large_names_the_redrive_that_helps(self):
+        job = self.pawl.enqueue(scrape)
+        with self.assertRaisesRegex(pawl.JobFailed, "redrive JOB --resume --large-values"):
+            job.result()
+        self.assertEqual(self.pawl.jobs(scrape).redrive(steps="resume", large_values=True).changed, 1)
+        self.assertEqual(job.result(), 70_000)
 
     def test_a_restart_that_drops_labels_gives_a_warning(self):
         self.pawl.set(parcel, key="a", labels={"user": "42"})
