@@ -38,7 +38,7 @@ test("retry now, redrive, set aside, and act on groups, each with one command", 
   assert.equal(await pawl("job wake --all", stranger), "woken 0 jobs\n");
   assert.equal(await pawl("job wake --type resize"), "woken 4 jobs\n");
   assert.equal(await summary.result(), "failed,failed,failed,failed");
-  assert.match(await pawl("job rm --type resize --status failed"), /dead-letter aside --all/);
+  assert.match(await pawl("job rm --type resize --status failed"), /dead-letter aside --type resize/);
   assert.match(await pawl("dead-letter aside --all --error big --reason known --dry-run"), /2 dead letters would be set aside/);
   assert.equal(await pawl("dead-letter aside --all --error big --reason known"), "set aside 2\n");
   isDown = false;

@@ -17,13 +17,13 @@ const {
 } = jobsQuery.properties;
 const { limit: _limit, ...ofExecutions } = executionsQuery.properties;
 const { consistency, cursor, namespace, search } = ofJobs;
-const { action, select, steps, force, dependants, final } = newOperation.properties;
+const { action, select, steps, force, large_values: largeValues, dependants, final } = newOperation.properties;
 
 export const jobCountsQuery = input(ofJobs);
 export const executionCountsQuery = input(ofExecutions);
 const field = Type.Optional(Type.Enum(["label", "owner"], { description: "The default is label" }));
 export const suggestionsQuery = input({ field, search, namespace, limit, cursor, consistency });
-export const previewedOperation = input({ action, select, steps, force, dependants, final, cursor });
+export const previewedOperation = input({ action, select, steps, force, large_values: largeValues, dependants, final, cursor });
 
 const progress = {
   complete: Type.Boolean({ description: "False if the scan ran out of time. Repeat the request with the cursor to continue it" }),

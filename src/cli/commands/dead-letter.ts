@@ -45,7 +45,7 @@ export function addDeadLetter(program: Command, context: Context): void {
     .option("--by-type", "count the jobs by type and error, with addresses, URLs and ids masked")
     .option("--count", "print only how many jobs match")
     .action(async (options: ListOptions) => {
-      const filter = { ...lettersOf({ ...options, label: undefined }), ...filters.listFilterOf(options, [], context.io) };
+      const filter = { ...lettersOf({ ...options, label: undefined }), ...(await filters.listFilterOf(options, [], context)) };
       if (options.count) return showCount({ total: await countLetters(filter, options, context) }, options, context);
       if (options.byError || options.byType) return byError(filter, options, context);
       const limit = limitOf(options);

@@ -36,7 +36,7 @@ export function addExecution(program: Command, context: Context): void {
       const limit = limitOf(options);
       const { job, node, ranOn } = options;
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
-      const ofJobs = listFilterOf(options, filtersFor.runs, context.io);
+      const ofJobs = await listFilterOf(options, filtersFor.runs, context);
       const filter = { ...executionFilterOf(options, await nowFor(options, context)), ...named, ...ofJobs };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const client = context.connect(options);

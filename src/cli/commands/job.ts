@@ -67,7 +67,7 @@ function addList(job: Command, context: Context): void {
     .option("--count", "print only how many jobs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
-      const selected: JobFilter = listFilterOf({ ...options, type: options.type || undefined }, filtersFor.jobs, context.io);
+      const selected: JobFilter = await listFilterOf({ ...options, type: options.type || undefined }, filtersFor.jobs, context);
       if (options.count) return showCount(await context.connect(options).counts.jobs(selected), options, context);
       const limit = limitOf(options);
       const filter = { ...selected, ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };

@@ -124,8 +124,9 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
 }
 
 function failedJobsAdvice(options: BulkFlags): string {
-  // A deletion's search is narrower than that of dead letters.
-  const filter = options.search === undefined ? deadLetterWords({ ...options, status: undefined }) : undefined;
+  // A deletion's search is narrower than that of dead letters, and those can't be selected by an unknown outcome.
+  const filter =
+    options.search === undefined && options.status === "failed" ? deadLetterWords({ ...options, status: undefined }) : undefined;
   const aside = filter && `. To only mark them as handled, use \`${typeable(["pawl", "dead-letter", "aside", ...filter])} --reason ...\``;
   return `a filter doesn't delete failed jobs unless you add --final, which runs a workflow's onCancel hook${aside ?? ""}`;
 }

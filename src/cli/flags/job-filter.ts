@@ -6,6 +6,7 @@ import { PawlError } from "../../base/errors.ts";
 import { joinLabels } from "../../base/label-lists.ts";
 import { formatInstant } from "../../base/time.ts";
 import { typeable } from "../../base/values.ts";
+import type { Client } from "../../client/index.ts";
 import { typedDuration } from "../durations.ts";
 import { plain } from "../output.ts";
 import { collect, labelList } from "./job-fields.ts";
@@ -87,15 +88,28 @@ export function addListFilters(command: Command, names: readonly FilterName[], i
 }
 
 /** A repeated flag keeps its released meaning, although a bulk action would require all of the labels. So that gets a warning. */
-export function listFilterOf({ label = [], ...flags }: ListFlags, names: readonly FilterName[], io: Context["io"]): Record<string, string> {
-  const last = label.at(-1) ?? [];
-  if (label.length > 1) warnOfLastLabel(label.flat(), last, io);
+export async function listFilterOf(
+  options: ListFlags & GlobalOptions,
+  names: readonly FilterName[],
+  { io, connect }: Pick<Context, "io" | "connect">,
+): Promise<Record<string, string>> {
+  const { label = [], ...flags } = options;
+  const typed = label.at(-1) ?? [];
+  // Earlier releases took `--select` for one label, and a value may contain commas.
+  const isOne = typed.length > 1 && (await hasLabel(connect(options), typed.join()));
+  const last = isOne ? [typed.join()] : typed;
+  if (isOne) io.stderr.write(`warning: ${plain(typed.join())} counts as one label, since a job has it. A bulk action would split it\n`);
+  else if (label.length > 1) warnOfLastLabel(label.flat(), last, io);
   else if (last.length === 1 && labelList(last.join()).length > 1) {
     io.stderr.write(
       `warning: ${plain(last.join())} counts as one label. To require several, use ${plain(typeable(["--select", ...last]))}\n`,
     );
   }
   return { ...filterOf(flags, names), ...labelParameters(last) };
+}
+
+async function hasLabel({ jobs }: Client, label: string): Promise<boolean> {
+  return (await jobs.list({ label, limit: 1 })[Symbol.asyncIterator]().next()).done !== true;
 }
 
 export function warnOfLastLabel(given: readonly string[], last: readonly string[], { stderr }: Context["io"]): void {

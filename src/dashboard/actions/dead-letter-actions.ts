@@ -1,6 +1,6 @@
 // The actions on dead letters: running them again, and setting them aside.
 
-import { change } from "../app/api.ts";
+import { change, fetchApi } from "../app/api.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
@@ -82,7 +82,12 @@ export function giveUpActions(seen: SeenFailures): readonly Action[] {
       about: "This gives up on the failed run, which can't be resumed afterward.",
       predict: (ids) => predictDeletion(ids, true, ids.length > 1 ? seen : undefined),
       command: (id) => ["pawl", "job", "rm", id, "--final"],
-      call: (id) => cancelPermanently(id),
+      call: async (id) => {
+        // Somebody may have resumed it while the dialog was open.
+        const [letter] = (await fetchApi<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`)).body;
+        if (letter?.job_id === id && letter.execution_id === seen.get(id)?.execution_id) return cancelPermanently(id);
+        throw new Error(`${nameOf(id)} was redriven or set aside in the meantime, so it wasn't cancelled`);
+      },
     },
   ];
 }
