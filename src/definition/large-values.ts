@@ -35,5 +35,6 @@ export function withSizeRemedy(problem: string, hasLargeValues: boolean): string
 export const STEP_NOT_STORED =
   "A step did its work, but its value wasn't stored. A redrive repeats that work, and fails again unless the step returns less";
 export const STEP_NEEDS_ROOM = `${STEP_NOT_STORED}, or the job gets large_values`;
+export const CHILD_NEEDS_ROOM = `${STEP_NOT_STORED}. The step is a child's, so first redrive that child with large_values`;
 /** Before state version 7, a failed job can't get the setting. */
 export const STEP_TOO_LARGE = `${STEP_NOT_STORED}. A job that has large_values from the start has more room`;

@@ -38,7 +38,8 @@ export type JobRange = {
   readonly revision: number;
   readonly value: number;
 };
-export type RedriveStepItem = { readonly isForbidden: boolean; readonly jobId: string; readonly sequence: number };
+/** `isFreed` is for the dry run of a final cancellation, whose real run would have deleted the jobs that wait for this one. */
+export type RedriveStepItem = { readonly isForbidden: boolean; readonly jobId: string; readonly sequence: number; readonly isFreed?: true };
 
 const RUN_MAX = 0xffff;
 
@@ -99,8 +100,8 @@ export function* decodeRanges(items: Uint8Array): Generator<JobRange, void> {
 
 export function encodeLetters(letters: readonly RedriveStepItem[]): Uint8Array {
   const out = new ByteWriter(1024);
-  for (const { isForbidden, jobId, sequence } of letters) {
-    out.u8(Number(isForbidden));
+  for (const { isForbidden, jobId, sequence, isFreed } of letters) {
+    out.u8(isForbidden ? 1 : isFreed ? 2 : 0);
     out.string(jobId);
     out.u48(sequence);
   }
@@ -109,5 +110,8 @@ export function encodeLetters(letters: readonly RedriveStepItem[]): Uint8Array {
 
 export function* decodeLetters(items: Uint8Array): Generator<RedriveStepItem, void> {
   const input = new ByteReader(items);
-  while (input.left > 0) yield { isForbidden: input.u8() === 1, jobId: input.string(), sequence: input.u48() };
+  while (input.left > 0) {
+    const mark = input.u8();
+    yield { isForbidden: mark === 1, jobId: input.string(), sequence: input.u48(), ...(mark === 2 && { isFreed: true }) };
+  }
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { redriveAdvice } from "../../src/cli/format/steps.ts";
-import { defineJob, type JobSet } from "../../src/library/index.ts";
+import { defineJob, defineWorkflow, type JobSet } from "../../src/library/index.ts";
 import { limits } from "../../src/limits.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { WorkflowPlay, down, now, type Program } from "./workflow-play.ts";
@@ -57,6 +57,18 @@ test("a step that is too large names the setting, and the command that gives it"
   for (const advice of [letter.error, redriveAdvice(letter, await play.run())])
     assert.match(advice, /redrive \S+ --resume --large-values`$/);
   assert.match((await pawl.client.jobs.why(id)).text, /A redrive repeats that work/);
+});
+
+test("a parent isn't offered room for its child's step", async () => {
+  const child = defineWorkflow("child", { run: (_: void, { step }) => step("ask", () => text(70_000)) });
+  const parent = defineWorkflow("parent", { run: (_: void, { call }) => call("child", child) });
+  await using pawl = await testPawl({ jobs: [parent, child], now });
+  await pawl.enqueue(parent);
+  await pawl.advance("1h");
+  const warningOf = async (type: string): Promise<string> =>
+    (await pawl.client.deadLetters.page({ job_type: type })).items[0]?.redrive_warning ?? "";
+  assert.match(await warningOf("parent"), /first redrive that child/);
+  assert.match(await warningOf("child"), /or the job gets large_values/);
 });
 
 const REPLIES = 40;

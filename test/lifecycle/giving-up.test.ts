@@ -39,6 +39,40 @@ test("a final cancellation in bulk refunds failed and unfinished orders once, an
   assert.equal((await shop.type("job rm --final --status failed --label customer=c1")).stdout, "deleted 2 jobs\n");
 });
 
+test("a final cancellation in bulk leaves a failed child to its parent", async () => {
+  const undone: string[] = [];
+  const parcel = library.defineWorkflow("parcel", {
+    retry: { attempts: 1 },
+    onCancel: () => void undone.push("parcel"),
+    run: (_: void, { step }) => step("pack", () => Promise.reject(new Error("closed"))),
+  });
+  const sale = library.defineWorkflow("sale", { run: (_: void, { call }) => call("parcel", parcel).catch(() => undone.push("sale")) });
+  await using app: Application = await Application.start([sale, parcel]);
+  await app.pawl.enqueue(sale);
+  await app.pawl.advance("1m");
+  assert.equal((await app.pawl.jobs(parcel).cancel({ final: true })).changed, 0);
+  await app.pawl.advance("1m");
+  assert.deepEqual(undone, ["sale"]);
+});
+
+test("a final cancellation in bulk keeps the ids of dependents, and its dry run foresees that they go first", async (t) => {
+  await using shop = await Shop.open(t, []);
+  const { jobs } = shop.pawl.client;
+  const after = (jobId: string, upstream: string): Promise<unknown> =>
+    jobs.submit({ job_id: jobId, job_type: "mail", depends_on: [{ job_id: upstream }], labels: { customer: "c" } });
+  const first = await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { first: "yes" } });
+  await after("second", first.id);
+  assert.equal((await shop.type("job rm --label first=yes --final --dependants")).stdout, "deleted 2 jobs\n");
+  await assert.rejects(jobs.submit({ job_id: "second", job_type: "mail", schedule_time: "2099-01-01T00:00:00Z" }), { code: "exists" });
+  const failed = await shop.pawl.enqueue(shop.order, "failed" as never, { in: "1s", labels: { customer: "c" } });
+  await after("receipt", failed.id);
+  await shop.pawl.advance("1m");
+  for (const flags of ["--final --dry-run", "--final"]) {
+    const { code, stdout } = await shop.type(`job rm --label customer=c ${flags}`);
+    assert.deepEqual([code, /\b2 jobs/.test(stdout)], [0, true], stdout);
+  }
+});
+
 test("advice repeats the filter that was typed, or names no command", async (t) => {
   await using shop = await Shop.open(t, ["c0"]);
   const advice = async (line: string): Promise<string | undefined> => /`pawl (.*?)(?: \.\.\.)?`/.exec((await shop.type(line)).stderr)?.[1];
@@ -46,6 +80,7 @@ test("advice repeats the filter that was typed, or names no command", async (t) 
   assert.equal(await advice(typed), "dead-letter aside --type order --select customer=c0,region=eu --reason");
   assert.equal(await advice("job rm --status failed"), "dead-letter aside --all --reason");
   assert.equal(await advice(`${typed} --owner ann`), undefined);
+  assert.equal(await advice("job rm --status unknown --type order"), undefined);
   assert.equal(await advice("job redrive --type order --retry ship"), "dead-letter redrive --type order");
 });
 
@@ -61,6 +96,9 @@ test("a list that uses only its last label names the spelling that requires all"
   await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { a: "1,b=2\\", c: "3" } });
   const count = async (labels: string): Promise<number> => (await shop.pawl.client.counts.jobs({ labels })).total;
   assert.deepEqual([await count("a=1\\,b=2\\\\,c"), await count("a=1,b=2")], [1, 0]);
+  await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { dn: "cn=a,ou=b" } });
+  const { stdout, stderr } = await shop.type("job ls --count --select dn=cn=a,ou=b");
+  assert.deepEqual([stdout, /counts as one label/.test(stderr)], ["1\n", true]);
   await assert.rejects(count("a=1,"), { code: "invalid", field: "labels" });
 });
 

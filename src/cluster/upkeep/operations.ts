@@ -209,7 +209,7 @@ export class OperationRunner {
       return { command: { kind: "finish", key: undefined, number, reason }, jobs: [], count: 0 };
     }
     const initiator = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
-    const makesWork = backfill !== undefined || action === "trigger" || action === "redrive" || operation.isPastTable === true;
+    const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
     if (makesWork && isDry !== true && isCrowded(this.state, operation)) return this.wait(operation, nowMs);
     if (movesPayloads(operation) && this.waitsForRoom(number)) return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);

@@ -334,8 +334,8 @@ function cancelAny(state: State, ref: JobRef, bits: number, asked: string, index
   return ref.job === 0 ? cancelEnded(state, asked, index, (bits & 1) !== 0) : cancel(state, ref, bits, asked, index);
 }
 
-/** `bits`: 1 for its running executions too, 2 for those that run after it. */
-export function cancel(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply {
+/** `bits`: 1 for its running executions too, 2 for those that run after it, each of which `took` is told of. */
+export function cancel(state: State, ref: JobRef, bits: number, asked: string, index: number, took?: (jobId: string) => void): Reply {
   const cancelRunning = (bits & 1) !== 0;
   const problem = current(state, ref);
   if (problem) return problem;
@@ -347,7 +347,7 @@ export function cancel(state: State, ref: JobRef, bits: number, asked: string, i
   } else if (state.jobs.has(job, jobFlags.followed)) {
     if ((bits & 2) === 0) return hasDependants(state, job);
     const done = { kind: "done", status: "cancelling", jobId: asked, sequence: undefined, index } as const;
-    if (!cancelDependants(state, named, cancelRunning)) return done;
+    if (!cancelDependants(state, named, cancelRunning, took)) return done;
   }
   cancelNamed(state, named, cancelRunning);
   return { kind: "done", status: "cancelled", jobId: named.jobId, sequence: undefined, index };
@@ -375,7 +375,7 @@ export function hasDependants(state: State, job: number): Reply {
 }
 
 /** Those last in the chains go first, as many as one entry may take. Returns whether all have gone. */
-function cancelDependants(state: State, first: Named, cancelRunning: boolean): boolean {
+function cancelDependants(state: State, first: Named, cancelRunning: boolean, took?: (jobId: string) => void): boolean {
   const { links } = state;
   const chain = [first];
   for (let left = limits.deletedTogetherMax; left > 0; ) {
@@ -387,6 +387,7 @@ function cancelDependants(state: State, first: Named, cancelRunning: boolean): b
       chain.pop();
       owe(state, last.job);
       cancelNamed(state, last, cancelRunning);
+      took?.(last.jobId);
       left--;
     }
   }

@@ -250,8 +250,9 @@ class Step {
     const summary = hasFamilies && operation.dependants !== "cancel" ? summaryReleasedBy(state, ref.job) : 0;
     const summaryIds = summary === 0 ? [] : [definitionOf(state, summary).jobId];
     const parent = hasFamilies ? state.ties.of(ref.job).parent : undefined;
-    const reply = refusal ?? cancel(state, { ...ref }, bits, "", index);
-    if (reply.kind === "done" && operation.final === true) keepId(state, reply.jobId ?? "");
+    const keep = operation.final === true ? (jobId: string): void => keepId(state, jobId) : undefined;
+    const reply = refusal ?? cancel(state, { ...ref }, bits, "", index, keep);
+    if (reply.kind === "done") keep?.(reply.jobId ?? "");
     if (reply.kind === "done") this.released.push(...summaryIds);
     if (reply.kind === "done" && parent !== undefined) cancelDoomedAncestors(state, parent.root);
     if (supports(state, "deletedDependantCounts") && operation.dependants === "cancel") this.done += before - otherFollowers();
@@ -283,8 +284,9 @@ class Step {
   }
 
   changeLetters(items: Uint8Array): void {
-    for (const { isForbidden, jobId, sequence } of decodeLetters(items)) {
+    for (const { isForbidden, jobId, sequence, isFreed } of decodeLetters(items)) {
       if (isForbidden) this.forbid(() => jobId);
+      else if (isFreed && this.operation.isDry === true) this.done++;
       else if (!isLeftOut(this.state, this.operation, findJob(this.state, jobId))) {
         const reply = this.changeLetter(jobId, sequence);
         if (reply?.kind === "refused") this.refuse(() => jobId, reply.code, reply.message);

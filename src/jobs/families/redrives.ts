@@ -21,7 +21,14 @@ import { isFailedStep, waitsOf } from "../waits.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";
-import { isStepTooLarge, needsLargeValues, STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../../definition/large-values.ts";
+import {
+  CHILD_NEEDS_ROOM,
+  isStepTooLarge,
+  needsLargeValues,
+  STEP_NEEDS_ROOM,
+  STEP_NOT_STORED,
+  STEP_TOO_LARGE,
+} from "../../definition/large-values.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
@@ -46,7 +53,9 @@ type FailedRun = { readonly log: StepLog; readonly stored: readonly LoggedStep[]
 export function judgeRedrive(state: State, letter: DeadLetterRow, choice: RedriveChoice = {}): RedriveJudgment {
   const { retry = [], isByParent = false } = choice;
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
-  const refusal = isLeftBehind ? "its parent has gone on without it" : ownReason(letter, choice);
+  const refusal = isLeftBehind
+    ? "its parent has gone on without it"
+    : ownReason(letter, choice.hasLargeValues === true && !isChildTooLarge(state, letter));
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
   const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent));
@@ -80,11 +89,11 @@ function failedRun({ steps }: State, sequence: number): FailedRun {
   return { log, stored, retried: retriedOnResume(log, stored) };
 }
 
-function ownReason({ steps, error }: DeadLetterRow, { hasLargeValues }: RedriveChoice = {}): string | undefined {
+function ownReason({ steps, error }: DeadLetterRow, getsRoom = false): string | undefined {
   if (steps?.isWorkflow !== true) return undefined;
   if (steps.hasHook === true) return "it has an onFailure hook";
   // No `catch` sees that a value is too large, so nothing has compensated for it.
-  if (hasLargeValues === true && needsLargeValues(error)) return undefined;
+  if (getsRoom && needsLargeValues(error)) return undefined;
   return steps.failed === undefined && steps.count > 0 ? "its error came from outside a step" : undefined;
 }
 
@@ -214,10 +223,18 @@ export function redriveWarning(state: State, jobId: string, letter: DeadLetterRo
   return sentences.filter(Boolean).join(". ") || undefined;
 }
 
-function sizeWarning(state: State, { error }: DeadLetterRow, { hasLargeValues }: RedriveChoice): string | undefined {
+/** A parent fails with its child's error, but can't give the child room. */
+function isChildTooLarge(state: State, { steps, sequence }: DeadLetterRow): boolean {
+  const stored = steps?.isWorkflow === true ? failedRun(state, sequence).stored : [];
+  return stored.some((step) => step.kind === "call" && isFailedStep(step) && isStepTooLarge(step.value.replaceAll('\\"', '"')));
+}
+
+function sizeWarning(state: State, letter: DeadLetterRow, { hasLargeValues }: RedriveChoice): string | undefined {
+  const { error } = letter;
   if (!isStepTooLarge(error)) return undefined;
   if (!supports(state, "lateLargeValues")) return STEP_TOO_LARGE;
   if (!needsLargeValues(error)) return STEP_NOT_STORED;
+  if (isChildTooLarge(state, letter)) return CHILD_NEEDS_ROOM;
   return hasLargeValues === true ? undefined : STEP_NEEDS_ROOM;
 }
 

@@ -13,7 +13,7 @@ export type SurveyQuestion = Continued &
     | { readonly kind: "suggestions"; readonly field: "label" | "owner"; readonly filter: JobFilter; readonly limit: number }
     | ({ readonly kind: "operation_preview"; readonly action: OperationAction; readonly isLiteral?: boolean } & Pick<
         OperationFields,
-        "select" | "steps" | "force" | "dependants" | "final"
+        "select" | "steps" | "force" | "hasLargeValues" | "dependants" | "final"
       >)
   );
 

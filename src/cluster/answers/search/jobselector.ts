@@ -183,7 +183,10 @@ export class JobSelector {
     return namespace === undefined || queue === undefined || jobType === undefined || isAt({ namespace, queue, jobType }, this.filter);
   }
 
-  /** Whether a final cancellation takes this dead letter. An unfinished job has had its turn, and some filters match only those. */
+  /**
+   * Whether a final cancellation takes this dead letter. An unfinished job has had its turn, and some filters match only those. A child's
+   * failure is its parent's to undo.
+   */
   private endsFinally(jobId: string, job: number, { schedule }: JobSpec): boolean {
     const { countedAs, lastStatus, due, recurring } = this.operation.select;
     if ((job !== 0 && !this.state.jobs.has(job, jobFlags.held)) || hookedJobId(jobId) !== undefined) return false;
@@ -203,12 +206,13 @@ export class JobSelector {
     const spec = specOf(definition);
     const status = ended === undefined ? jobStatus(state, job) : ended.status;
     const statuses: readonly string[] = [status, endings[ending] as string];
-    if (operation.action === "cancel" && !this.endsFinally(jobId, job, spec)) return undefined;
+    if (operation.action === "cancel" && (row.parent !== undefined || !this.endsFinally(jobId, job, spec))) return undefined;
     const isVisible = filter.namespaces?.includes(spec.namespace) ?? true;
     if (!isVisible || !isSelected(operation, jobId, spec, this.rights, letterText(row)) || definition.uid > operation.index)
       return undefined;
     if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
-    return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence };
+    const isFreed = operation.action === "cancel" && job !== 0 && !this.isKeptForFollowers(job);
+    return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence, ...(isFreed && { isFreed }) };
   }
 }

@@ -138,7 +138,7 @@ function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rig
   const item = selector().letter(jobId, decodeDeadLetter(stored));
   if (item === undefined || (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? ""))) return;
   if (item.isForbidden || (query.action === "redrive" && stepsRefusal(state, jobId, query) !== undefined)) return void counts.refused++;
-  if (query.final === true && findJob(state, jobId) !== 0) return void counts.refused++;
+  if (query.final === true && findJob(state, jobId) !== 0 && item.isFreed !== true) return void counts.refused++;
   if (query.final === true) addFinalEnd(state, jobId, effects);
   counts.total++;
   if (state.jobs.has(findJob(state, jobId), jobFlags.paused)) counts.paused++;
