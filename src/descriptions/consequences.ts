@@ -63,9 +63,7 @@ export function cancelText(effects: CancelEffects | undefined): string {
 /** A key that becomes free lets a repeated webhook charge a refunded order again. */
 export function keyText(isFinal: boolean, isOne = true): string {
   const [keys, jobs] = isOne ? ["Its id and key", "the same job"] : ["Their ids and keys", "the same jobs"];
-  return isFinal
-    ? `${keys} stay taken, so enqueueing ${jobs} again does nothing.`
-    : `${keys} become free, so ${jobs} can be enqueued again.`;
+  return isFinal ? `${keys} stay taken, as after a success.` : `${keys} become free, so ${jobs} can be enqueued again.`;
 }
 
 /** What a deletion with these effects means, or "" if it concerns nothing but the jobs themselves. */

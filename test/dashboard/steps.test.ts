@@ -56,6 +56,7 @@ test(
 
     await steerWorkflow(page, client);
     await resumeFamily(page, client, node.api);
+    await giveUp(page, node.api);
     await recoverFromDeployment(page, client, node.api);
     await countChildren(page, client);
   }),
@@ -114,6 +115,32 @@ async function steerWorkflow(page: BrowserPage, client: Client): Promise<void> {
   assert.equal((await worker.next()).workflow?.outcomes.length, 3);
 }
 
+async function giveUp(page: BrowserPage, server: string): Promise<void> {
+  const refunds: string[] = [];
+  const sale = defineWorkflow("sale", {
+    retry: { attempts: 1 },
+    onCancel: (_, { jobId }) => void refunds.push(jobId),
+    run: (isFailing: boolean, { step, sleep }) => (isFailing ? step("ship", () => assert.fail("closed")) : sleep("rest", "1d")),
+  });
+  await using pawl = connect({ servers: [server], token: TOKEN });
+  void pawl.work([sale]);
+  const [failed, sleeping] = [await pawl.enqueue(sale, true, { key: 1 }), await pawl.enqueue(sale, false, { key: 2 })];
+  await page.open(`/jobs/${failed.id}`);
+  await page.press("Cancel permanently");
+  await page.sees(/This runs its onCancel hook.*key stay taken.*--final.*Go back/);
+  await page.press("Cancel permanently");
+  await page.sees(/sale 1 was cancelled permanently/);
+  await page.open(`/jobs/${sleeping.id}`);
+  await page.sees(/is sleeping/);
+  await page.press("Cancel run");
+  await page.sees(/key become free/);
+  await page.tab.getByLabel("keep the key taken").check();
+  await page.sees(/key stay taken/);
+  await page.press("Cancel run");
+  await until("both are refunded", 20_000, async () => refunds.length === 2);
+  for (const key of [1, 2]) assert.equal((await pawl.enqueue(sale, false, { key })).status, "kept");
+}
+
 async function resumeFamily(page: BrowserPage, client: Client, server: string): Promise<void> {
   let isDown = true;
   const label = defineJob("label", { retry: { attempts: 1 }, run: (_payload: void) => isDown && assert.fail("503") });
@@ -153,7 +180,7 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.sees(/was set aside/);
   await page.open(`/jobs/${plain.id}`);
   await page.press("Resume");
-  await page.sees(/repeats its work.*that starts label over.*--retry label/);
+  await page.sees(/Resuming starts label over and repeats that work.*--retry label/);
   await page.press("Resume");
   await until("it sleeps", 20_000, async () => (await client.jobs.get(plain.id)).detail === "sleeping");
 

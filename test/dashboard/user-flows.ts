@@ -225,6 +225,8 @@ export async function bulkActions(page: BrowserPage, client: Client): Promise<vo
   await page.sees(/Paused 120 jobs/);
   await all("Delete");
   await page.sees(/Paused 120 jobs.*120 jobs match/);
+  await page.tab.getByLabel("keep the key taken").check();
+  await page.sees(/120 jobs match.*keys stay taken.*--final/);
   await page.write("Type the number", "12");
   assert.equal(await page.count('dialog button.first[aria-disabled="true"]'), 1);
   await page.write("Type the number", "120");

@@ -180,11 +180,7 @@ type RowProps = Picking & { readonly letter: DeadLetter } & Readonly<Record<"isG
 function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick, again }: RowProps) {
   const { job_id: id, status, error, attempts, failures, failing_since: since } = letter;
   const seen = new Map([[id, letter]]);
-  const actions = [
-    ...redriveChoices(seen).slice(letter.payload_changed ? -1 : 0),
-    deadLetterActions(seen).putAside,
-    ...giveUpActions(seen),
-  ];
+  const actions = [...redriveChoices(seen).slice(letter.payload_changed ? -1 : 0), deadLetterActions(seen).putAside];
   const over = isGone ? "This failure was already handled, or the job has recovered" : undefined;
   const toggle = (): void =>
     pick((was) => {

@@ -46,7 +46,7 @@ export function FormDialog({ title, children, error, command, label, isReady, su
           </button>
           <button type="button" onClick={close}>
             {/* Next to "Cancel run", a plain "Cancel" would be ambiguous. */}
-            {title.startsWith("Cancel") ? "Go back" : "Cancel"}
+            {title.startsWith("Cancel") || label.startsWith("Cancel") ? "Go back" : "Cancel"}
           </button>
         </div>
       </form>
