@@ -119,7 +119,7 @@ async function giveUp(page: BrowserPage, server: string): Promise<void> {
   const refunds: string[] = [];
   const sale = defineWorkflow("sale", {
     retry: { attempts: 1 },
-    onCancel: (_, { jobId }) => void refunds.push(jobId),
+    onCancel: (_: boolean, { jobId }) => void refunds.push(jobId),
     run: (isFailing: boolean, { step, sleep }) => (isFailing ? step("ship", () => assert.fail("closed")) : sleep("rest", "1d")),
   });
   await using pawl = connect({ servers: [server], token: TOKEN });
