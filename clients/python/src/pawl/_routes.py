@@ -996,14 +996,14 @@ class OperationsRoutes:
 
     def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
             select: types.OperationsStartSelect, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
-            dependants: Optional[Literal["cancel"]] = None, final: Optional[bool] = None,
+            large_values: Optional[bool] = None, dependants: Optional[Literal["cancel"]] = None, final: Optional[bool] = None,
             cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
         Counts the jobs that an operation would change, and names some of them. `sample` and `cancel_effects` cover only this part
         """
         call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
-                "force": force, "dependants": dependants, "final": final, "cursor": cursor}))
+                "force": force, "large_values": large_values, "dependants": dependants, "final": final, "cursor": cursor}))
         return self._caller.json(call)
 
 
