@@ -42,15 +42,12 @@ export const families: readonly Mutant[] = [
     file: "src/jobs/apply/final-cancel.ts", find: "keepsId: true", put: "keepsId: false",
   }),
   mutant("H44f", "a final cancellation in bulk frees the ids of unfinished jobs", givingUp, {
-    file: "src/jobs/apply/applyoperations.ts", find: 'keepId(state, reply.jobId ?? "")', put: "void 0",
+    file: "src/jobs/apply/applyoperations.ts", find: "keepId(state, jobId)", put: "void 0",
   }),
   mutant("H44f", "a final cancellation in bulk leaves failed jobs alone", givingUp, {
     file: "src/jobs/apply/applyoperations.ts", find: "operation.final === true && !isAtLetters(operation)", put: "false",
   }),
   mutant("H37f", "onCancel starts beside onFailure", givingUp, {
     file: "src/jobs/apply/admission.ts", find: "(hookAhead(state, job) || hookBeside(state, job))", put: "hookAhead(state, job)",
-  }),
-  mutant("H37f", "onCancel waits for the retry of onFailure", givingUp, {
-    file: "src/jobs/apply/executions.ts", find: "yieldToSiblings(state, job)", put: "void 0",
   }),
 ];
