@@ -1,5 +1,5 @@
-// The folder of `aged-growth` and `aged-copies`: the filled data, the figures of finished steps, and scratch space. No step changes the filled data, so one
-// that was killed simply begins again.
+// The folder of `aged-growth` and `aged-copies`: the filled data, the figures of finished steps, and scratch space. No step changes the
+// filled data, so one that was killed simply begins again.
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { constants, copyFile, link, mkdir, open, readdir } from "node:fs/promises";

@@ -121,7 +121,7 @@ function onCopy(
 async function measure(run: Run, ledger: Ledger): Promise<Figure[]> {
   const figures: Figure[] = [];
   for (const [name, step] of Object.entries(run.work.steps)) {
-    figures.push(...(await run.folder.once(`${ledger.jobs}-${name}`, async () => figuresOf(sizeOf(ledger), await step()))));
+    figures.push(...(await run.folder.once(`${ledger.jobs}-${name}`, async () => figuresOf(sizeOf(ledger), await step(run, ledger)))));
   }
   remove(run.folder.backupsAt(ledger.jobs));
   return figures;

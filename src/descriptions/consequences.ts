@@ -89,7 +89,8 @@ export function namedDeletionText(jobs: readonly DeletedJob[], letters: readonly
   const hooks = letters.filter(({ has_on_cancel: hasHook }) => hasHook).length;
   if (!isFinal) {
     const who = isOne ? "It has failed, so its onCancel hook runs" : `The onCancel hooks of ${count(hooks, "failed workflow")} run`;
-    return sentences(deletionText(effects, false, isOne), hooks > 0 && `${who} only if you cancel permanently.`);
+    const freed = jobs.some(({ status }) => status === "cancelled") && "A job that was cancelled permanently can then be enqueued again.";
+    return sentences(deletionText(effects, false, isOne), hooks > 0 && `${who} only if you cancel permanently.`, freed);
   }
   if (jobs.every(({ status }) => status === "cancelled")) return `${isOne ? "It is" : "They are"} already cancelled, so no hook runs.`;
   const known = letters.filter(({ workflow, has_on_cancel: hasHook }) => !workflow || hasHook !== undefined);

@@ -21,6 +21,10 @@ test("--final says whether a hook runs", async (t) => {
   assert.match(await said(`job rm ${aside} --final`), /^Its failure was set aside\. No hook runs/);
   await shop.pawl.advance("1m");
   assert.deepEqual(shop.refunds, [FAILED]);
+  assert.match((await shop.type(`job why ${FAILED}`)).stdout, /onCancel hook has completed/);
+  assert.match(await said(`job rm ${FAILED} --dry-run`), /can then be enqueued again/);
+  assert.match((await shop.type(`job why ${SLEEPING} --at 2099-01-01T00:00:00Z`)).stdout, /its current run hasn't finished/);
+  assert.match((await shop.type("job rm --type order --dry-run", true)).stderr, /leaves out finished jobs/);
 });
 
 test("a final cancellation in bulk refunds failed and unfinished orders once, and keeps their keys", async (t) => {

@@ -59,14 +59,14 @@ test("an email names the job and its parent, and has the commands that lead to t
     `It is a child of order 2001 (${ORDER}), which has failed.`,
     `Run k3x9a2bq-8 of job ${LABEL}`,
     "Full output: pawl execution logs k3x9a2bq-8",
-    `What you can do: pawl dead-letter show ${LABEL}`,
-    "Dashboard: pawl dashboard prints its address; search for the job there",
+    `What you can do: pawl dead-letter show ${ORDER}`,
+    "Dashboard: pawl dashboard prints its address; search for the job's id there",
     "",
     "order 2001 failed at 2026-12-20 02:10:00 UTC: order 2001 / label failed: no tariff",
     `Run k3x9a2bq-7 of job ${ORDER}`,
     "Full output: pawl execution logs k3x9a2bq-7",
     `What you can do: pawl dead-letter show ${ORDER}`,
-    "Dashboard: pawl dashboard prints its address; search for the job there",
+    "Dashboard: pawl dashboard prints its address; search for the job's id there",
   ]);
   assert.match(detailedText({ ...(await briefing()), runs: [] }), /^order 2001 failed .* \(job default:order:2001, run k3x9a2bq-7\)$/m);
 });

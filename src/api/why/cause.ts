@@ -184,6 +184,10 @@ function explainNotDue(facts: Facts, { schedule: spec, isKnown }: PastState, sch
   const next = `\`pawl job get ${job.jobId}\` shows its schedule`;
   const around = [lastBefore(schedule, moment.fromMs), schedule.nextAfter(moment.fromMs)];
   const times = around.flatMap((atMs) => (atMs === undefined || atMs < job.createdAtMs ? [] : [clock.at(atMs)]));
+  if (times.length === 0 && moment.fromMs > nowMs && ["running", "sleeping", "retrying", "queued"].includes(job.execution?.status ?? "")) {
+    const text = "No new run is due then, but its current run hasn't finished.";
+    return { code: "not_due", text, next: `\`pawl job why ${job.jobId}\` says when that goes on` };
+  }
   if (times.length === 0) return { code: "not_due", text: "It isn't due then or at any later time.", next };
   const by = isKnown || moment.fromMs > nowMs ? "" : ", according to its current schedule";
   const nearest = `The nearest scheduled ${times.length === 1 ? "time is" : "times are"} ${times.join(" and ")}${by}.`;

@@ -6,7 +6,7 @@ import { runNow } from "./blockers.ts";
 import type { Cause } from "./facts.ts";
 
 export function offeredStep({ jobId, actions, triggerRepeats, blockers, keepsId }: JobView, { next, run }: Cause): string {
-  if (keepsId === true) return `it was cancelled permanently; \`pawl job rm ${jobId}\` frees its ID`;
+  if (keepsId === true) return `it was cancelled permanently; \`pawl job rm ${jobId}\` frees its ID, so it could run again`;
   if (actions === undefined) return next;
   const canWake = actions.includes("wake");
   // A run that is woken while its target is unreachable is only parked again.

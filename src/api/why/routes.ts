@@ -73,7 +73,7 @@ function jobQuery(jobId: string, nowMs: number): Extract<Query, { kind: "job" }>
 
 /** A stale read is fine, because this node has just read the run. */
 async function hookOf(backend: Backend, reader: Reader, run: ExecutionView | undefined): Promise<HookView | undefined> {
-  if (run === undefined || run.attempt === 0 || hookFor(run.status) === undefined) return undefined;
+  if (run === undefined || hookFor(run.status) === undefined) return undefined;
   return (await read(backend, reader, { kind: "execution", executionId: run.executionId }, "stale")).answer.execution?.hook;
 }
 

@@ -117,6 +117,9 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
     context.io.stderr.write(`${plain(failedJobsAdvice(options))}\n`);
   }
   if (!dryRun || preview === undefined) return;
+  if (action === "cancel" && !final && (options.status ?? options.countedAs) === undefined && context.io.stderr.isTTY === true) {
+    context.io.stderr.write("unlike a list, this leaves out finished jobs; --final takes the failed ones too\n");
+  }
   const { sample, total } = preview;
   if (total > 0)
     context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);

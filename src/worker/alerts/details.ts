@@ -43,7 +43,7 @@ const LINE_MIN_CHARS = 160;
 const HEADLINE_MIN_CHARS = 120;
 const COUNT_CHARS = 40;
 /** A node on loopback has no address that a recipient could open. */
-const NO_LINK = "Dashboard: pawl dashboard prints its address; search for the job there";
+const NO_LINK = "Dashboard: pawl dashboard prints its address; search for the job's id there";
 const GAP = "\n\n";
 
 export function detailedText(content: Briefing, style: TextStyle = plainStyle): string {
@@ -94,6 +94,8 @@ function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, styl
   const url = linkTo(content, executionId);
   const job = reportedJob(content, event.jobId);
   const named = job?.name === job?.jobId ? undefined : job;
+  // Resuming a workflow, or giving it up, also settles the child that failed it.
+  const decidedId = (job?.parent?.role === "child" && job.parent.status === "failed" && job.parent.jobId) || job?.jobId;
   const head = [
     truncate(headline(event, content, style), Math.floor(maxChars / 3)),
     ...(job?.parent ? [truncate(style.escape(plain(parentText(job.parent))), Math.floor(maxChars / 4))] : []),
@@ -101,7 +103,7 @@ function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, styl
   ];
   const foot = [
     `Full output: ${logsCommand(executionId)}`,
-    ...(named?.isDeadLetter ? [style.escape(`What you can do: pawl dead-letter show ${named.jobId}`)] : []),
+    ...(named?.isDeadLetter ? [style.escape(`What you can do: pawl dead-letter show ${decidedId}`)] : []),
     ...(url === undefined ? (named ? [NO_LINK] : []) : [`Dashboard: ${style.link(url)}`]),
   ];
   const around = (middle: readonly string[]): string => [...head, ...middle, ...foot].join("\n");
