@@ -5,6 +5,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
 import { jobSpecOf } from "../../src/api/parse.ts";
 import { ByteWriter } from "../../src/base/bytes.ts";
+import { allAtOnce } from "../../src/base/parts.ts";
 import { openStored, type Stored } from "../../src/cluster/recovery/stored.ts";
 import { applyEntry } from "../../src/jobs/apply/apply.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
@@ -43,14 +44,19 @@ export function fill(dataDir: string, ledger: Ledger, saved: (added: number, job
   });
 }
 
-/** Lets LevelDB finish the compactions that a fill left, so that no measurement pays for them. */
-export function finishCompactions(dataDir: string, quietMs: number): Promise<void> {
+/** Writes the indexes of the files of bodies and lets LevelDB finish its compactions, so that no measurement pays for what a fill left. */
+export function finishUpkeep(dataDir: string, ledger: Ledger, quietMs: number): Promise<void> {
   const isQuiet = async (): Promise<boolean> => {
     const before = process.cpuUsage();
     await wait(quietMs);
     return process.cpuUsage(before).user / 1_000 < QUIET_SHARE * quietMs;
   };
-  return withStored(dataDir, () => until("compactions to end", isQuiet));
+  return withStored(dataDir, async (stored) => {
+    const { bodies } = stored.history;
+    for (let parts = bodies.sealNext(); parts !== undefined; parts = bodies.sealNext()) allAtOnce(parts);
+    await new Filler(stored, ledger).checkpoint();
+    await until("compactions to end", isQuiet);
+  });
 }
 
 async function withStored(dataDir: string, use: (stored: Stored<HistoryStore>) => Promise<void>): Promise<void> {

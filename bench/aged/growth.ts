@@ -8,7 +8,7 @@ import { bytesIn } from "../diskbytes.ts";
 import { figuresOf, known, say, type BenchOptions, type Figure, type Scale } from "../figure.ts";
 import { refuse } from "../taskarguments.ts";
 import { everydayFigures, unfilteredFigures } from "./everyday.ts";
-import { fill, finishCompactions } from "./fill.ts";
+import { fill, finishUpkeep } from "./fill.ts";
 import { copyData, GrowthFolder, remove } from "./folder.ts";
 import { checkpointed, finished, submit } from "./jobs.ts";
 import { checkLedger, requestOf, timeOf, type Ledger } from "./ledger.ts";
@@ -158,7 +158,7 @@ async function fillFigures({ folder, settleMs }: Run, ledger: Ledger): Promise<F
     folder.write(name, sum);
     if (jobs % MILLION < added) say(`${jobs.toLocaleString("en")} finished jobs, at ${Math.round(sum.cpuUs / sum.jobs)} us each`);
   });
-  if (settleMs > 0) await finishCompactions(folder.filled, settleMs);
+  if (settleMs > 0) await finishUpkeep(folder.filled, ledger, settleMs);
   if (isSmaller) await folder.keepFilled(ledger.jobs);
   return known([
     { figure: "filling, processor time per job", value: sum.cpuUs / sum.jobs, unit: "us" },

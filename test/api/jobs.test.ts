@@ -217,7 +217,7 @@ test("lists go on where the Link says, with the same filters", async () => {
   assert.deepEqual(second.json().map((each: { job_id: string }) => each.job_id), ["c"]);
   assert.equal(second.headers.link, undefined);
   const span = { startFromMs: Date.UTC(2026, 10, 21), startToMs: Date.UTC(2026, 11, 23, 23) };
-  const absent = { status: undefined, lastStatus: undefined, queue: undefined, prefix: undefined, label: undefined, owner: undefined };
+  const absent = { status: undefined, lastStatus: undefined, queue: undefined, prefix: undefined, owner: undefined };
   const filter = { ...absent, search: undefined, jobType: "noop", ...span };
   assert.deepEqual(backend.queries.map(({ query }) => query), [
     { kind: "jobs", filter, limit: 2, cursor: undefined, recent: undefined },

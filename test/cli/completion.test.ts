@@ -34,7 +34,7 @@ test("completions for a partial command line", async (t) => {
     [["execution", "ls", "--job", "a"], ["a:b"]],
     [
       ["job", "ls", "--s"],
-      ["--search", "--status", "--sort", "--stale", "--server"],
+      ["--search", "--status", "--select", "--sort", "--stale", "--server"],
     ],
     [["start", "--ca"], [""]],
     [
