@@ -10,14 +10,11 @@ import { count } from "../descriptions/humanize.ts";
 import { listenToKeys } from "./app/keyboard.ts";
 import { lazyPage } from "./app/lazy-page.tsx";
 import { live, lostSinceMs, startClock } from "./app/live-stats.ts";
-import { Cluster } from "./pages/cluster.tsx";
 import { Execution } from "./pages/execution.tsx";
 import { Executions } from "./pages/executions.tsx";
 import { Failures } from "./pages/failures.tsx";
 import { Job } from "./pages/job.tsx";
-import { JobTypes } from "./pages/job-types.tsx";
 import { Jobs } from "./pages/jobs.tsx";
-import { Node } from "./pages/node.tsx";
 import type * as OnDemand from "./pages/on-demand.tsx";
 import { Overview } from "./pages/overview.tsx";
 import { AccountMenu } from "./access/account-menu.tsx";
@@ -56,15 +53,15 @@ const pages: readonly Page[] = [
   { path: ["executions"], show: Executions, title: "Runs" },
   { path: ["executions", "*"], show: Execution },
   { path: ["failures"], show: Failures, title: "Failures" },
-  { path: ["types"], show: JobTypes, title: "Types" },
+  { path: ["types"], show: onDemand("JobTypes"), title: "Types" },
   { path: ["queues"], show: onDemand("Queues"), title: "Queues" },
   { path: ["forecast"], show: onDemand("Forecast"), title: "Forecast" },
   { path: ["alerts"], show: onDemand("Alerts"), title: "Alerts" },
   { path: ["inbox"], show: onDemand("Inbox"), title: "Inbox" },
   { path: ["inbox", "*"], show: onDemand("Mail") },
-  { path: ["nodes"], show: Cluster },
-  { path: ["nodes", "*"], show: Node },
-  { path: ["cluster"], show: Cluster, title: "Cluster" },
+  { path: ["nodes"], show: onDemand("Cluster") },
+  { path: ["nodes", "*"], show: onDemand("Node") },
+  { path: ["cluster"], show: onDemand("Cluster"), title: "Cluster" },
   { path: ["wall"], show: onDemand("Wall") },
   { path: ["people"], show: onDemand("People"), title: "Users", isOfAccount: true },
   { path: ["secrets"], show: onDemand("Secrets"), title: "Secrets", isOfAccount: true, permission: "secrets:write" },
