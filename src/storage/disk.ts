@@ -87,7 +87,9 @@ export interface Files {
 /** Runs a function in a later turn of the loop. */
 export type Soon = (run: () => void) => void;
 
-export type KvOptions = { readonly writeBufferBytes: number; readonly openFilesMax: number; readonly compression: boolean };
+export type KvOptions = {
+  readonly writeBufferBytes: number; readonly openFilesMax: number; readonly compression: boolean; readonly indexesMaxBytes?: number;
+};
 
 export interface Disk {
   /** Opens a database, or makes an empty one that is still there after a crash. */

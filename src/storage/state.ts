@@ -43,6 +43,7 @@ const FILTER_PARTS_PER_TURN = 4;
 const stateOptions: KvOptions = {
   writeBufferBytes: limits.stateWriteBufferBytes,
   openFilesMax: machineSizes().openFilesMax,
+  indexesMaxBytes: machineSizes().indexesMaxBytes,
   compression: true,
 };
 

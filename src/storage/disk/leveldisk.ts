@@ -69,7 +69,8 @@ export class LevelDisk implements Disk {
   async open(name: string, options: KvOptions): Promise<Kv> {
     const path = join(this.root, name);
     mkdirSync(path, { recursive: true, mode: 0o700 });
-    const checks = new TableChecks(path, this.soon, Math.min(limits.lookupIndexesMaxBytes, this.writeBufferMaxBytes));
+    const { indexesMaxBytes = limits.lookupIndexesMaxBytes } = options;
+    const checks = new TableChecks(path, this.soon, Math.min(indexesMaxBytes, this.writeBufferMaxBytes));
     await checks.beforeOpen().catch((error: unknown) => Promise.reject(readError(path, error)));
     const level: Level = new ClassicLevel(path, {
       keyEncoding: "utf8",
