@@ -6,7 +6,7 @@ import os
 import re
 import time
 from collections import OrderedDict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields as fields_of
 from datetime import datetime, timezone as zones, tzinfo
 from functools import partial
@@ -170,7 +170,7 @@ class Pawl:
         cancelled too. A failed workflow then runs its `on_cancel`. With `dry_run`, it only returns whether the job would be cancelled.
         """
         job_id = self._target_id(job, key)
-        send: Callable[..., object] = self._changes.would_cancel if dry_run else self._changes.cancel
+        send: Any = self._changes.would_cancel if dry_run else self._changes.cancel
         return bool(self._lanes.run(job_id, partial(send, job_id, running=running, final=final), is_set=False))
 
     @overload
