@@ -210,7 +210,9 @@ const MANY = 120;
 export async function bulkActions(page: BrowserPage, client: Client): Promise<void> {
   const cron = `7 ${(new Date().getUTCHours() + 6) % 24} * * *`;
   const job = { job_type: "noop", schedule: { cron }, labels: { batch: "many" } };
-  await Promise.all(Array.from({ length: MANY }, (_, i) => client.jobs.submit({ ...job, job_id: `many-${i}` })));
+  // Only a selection with a one-off job can be cancelled permanently.
+  await client.jobs.submit({ job_id: "many-0", job_type: "noop", schedule_time: "2099-01-01T00:00:00Z", labels: job.labels });
+  await Promise.all(Array.from({ length: MANY - 1 }, (_, i) => client.jobs.submit({ ...job, job_id: `many-${i + 1}` })));
   await page.open("/forecast");
   await page.sees(/Busiest minutes.*many-\d+.* more starts/);
   const all = async (action: string): Promise<void> => {
