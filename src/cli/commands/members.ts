@@ -10,6 +10,7 @@ import { recordsText } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { readClusterNotes } from "../devfile.ts";
+import { counted } from "../output.ts";
 import { inWords, untilSpared, whileCopying } from "./bodies.ts";
 
 type Waits = { readonly wait: boolean };
@@ -82,11 +83,24 @@ async function remove(id: string, options: RemoveOptions, context: Context): Pro
   const canHandOver = Boolean(member.version) && options.revoke !== true;
   if (options.wait && options.force !== true) await untilSpared(context.connect(options), id, context);
   else if (options.wait && canHandOver) await whileCopying(context.connect(options), id, context);
-  return change({
+  const running = canHandOver && !options.json ? await runsOn(id, context.connect(options)) : 0;
+  await change({
     ask: (client) => client.cluster.remove(id, { force: options.force === true, revoke: options.revoke === true }),
     holds: (cluster) => memberOf(cluster, id) === undefined,
     done: ({ name }) => `${id} is no longer a member; stop it if it's still running${folderHint(id, name, context)}`,
   }, options, context);
+  if (running === 0) return;
+  // A removed member can't report its results. Draining it here would make scripts wait that don't today.
+  const advice = "to avoid that, drain a member before you remove it, with `pawl node drain NAME --wait 10m`";
+  context.io.stderr.write(`warning: ${id} had ${counted(running, "run")} in progress, which can run again elsewhere; ${advice}\n`);
+}
+
+async function runsOn(id: string, client: Client): Promise<number> {
+  const nodes = await client.nodes.list({ consistency: "stale" }).catch((error: unknown) => {
+    if (error instanceof PawlError) return [];
+    throw error;
+  });
+  return nodes.find(({ node_id: name }) => name === id)?.running ?? 0;
 }
 
 function folderHint(id: string, cluster: string, { io }: Context): string {

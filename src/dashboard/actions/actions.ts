@@ -265,7 +265,8 @@ export const memberActions = {
     label: "Remove",
     permission: "cluster:admin",
     isOfAll: true,
-    warning: "The node will no longer be a member, and can't rejoin this cluster with its current data.",
+    warning:
+      "The node will no longer be a member, and can't rejoin this cluster with its current data. Drain it first, or its runs repeat.",
     command: (id) => ["pawl", "cluster", "remove", id],
     call: async (id) => {
       await change(`Removing ${id}`, "DELETE", `/cluster/members/${encodeURIComponent(id)}`);
