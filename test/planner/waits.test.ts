@@ -59,6 +59,11 @@ const cases: readonly Case[] = [
     set: [settingNames.offer("a"), { cpuMilli: 4_000, memoryMib: 1_000 }],
   },
   {
+    reason: "placement",
+    text: "no node has 1 CPU; those that run it offer no CPU or memory",
+    own: { resources: { cpuMilli: 1_000, memoryMib: 0 } },
+  },
+  {
     reason: "slot",
     text: "no node has 3 CPUs free right now",
     own: { resources: { cpuMilli: 3_000, memoryMib: 0 } },

@@ -233,8 +233,9 @@ function explainNoNode(state: State, { needsSteps, abilities = 0, ...spec }: Run
   const drained = `${able.map(({ id }) => id).join(", ")} could run it, but ${able.length === 1 ? "is" : "are"} drained`;
   if (able.length > 0) return `${drained}: \`pawl node resume\` undoes that`;
   const max = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...fitting.map(({ offer }) => (offer ? of(offer) : 0)));
-  const largest = needText({ cpuMilli: max(({ cpuMilli }) => cpuMilli), memoryMib: max(({ memoryMib }) => memoryMib) });
-  return `no node has ${needText(resources)}; the most any node has is ${largest}`;
+  const largest = { cpuMilli: max(({ cpuMilli }) => cpuMilli), memoryMib: max(({ memoryMib }) => memoryMib) };
+  if (largest.cpuMilli + largest.memoryMib === 0) return `no node has ${needText(resources)}; those that run it offer no CPU or memory`;
+  return `no node has ${needText(resources)}; the most any node has is ${needText(largest)}`;
 }
 
 function hasTags(node: NodeRow, placement: PlacementSpec): boolean {
