@@ -219,6 +219,9 @@ export const limits = {
   /** From here on the pace follows the rate: 20 ms at 50,000 executions a second, which are two items each, 40 ms at 100,000. */
   entryFastItemsPerSecond: 50_000,
   entryPaceMaxMs: 40,
+  /** During a backlog, entries that only refill slots are this share of their runs' duration apart, up to the maximum. */
+  refillPaceShare: 0.02,
+  refillPaceMaxMs: 10,
   /** Beyond the first of them only entries that are full: what is little waits, so that more of it shares an entry. */
   entriesInFlightUsual: 2,
   entriesInFlightMax: 6,

@@ -87,6 +87,8 @@ function usableUntilMs({ beatAtMs, gate }: Lease): number {
 export class LeaderDesk {
   /** Whether a worker that is no member has sent results since the last ones were taken. */
   hasWorkerResults = false;
+  /** How long the shortest of the attempts ran whose results have come since then. */
+  shortestRunMs = Number.POSITIVE_INFINITY;
   /** False on a stopping leader, which load balancers no longer let workers reach (H7). */
   expiresLeases = true;
   readonly fitness: NodeFitness;
@@ -348,6 +350,7 @@ export class LeaderDesk {
       const laterMs = isGivenBack ? this.io.later(waitMs) : 0;
       const retryAtMs = runs && failed ? this.io.retryAt(slot, nowMs, waitMs) : laterMs;
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
+      this.shortestRunMs = Math.min(this.shortestRunMs, startAtMs === 0 ? 0 : endAtMs - startAtMs);
       if (runs && item.isNamed && this.state.version > 2) {
         this.results.copy(item, startAtMs, endAtMs);
         this.packIfFull();
@@ -462,6 +465,7 @@ export class LeaderDesk {
   /** The oldest results: about `most` of them, in whole lots, and no more than fit into an entry. */
   takeResultItems(most: number): Uint8Array | undefined {
     this.hasWorkerResults = false;
+    this.shortestRunMs = Number.POSITIVE_INFINITY;
     this.pack();
     let [lots, count, bytes] = [0, 0, 0];
     for (const lot of this.packed) {

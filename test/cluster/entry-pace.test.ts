@@ -48,3 +48,14 @@ test("only small changes hold back a second entry, so that a bulk load keeps sev
     assert.equal(pace.nextMs(true), 100 + waitMs);
   }
 });
+
+test("an entry that only refills slots waits for a fiftieth of their runs' duration, and at most 10 ms", () => {
+  const pace = new EntryPace();
+  pace.proposed(100, { items: 10, isFull: false, changeBytes: 0 }, true);
+  assert.deepEqual(
+    [0, 50, 500, 60_000, Infinity].map((runMs) => pace.refillMs(runMs)),
+    [100, 101, 110, 110, -Infinity],
+  );
+  pace.proposed(200, { items: 10, isFull: true, changeBytes: 0 }, true);
+  assert.equal(pace.refillMs(500), -Infinity, "a full entry has left more to start");
+});

@@ -5,6 +5,8 @@
 //   batched into the next entry.
 // - A caller that has just received a response often sends its next change right away. Results are held back briefly, so that they can
 //   share an entry with that change. While an entry from such a caller is in flight, the next entry is also held back, for a limited time.
+// - During a backlog, the results of longer runs wait for a small share of their duration. Their slots lose less by that than by an entry
+//   for each result, which keeps every member's threads busy.
 // - No entry follows a small one with enqueued jobs while that is in flight. Its own new jobs would need a third entry to start (H29).
 
 import { limits } from "../../limits.ts";
@@ -49,6 +51,13 @@ export class EntryPace {
   /** Returns the earliest time at which the next entry may be proposed, assuming that no one is waiting for it. */
   nextMs(isNothingDue: boolean): number {
     return Math.max(this.lastAtMs + this.gapMs(), isNothingDue && this.callerCameBack ? this.callerExpectedUntilMs : NEVER);
+  }
+
+  /** The earliest time for an entry that only refills slots, whose runs took at least `runMs`. */
+  refillMs(runMs: number): number {
+    return this.lastWasFull || runMs === Infinity
+      ? NEVER
+      : this.lastAtMs + Math.min(limits.refillPaceMaxMs, runMs * limits.refillPaceShare);
   }
 
   /**

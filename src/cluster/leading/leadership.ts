@@ -302,7 +302,7 @@ export class Leadership {
     if (!isWaiting) return Number.POSITIVE_INFINITY;
     // What is due but finds no slot, and changes while the clock is in doubt, wait for something else to happen.
     const stuck = this.nothingAtMs > this.pace.lastAtMs && this.nothingOf === this.waiting;
-    if (!stuck) return this.pace.nextMs(this.isNothingDue);
+    if (!stuck) return Math.max(this.pace.nextMs(this.isNothingDue), this.refillMs);
     // A rate that was open at that look didn't help, so waking for it would only spin.
     const opensInMs = Math.min(this.keyOpensAtMs, this.planner.queueOpensAtMs) - this.lookedAtClockMs;
     return this.nothingAtMs + (this.planner.isReading ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
@@ -338,6 +338,12 @@ export class Leadership {
     return this.founding !== undefined || this.proposals.entriesInFlight >= this.pace.inFlightMax;
   }
 
+  private get refillMs(): number {
+    const { desk, waiting } = this;
+    const isRefill = this.planner.pools.isShort && waiting === desk.resultsWaiting && waiting < limits.entryItemsMin;
+    return this.pace.refillMs(isRefill ? desk.shortestRunMs : Infinity);
+  }
+
   /** A caller waits for its change, then for its job to start. A worker with a backlog waits for its slots to be refilled. */
   private isAwaited(hasDue: boolean): boolean {
     const { proposals, planner: { pools } } = this;
@@ -356,6 +362,7 @@ export class Leadership {
     if (waiting === 0 && !hasDue && !this.archiving.isReady(nowMs)) return false;
     if (this.steward.isLowering) return false;
     if (this.isHeld) return false;
+    if (nowMs < this.refillMs) return false;
     const isAwaited = this.isAwaited(hasDue);
     if (!isAwaited && nowMs < this.pace.nextMs(this.isNothingDue) && waiting < limits.entryItemsMax) return false;
     const draft = this.draft(nowMs, hasDue);
@@ -473,6 +480,11 @@ export class Leadership {
       data, clockMs: reading.nowMs, changes: out.changes, commands, results, planned, items, planItems, changeBytes, isFull, hasStep,
       archived: archive && Math.min(archive.most, this.state.jobs.pool.parkedCount),
     };
+  }
+
+  /** Whether entries have lately been full of starts. */
+  isInPeak(nowMs: number): boolean {
+    return this.startsMore || nowMs - this.peakSeenMs < limits.resultsBehindStartsMs;
   }
 
   /** (L6) */
