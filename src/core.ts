@@ -23,6 +23,7 @@ import type { LinkEvents } from "./net/links.ts";
 import { entryKinds } from "./raft/wire.ts";
 import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import { realSystem } from "./system.ts";
+import { BusyTime } from "./threads/busy-time.ts";
 import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
 import { memberNotes } from "./threads/member-notes.ts";
 import { ThreadMetrics } from "./threads/threadmetrics.ts";
@@ -80,6 +81,8 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
     },
   };
 }
+
+const busy = new BusyTime(realSystem);
 
 async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): Promise<void> {
   const post = (message: CoreToFace): void =>
@@ -139,6 +142,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     events: heard(host, clusterKey, terms, options.dataDir),
   });
   port.on("message", (message: FaceToCore) => {
+    if (message.kind === "ask_alive") host.health.worked(busy.read(), message.busyMs ?? 0);
     if (message.kind === "certificates") {
       terms.replaced(message.end);
       return links?.setTls(message.tls);

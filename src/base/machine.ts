@@ -24,6 +24,12 @@ export function openFileLimit(): number {
   return procNumber("limits", /^Max open files +(\d+)/m) || 0;
 }
 
+/** For how long the calling thread has run or waited for a processor. NaN where that is unknown. */
+export function threadRunnableMs(): number {
+  const [ranNs = Number.NaN, waitedNs = 0] = orElse(() => readFileSync("/proc/thread-self/schedstat", "utf8").split(" ").map(Number), []);
+  return (ranNs + waitedNs) / 1e6;
+}
+
 export function isSmallMachine(): boolean {
   return usableMemoryBytes() < SMALL_BYTES;
 }

@@ -106,8 +106,8 @@ export type FaceToCore =
   | { readonly kind: "targets"; readonly targets: readonly string[] }
   /** Whether somebody waits for "events". */
   | { readonly kind: "want_events"; readonly wanted: boolean }
-  /** Each thread's loop answers the other's "ask_alive" with "alive". */
-  | { readonly kind: "ask_alive" | "alive" }
+  /** Each thread's loop answers the other's "ask_alive" with "alive". `busyMs` is the main thread's busy time so far. */
+  | { readonly kind: "ask_alive" | "alive"; readonly busyMs?: number }
   | { readonly kind: "stop" };
 
 export type CoreToFace =

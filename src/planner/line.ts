@@ -127,6 +127,7 @@ export class Flow {
   yieldedAtMs = 0;
   /** When a key's limit or rate last held one of its runs back. */
   limitedAtMs = 0;
+  throttledAtMs = 0;
   /** Nothing more from this flow can start in the current plan. */
   isClosed = false;
 
@@ -229,6 +230,8 @@ export class QueueShare {
   isClosed = false;
   /** When its limit or rate last held a run back, or a run waited for its turn. */
   limitedAtMs = 0;
+  /** The same for its rate alone. */
+  throttledAtMs = 0;
   /** A copy of the queue's setting, which the heaps depend on. */
   isFair: boolean;
 

@@ -350,6 +350,7 @@ export class Planner {
     // What its own job holds it waits for aside, or stops: else it would hide those behind it, and `cancel_running` would never cancel.
     if (this.state.settings.halt === undefined && pauseOf(line.shared) === undefined && this.waitsForOwn(line)) return false;
     (barrier === "key" || barrier === "key_rate" ? from : from.share).limitedAtMs = nowMs;
+    if (barrier === "rate" || barrier === "key_rate") (barrier === "rate" ? from.share : from).throttledAtMs = nowMs;
     if (barrier === "rate") this.queueOpensAtMs = Math.min(this.queueOpensAtMs, ratesOpenAtMs(line.shared, from.share.inFlight, nowMs));
     if (barrier === "key") {
       this.claims.lacks(line, "key");

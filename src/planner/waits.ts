@@ -61,7 +61,9 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: On
       if (reason === "placement" && onNoNode) forSamples(state, lines, line, runs, onNoNode);
       if (reason === "slot" && onSlotWait) {
         const progress = Math.max(flow.startedAtMs, flow.yieldedAtMs);
-        forSamples(state, lines, line, runs, (job, some) => onSlotWait({ group: flow, progress, needs: line.needs, job, count: some }));
+        const throttledAtMs = Math.max(flow.throttledAtMs, flow.share.throttledAtMs);
+        const wait = { group: flow, progress, needs: line.needs, dueAtMs, throttledAtMs };
+        forSamples(state, lines, line, runs, (job, some) => onSlotWait({ ...wait, job, count: some }));
       }
       if (reason === "slot" || reason === "placement") addNeed(needs, line.needs, runs);
       const waiting = { count: runs, reason, dueAtMs };

@@ -48,6 +48,7 @@ import { NONCE_BYTES, Vault } from "../worker/secrets/vault.ts";
 import type { LiveReport } from "../jobs/results.ts";
 import { withChild } from "../api/workers/children.ts";
 import { NodeTime } from "../cluster/time/shared-time.ts";
+import { BusyTime } from "./busy-time.ts";
 
 type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (error: PawlError) => void };
 /** What is used of the worker thread. */
@@ -112,7 +113,8 @@ export class CoreLink {
     this.logger = logger;
     this.system = system;
     this.time = new NodeTime(system);
-    this.watch = new CoreWatch(system, () => this.post({ kind: "ask_alive" }), (error) => this.fail(error));
+    const busy = new BusyTime(system);
+    this.watch = new CoreWatch(system, () => this.post({ kind: "ask_alive", busyMs: busy.read() }), (error) => this.fail(error));
     this.opened = new Promise((resolve, reject) => (this.settleOpened = { resolve, reject }));
     this.failed = new Promise((resolve) => (this.settleFailed = resolve));
     worker.on("message", (message: CoreToFace) => this.take(message));

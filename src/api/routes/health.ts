@@ -3,6 +3,7 @@
 import { PawlError, assert } from "../../base/errors.ts";
 import { ownInstallation } from "../../base/installation.ts";
 import type { MemberFacts } from "../../jobs/health/facts.ts";
+import { roomOf, type LoadReport } from "../../jobs/health/load.ts";
 import { summarize } from "../../jobs/health/summary.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { Backend } from "../backend.ts";
@@ -10,7 +11,7 @@ import { reads } from "../endpoint.ts";
 import { connectionNotes } from "../http/client-connections.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { clusterHealth, nodeSettings } from "../../protocol/health.ts";
+import { clusterHealth, nodeSettings, type ClusterLoad } from "../../protocol/health.ts";
 
 export function clusterHealthRoutes(backend: Backend, connections: Connections): readonly Route[] {
   return [
@@ -23,10 +24,10 @@ export function clusterHealthRoutes(backend: Backend, connections: Connections):
         const { health } = (await read(backend, "itself", { kind: "cluster", withHealth: true }, "stale")).answer.cluster;
         assert(health !== undefined, "the core reports its health when asked");
         const { judgedBy, members } = health;
+        const load = caller.rights.may("cluster:read", "*") ? health.load : undefined;
         const findings = [...health.findings, ...connectionNotes(backend.memberApi().selfId, connections.use)];
-        return {
-          body: { ...summarize(findings, caller.rights, ownInstallation()), judged_by: judgedBy, members: members.map(presentMember) },
-        };
+        const summary = summarize(findings, caller.rights, ownInstallation());
+        return { body: { ...summary, judged_by: judgedBy, ...(load && { load: presentLoad(load) }), members: members.map(presentMember) } };
       },
     }),
     route({
@@ -44,6 +45,21 @@ export function clusterHealthRoutes(backend: Backend, connections: Connections):
       },
     }),
   ];
+}
+
+function presentLoad({ bottlenecks, leader }: LoadReport): ClusterLoad {
+  const rounded = (value: number): number => Number(value.toFixed(2));
+  const figures = leader && {
+    room: rounded(roomOf(leader)),
+    scheduler_busy: rounded(leader.schedulerBusy),
+    api_busy: rounded(leader.apiBusy),
+    log_write_ms: rounded(leader.writeMs),
+    starts_per_second: rounded(leader.startsPerSecond),
+  };
+  return {
+    bottlenecks: bottlenecks.map(({ nodeId, ...rest }) => ({ ...rest, ...(nodeId !== undefined && { node_id: nodeId }) })),
+    ...(figures && { leader: figures }),
+  };
 }
 
 function presentMember({ id, state, appliedIndex, matchIndex, lag, clockSkewMs, disk }: MemberFacts): object {

@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Cluster, ClusterHealth } from "../../client/index.ts";
+import { loadSentences } from "../../descriptions/load.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { readClusterNotes } from "../devfile.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -21,7 +22,7 @@ const COLORS = { ok: "green", warning: "yellow", critical: "red" } as const;
 export function addStatus(cluster: Command, context: Context): void {
   cluster
     .command("status")
-    .description("show the members, the leader and any problems; --check is for monitoring")
+    .description("show the members, their load and any problems; --check is for monitoring")
     .option("--check", "for monitoring: print one line, and exit with 0 (ok), 1 (warning), 2 (critical) or 3 (unknown)")
     .action((_: unknown, command: Command) => {
       const options = command.optsWithGlobals<GlobalOptions & { readonly check?: boolean }>();
@@ -57,9 +58,13 @@ async function show(options: GlobalOptions, context: Context): Promise<void> {
     const members = status.members.map((each) =>
       setup && each.certificate?.file === "node.pem" ? { ...each, certificate: { ...each.certificate, renew_with: setup.renew } } : each,
     );
-    return out.json({ ...status, members, undelivered_alerts: undelivered, late_alerts: late, health, notes, stale });
+    return out.json({ ...status, members, undelivered_alerts: undelivered, late_alerts: late, health, notes, load: seen.load, stale });
   }
   printMembers(seen, context);
+  if (seen.load !== undefined) {
+    const { limits, room } = loadSentences(seen.load);
+    for (const text of room === undefined ? limits : [...limits, room]) out.line(`load: ${plain(text)}`);
+  }
   printProblems(seen, context);
   for (const each of late) out.line(out.paint("yellow", `the alert ${plain(each.job_id)} was ${lateText(each, out.time)}`));
   for (const note of notes) out.line(`note: ${withCommand(note)}`);

@@ -22,6 +22,7 @@ export type Observation = {
   readonly alerts: readonly AlertState[];
   readonly health: Pick<ClusterHealth, "class" | "problems">;
   readonly notes: ClusterHealth["notes"];
+  readonly load?: ClusterHealth["load"];
   /** The server is too old to judge its own health. */
   readonly isPartial: boolean;
 };
@@ -43,6 +44,7 @@ export async function observe(client: Client, context: Context): Promise<Observa
     alerts,
     health: { class: summary.class, problems: summary.problems },
     notes: summary.notes,
+    load: isOutdated ? undefined : judged?.load,
     isPartial: judged === undefined,
   };
 }

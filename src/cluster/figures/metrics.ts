@@ -22,6 +22,7 @@ import { liveRowsUsed } from "../../jobs/steps.ts";
 import { uploadedBytesOf } from "../../definition/backup-job.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
 import { levels, problemCodes } from "../../jobs/health/conditions.ts";
+import { bottleneckKinds, roomOf } from "../../jobs/health/load.ts";
 import { roomIn } from "../../jobs/capacity.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { sizeOf } from "../../base/ranges.ts";
@@ -65,12 +66,17 @@ function health(out: Exposition, { replica: { raft, state }, space, health: moni
   const others = status.peers.map((peer) => [peer.id, Number(isKeepingUp(peer, status.commit))] as const);
   const help = "1 if the member is reachable and has caught up. Reported by the leader.";
   out.labelled("pawl_member_up", "gauge", help, "member", [[status.id, 1], ...others]);
-  const { findings } = monitor.report();
+  const { findings, load } = monitor.report();
   const byCode = problemCodes.map((code) => [code, levels[findings.find((each) => each.code === code)?.class ?? "note"]] as const);
   const scale = "0 for ok, 1 for warning, 2 for critical. Reported by the leader.";
   out
     .gauge("pawl_health", `The cluster's health: ${scale}`, levels[findings[0]?.class ?? "note"])
     .labelled("pawl_health_problem", "gauge", `Each health condition: ${scale}`, "code", byCode);
+  const byKind = bottleneckKinds.map((kind) => [kind, Number(load?.bottlenecks.some((each) => each.kind === kind) === true)] as const);
+  const room = "Share of the last ten seconds in which the leader's busier thread had nothing to do. Reported by the leader.";
+  out
+    .labelled("pawl_bottleneck", "gauge", "1 while this holds work back. Reported by the leader.", "kind", byKind)
+    .gauge("pawl_leader_room", room, load?.leader === undefined ? 1 : roomOf(load.leader));
 }
 
 /** What `pawl cluster status` shows as "up". */

@@ -5,13 +5,17 @@
 import type { DiskOutlook } from "../../base/freespace.ts";
 import { supports } from "../../base/state-versions.ts";
 import { isObject, orElse } from "../../base/values.ts";
+import { isStrained } from "../../jobs/health/bottlenecks.ts";
 import type { HealthReport, NodeSettings } from "../../jobs/health/facts.ts";
+import type { MemberLoad } from "../../jobs/health/load.ts";
+import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import type { LinkIdentity } from "../../net/identity.ts";
 import type { System } from "../../system.ts";
 import type { Assembled } from "../assemble.ts";
 import type { CoreOptions } from "../port.ts";
+import { LoadWatch } from "./load-watch.ts";
 import type { HealthSources } from "./monitor.ts";
 
 const VITALS = "vitals";
@@ -33,6 +37,8 @@ type Vitals = {
   readonly heldVersion?: number | undefined;
   /** The members that it can send to. */
   readonly links?: readonly string[] | undefined;
+  /** Only while it is strained. */
+  readonly load?: MemberLoad | undefined;
 };
 type Peer = {
   readonly version: string;
@@ -54,6 +60,7 @@ export class HealthExchange implements HealthSources {
   private readonly peers = new Map<string, Peer>();
   /** A member's hold outlasts its link, because removing a member that is down would release it. */
   private readonly holds = new Map<string, number | undefined>();
+  private readonly watch = new LoadWatch();
   private disk: DiskOutlook | undefined;
   private request: Request | undefined;
   private requests = 0;
@@ -68,6 +75,10 @@ export class HealthExchange implements HealthSources {
 
   diskOf(id: string): DiskOutlook | undefined {
     return id === this.parts.options.node ? this.disk : this.peers.get(id)?.vitals?.disk;
+  }
+
+  loadOf(id: string): MemberLoad | undefined {
+    return id === this.parts.options.node ? this.watch.load : this.peers.get(id)?.vitals?.load;
   }
 
   settingsOf(id: string): NodeSettings | undefined {
@@ -105,11 +116,26 @@ export class HealthExchange implements HealthSources {
     this.share();
   }
 
+  /** Takes the two threads' busy times so far. */
+  worked(schedulerBusyMs: number, apiBusyMs: number): void {
+    const core = this.parts.core();
+    if (core === undefined) return;
+    const { logWrite, commit } = core.timings;
+    const log = { writes: logWrite.count, writeMs: logWrite.sumMs, commits: commit.count, commitMs: commit.sumMs };
+    const starts = core.replica.state.events.counts[eventCode["execution.started"]] as number;
+    this.watch.add({ atMs: this.parts.system.monotonicMs(), schedulerBusyMs, apiBusyMs, ...log, starts });
+  }
+
+  private get strain(): MemberLoad | undefined {
+    const { load } = this.watch;
+    return load !== undefined && isStrained(load) ? load : undefined;
+  }
+
   /** Also asks for missing vitals, since the two directions of a link don't come up together. */
   private share(): void {
     const { disk, parts } = this;
     // Ignore small changes, so that idle members don't wake each other.
-    const digest = `${disk?.bytes.toPrecision(3)} ${disk?.inodes.toPrecision(3)} ${this.links?.join()} ${JSON.stringify(disk?.forecast)}`;
+    const digest = JSON.stringify([disk?.bytes.toPrecision(3), disk?.inodes.toPrecision(3), this.links, disk?.forecast, this.strain]);
     for (const [id, peer] of this.peers) {
       if (!peer.isCapable) continue;
       if (peer.vitals === undefined) parts.send(id, [VITALS_REQUEST]);
@@ -124,7 +150,7 @@ export class HealthExchange implements HealthSources {
 
   private sendVitals(to: string): boolean {
     const { settings, heldVersion } = this.parts.options;
-    const vitals: Vitals = { disk: this.disk, settings, heldVersion, links: this.links };
+    const vitals: Vitals = { disk: this.disk, settings, heldVersion, links: this.links, load: this.strain };
     return this.parts.send(to, [VITALS, JSON.stringify(vitals)]);
   }
 

@@ -2,13 +2,16 @@
 
 import type { DiskOutlook } from "../../base/freespace.ts";
 import { sizeOf } from "../../base/ranges.ts";
+import { heldRuns, judgeBottlenecks, type HeldRuns } from "../../jobs/health/bottlenecks.ts";
 import { judgeHealth } from "../../jobs/health/conditions.ts";
 import { FullSlotWatch } from "../../jobs/health/full-slots.ts";
 import { judgeHolders, lostRecords } from "../../jobs/health/holders.ts";
 import { recordsText, spanText } from "../../jobs/health/holders-view.ts";
 import type { HealthFacts, HealthReport, MemberFacts, NodeSettings } from "../../jobs/health/facts.ts";
+import type { LoadReport, MemberLoad } from "../../jobs/health/load.ts";
 import { stateFacts, waitFacts, type WaitFacts } from "../../jobs/health/state-facts.ts";
 import { StuckRunWatch, type SlotWait } from "../../jobs/health/stuck-runs.ts";
+import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
@@ -25,6 +28,8 @@ import type { RetentionLag } from "../../jobs/space.ts";
 export type HealthSources = {
   versionOf(id: string): string | undefined;
   diskOf(id: string): DiskOutlook | undefined;
+  /** Other members report their load only while they are strained. */
+  loadOf(id: string): MemberLoad | undefined;
   settingsOf(id: string): NodeSettings | undefined;
   heldVersionOf(id: string): number | undefined;
   /** Those of `others` that a member says it has been unable to reach for a while. */
@@ -44,7 +49,8 @@ type MonitorParts = Pick<HousekeepingParts, "cold" | "capabilitiesOf"> & {
   readonly sources: HealthSources | undefined;
 };
 
-type Watches = { readonly stuck: StuckRunWatch; readonly slots: FullSlotWatch; cached?: { facts: WaitFacts; untilMs: number } };
+type DueFacts = WaitFacts & { readonly held?: HeldRuns };
+type Watches = { readonly stuck: StuckRunWatch; readonly slots: FullSlotWatch; cached?: { facts: DueFacts; untilMs: number } };
 
 export class HealthMonitor {
   readonly secrets: SecretCheck;
@@ -67,9 +73,10 @@ export class HealthMonitor {
     const holders = replica.leads ? replica.bodies.holdings.reported() : undefined;
     const { scarce, lost } = holders ? judgeHolders(replica.state, holders) : {};
     const lostRuns = holders ? sizeOf(lostRecords(replica.state, holders)) : 0;
+    const { held, ...waits } = this.waits();
     const findings = judgeHealth({
       ...stateFacts(replica.state),
-      ...this.waits(),
+      ...waits,
       unfit: replica.leadership?.desk.fitness.unfit,
       nowMs,
       members,
@@ -87,7 +94,15 @@ export class HealthMonitor {
       fastSchedules: fastSchedules(replica.state),
       backup: backupStatus(replica.state, replica.clock.ownMs() ?? nowMs) ?? { state: "off" },
     });
-    return { judgedBy: replica.id, members, findings };
+    return { judgedBy: replica.id, members, findings, ...(held && { load: this.load(members, held) }) };
+  }
+
+  private load(members: readonly MemberFacts[], held: HeldRuns): LoadReport {
+    const { replica, sources } = this.parts;
+    const voters = members.filter(({ role }) => role !== "learner").map((each) => ({ ...each, load: sources?.loadOf(each.id) }));
+    const running = replica.state.nodes.rows.reduce((sum, node) => sum + node.running, 0);
+    const facts = { leaderId: replica.id, voters, held, running, isClockTrusted: replica.clock.read().trusted };
+    return { bottlenecks: judgeBottlenecks(facts), leader: sources?.loadOf(replica.id) };
   }
 
   /** Undefined until the secrets have been checked. Otherwise, a new leader would announce that a problem with them was resolved. */
@@ -133,7 +148,7 @@ export class HealthMonitor {
    * The leader also calls this regularly, to learn for how long runs have been stuck. Counting is slow only if many different kinds of job
    * are waiting. The result is then cached in proportion to its cost.
    */
-  waits(): WaitFacts {
+  waits(): DueFacts {
     const { system, replica } = this.parts;
     const { state, leadership } = replica;
     if (leadership === undefined) return {};
@@ -142,10 +157,12 @@ export class HealthMonitor {
     const beganMs = system.monotonicMs();
     if (watch.cached !== undefined && beganMs < watch.cached.untilMs) return watch.cached.facts;
     const slotWaits: SlotWait[] = [];
-    const known = waitFacts(state, (onNoNode) => leadership.waits(onNoNode, (wait) => slotWaits.push(wait)));
+    let waits: Waits = { queues: {}, reasons: {} };
+    const known = waitFacts(state, (onNoNode) => (waits = leadership.waits(onNoNode, (wait) => slotWaits.push(wait))));
     const { silent, fitness } = leadership.desk;
     const sample = { nowMs: replica.clock.read().nowMs, monotonicMs: beganMs, slotWaits, silent, unfit: fitness.unfit };
-    const facts = { ...known, stuck: watch.stuck.look(sample), slotHolders: watch.slots.look(sample) };
+    const held = heldRuns(state, { nowMs: sample.nowMs, waits, slotWaits, isInPeak: leadership.isInPeak(beganMs) });
+    const facts = { ...known, stuck: watch.stuck.look(sample), slotHolders: watch.slots.look(sample), held };
     watch.cached = { facts, untilMs: beganMs + limits.countsRest * (system.monotonicMs() - beganMs - healthLimits.cheapCountMs) };
     return facts;
   }

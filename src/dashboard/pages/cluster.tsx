@@ -20,6 +20,7 @@ import { count, duration } from "../../descriptions/humanize.ts";
 import { BackupPanel } from "../cluster/backup-panel.tsx";
 import { clusterHeadline } from "../cluster/headline.ts";
 import { useRef } from "preact/hooks";
+import { LoadPanel } from "../cluster/load-panel.tsx";
 import { SpacePanel } from "../cluster/space-panel.tsx";
 
 const SKEW_MS = 500;
@@ -53,6 +54,7 @@ export function Cluster() {
       <QueryStatus asked={result} what="The cluster" />
       <Problems health={health} />
       {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={refresh} />}
+      <LoadPanel load={health?.load} />
       {nodes.body === undefined ? null : <Workers nodes={nodes.body} again={nodes.again} />}
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}
       <ExpiringCertificates cluster={body} />

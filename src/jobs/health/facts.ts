@@ -3,6 +3,7 @@
 import type { DiskOutlook } from "../../base/freespace.ts";
 import type { Permission } from "../access.ts";
 import type { UnfitNode } from "../views/unfit-nodes.ts";
+import type { LoadReport } from "./load.ts";
 
 export type Severity = "warning" | "critical";
 
@@ -140,4 +141,10 @@ export type Finding<Code extends string = string> = {
   readonly isPlanned?: boolean;
 };
 
-export type HealthReport = { readonly judgedBy: string; readonly members: readonly MemberFacts[]; readonly findings: readonly Finding[] };
+export type HealthReport = {
+  readonly judgedBy: string;
+  readonly members: readonly MemberFacts[];
+  readonly findings: readonly Finding[];
+  /** Only a leader has it. */
+  readonly load?: LoadReport;
+};

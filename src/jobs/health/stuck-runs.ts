@@ -21,6 +21,9 @@ export type SlotWait = {
   readonly needs: RunNeeds;
   readonly job: number;
   readonly count: number;
+  readonly dueAtMs?: number;
+  /** When a rate last held the group back. */
+  readonly throttledAtMs?: number;
 };
 
 export type WaitSample = {

@@ -2917,6 +2917,41 @@ class ClusterHealthResponseNotesItem(_ClusterHealthResponseNotesItemRequired, _C
     pass
 
 
+class _ClusterHealthResponseLoadBottlenecksItemRequired(TypedDict):
+    kind: str
+    text: str
+
+
+class _ClusterHealthResponseLoadBottlenecksItemOptional(TypedDict, total=False):
+    node_id: str
+    waiting: int
+
+
+class ClusterHealthResponseLoadBottlenecksItem(_ClusterHealthResponseLoadBottlenecksItemRequired,
+        _ClusterHealthResponseLoadBottlenecksItemOptional):
+    pass
+
+
+class ClusterHealthResponseLoadLeader(TypedDict):
+    room: float
+    scheduler_busy: float
+    api_busy: float
+    log_write_ms: float
+    starts_per_second: float
+
+
+class _ClusterHealthResponseLoadRequired(TypedDict):
+    bottlenecks: list[ClusterHealthResponseLoadBottlenecksItem]
+
+
+class _ClusterHealthResponseLoadOptional(TypedDict, total=False):
+    leader: ClusterHealthResponseLoadLeader
+
+
+class ClusterHealthResponseLoad(_ClusterHealthResponseLoadRequired, _ClusterHealthResponseLoadOptional):
+    pass
+
+
 class _ClusterHealthResponseMembersItemRequired(TypedDict):
     id: str
     state: Literal["up", "catching_up", "snapshot", "regressed", "unreachable", "no_leader"]
@@ -2935,13 +2970,21 @@ class ClusterHealthResponseMembersItem(_ClusterHealthResponseMembersItemRequired
     pass
 
 
-ClusterHealthResponse = TypedDict("ClusterHealthResponse", {
+_ClusterHealthResponseRequired = TypedDict("_ClusterHealthResponseRequired", {
     "class": Literal["ok", "warning", "critical"],
     "problems": list[ClusterHealthResponseProblemsItem],
     "notes": list[ClusterHealthResponseNotesItem],
     "judged_by": str,
     "members": list[ClusterHealthResponseMembersItem],
 })
+
+
+class _ClusterHealthResponseOptional(TypedDict, total=False):
+    load: ClusterHealthResponseLoad
+
+
+class ClusterHealthResponse(_ClusterHealthResponseRequired, _ClusterHealthResponseOptional):
+    pass
 
 
 class SecretsListItem(TypedDict):
