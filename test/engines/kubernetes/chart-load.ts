@@ -8,7 +8,7 @@ import { requesting, type Reader, type Values } from "./chart-page.ts";
 /** An HTTP server that records each request in a ledger file. The query says how many seconds it takes to respond. */
 const LEDGER = `mkdir -p /www/cgi-bin; cat > /www/cgi-bin/run <<'END'
 #!/bin/sh
-echo "$HTTP_PAWL_JOB_ID $HTTP_PAWL_SCHEDULED_AT $HTTP_PAWL_ATTEMPT $HTTP_PAWL_EXECUTION_ID" >> /www/ledger
+echo "$HTTP_PAWL_JOB_ID $HTTP_PAWL_SCHEDULED_AT $HTTP_PAWL_ATTEMPT $HTTP_PAWL_EXECUTION_ID $(date +%s)" >> /www/ledger
 sleep "$QUERY_STRING"
 printf 'Content-Length: 0\\r\\n\\r\\n'
 END
@@ -47,7 +47,7 @@ export async function connectFromShop(reader: Reader): Promise<void> {
 }
 
 /** Adds a job for each of `seconds`, which is due every second and takes that long. Returns a function that checks the ledger. */
-export async function startLedger(t: TestContext, reader: Reader, seconds: readonly number[]): Promise<() => Promise<void>> {
+export async function startLedger(t: TestContext, reader: Reader, seconds: readonly number[]): Promise<() => Promise<number>> {
   const readinessProbe = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
   // Reserve CPU for the ledger pod. Otherwise it is starved on a busy Kubernetes node, and calls to it time out. Pawl would then retry
   // those calls, and the retries would look like duplicate runs.
@@ -63,8 +63,8 @@ export async function startLedger(t: TestContext, reader: Reader, seconds: reado
   return () => checkLedger(t, reader, ids, fromMs);
 }
 
-/** Checks that each job called the ledger server exactly once for every second from `fromMs` until now. */
-async function checkLedger(t: TestContext, reader: Reader, ids: readonly string[], fromMs: number): Promise<void> {
+/** Checks that each job called the ledger exactly once for every second from `fromMs` until now. Returns a bound on the latest start. */
+async function checkLedger(t: TestContext, reader: Reader, ids: readonly string[], fromMs: number): Promise<number> {
   const to = new Date().toISOString();
   const first = Math.ceil(fromMs / 1000) + 1;
   const seconds = Array.from({ length: Math.ceil(Date.now() / 1000) - first }, (_, at) => first + at);
@@ -80,5 +80,9 @@ async function checkLedger(t: TestContext, reader: Reader, ids: readonly string[
     const attempts = await reader.pawl(`execution get ${repeated[0]?.split(" ")[3]}`).catch(String);
     assert.fail(`repeated runs, as job, due time, attempt and run:\n${repeated.join("\n")}\n${attempts}`);
   }
-  t.diagnostic(`${lines.length} runs, each exactly once`);
+  const lateMs = Math.max(
+    ...lines.map((line) => line.split(" ")).map(([, due = "", , , at]) => 1_000 * (Number(at) + 1) - Date.parse(due)),
+  );
+  t.diagnostic(`${lines.length} runs, each exactly once, and less than ${lateMs} ms late`);
+  return lateMs;
 }

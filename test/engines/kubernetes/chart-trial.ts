@@ -1,15 +1,16 @@
-// The chart's trials that take too long for CI. `.ci/engines trial` runs them. A full run consumes 12 persistent volumes.
+// The chart's trials that take too long for CI. `.ci/engines trial` runs them. A full run consumes 17 persistent volumes.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseAllDocuments } from "yaml";
+import type { WorkerNode } from "../../../src/client/index.ts";
 import { versions } from "../../released/versions.ts";
 import { installed, requires } from "../../support/requires.ts";
 import { busyboxImage, kubeconfig, pawlImage, releasedCheckout, releasedImage } from "../engines.ts";
 import { connectFromShop, loadValues, startLedger } from "./chart-load.ts";
-import { Reader, valuesIn } from "./chart-page.ts";
+import { Reader, requesting, valuesIn } from "./chart-page.ts";
 
 const needs = [kubeconfig, pawlImage, busyboxImage, installed("helm")];
 const LONG = { timeout: 1_800_000 };
@@ -42,6 +43,29 @@ test("with a company's values, a rollout and a scale-down repeat no run of a min
   await reader.follow("Upgrade", 0, { members: 1 });
   await reader.voters(1);
   await checkLedger();
+});
+
+test("growing to five members and 20 workers, and shrinking again, loses, repeats and holds up no run", LONG, async (t) => {
+  if (!requires(t, ...needs)) return;
+  const reader = new Reader(t, "chart-resize");
+  const { workers, ...values } = loadValues(1);
+  const resize = async (heading: string, members: number, replicas: number): Promise<void> => {
+    await reader.follow(heading, 0, { ...values, members, workers: { ...workers, ...requesting("20m"), replicas } });
+    await reader.voters(members);
+    await reader.expect("kubectl -n pawl exec pawl-0 -- pawl node ls --json", (output) => {
+      return (JSON.parse(output) as WorkerNode[]).filter(({ kind, state }) => kind === "worker" && state === "up").length === replicas;
+    });
+  };
+  await reader.createNamespace();
+  await resize("Install", 3, 2);
+  await connectFromShop(reader);
+  const checkLedger = await startLedger(t, reader, [1, 1, 2, 5, 5]);
+  await resize("Upgrade", 5, 2);
+  await resize("Upgrade", 5, 20);
+  await reader.expect("kubectl -n pawl exec pawl-0 -- pawl cluster transfer pawl-4", /pawl-4 is the leader/);
+  await resize("Upgrade", 3, 20);
+  await resize("Upgrade", 3, 2);
+  assert.ok((await checkLedger()) <= 10_000);
 });
 
 test("an upgrade from the released chart and image loses and repeats no run", LONG, async (t) => {
