@@ -6,6 +6,7 @@ import { benchAged } from "./aged.ts";
 import { benchCopies, benchGrowth } from "./aged/growth.ts";
 import { benchApply } from "./apply.ts";
 import { benchChains } from "./chains.ts";
+import { benchClusters } from "./clusters.ts";
 import { benchCustomers } from "./customers.ts";
 import { benchDashboard } from "./dashboard.ts";
 import { benchDay, benchHundred } from "./day.ts";
@@ -19,6 +20,7 @@ import { benchOperations } from "./operations.ts";
 import { benchPython } from "./python.ts";
 import { benchRecovery } from "./recovery.ts";
 import { benchGrown, benchScale } from "./scale.ts";
+import { benchScaling } from "./scaling.ts";
 import { benchSleepers } from "./sleepers.ts";
 import { benchStart } from "./start.ts";
 import { benchSteps } from "./steps.ts";
@@ -45,6 +47,8 @@ export const benches: readonly Bench[] = [
   { name: "quiet", about: "lateness at 1,000 runs a second", run: benchQuiet },
   { name: "day", about: "1,157 jobs a second that each fail twice, for ten minutes", run: benchDay },
   { name: "hundred", about: "the rate of such jobs on a hundred workers", run: benchHundred },
+  { name: "scaling", about: "half-second jobs on 1 to 100 workers, with one, three and five members", run: benchScaling },
+  { name: "clusters", about: "recurring runs on one cluster and on two", run: benchClusters },
   { name: "burst", about: "a million jobs due in one second", run: benchBurst },
   { name: "reminders", about: "bursts with payloads, handlers and http requests", run: benchReminders },
   { name: "waiting", about: "a million due jobs that no node can take", run: benchWaiting },

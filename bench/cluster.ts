@@ -40,13 +40,15 @@ export type BenchNode = {
 export const WORK = "work";
 
 export type ClusterOptions = {
-  readonly nodes: 1 | 3;
+  readonly nodes: 1 | 3 | 5;
   readonly slots?: number;
   /** The single executable, in the place of bin/pawl. */
   readonly executable?: string;
   /** Another built checkout, whose bin/pawl is run. */
   readonly build?: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** Pins all nodes to this processor. */
+  readonly core?: number;
   /** Fills the data directory of a node before it starts. */
   readonly fills?: (dataDir: string, node: { readonly id: string; readonly peer: string; readonly api: string }) => Promise<void>;
 };
@@ -92,7 +94,8 @@ export class BenchCluster {
     const folder = mkdtempSync(join(tmpdir(), "pawl-bench-"));
     const ports = await freePorts(2 * options.nodes);
     const { executable, build = root } = options;
-    const program = executable === undefined ? [process.execPath, join(build, "bin", "pawl")] : [executable];
+    const pinned = options.core === undefined ? [] : ["taskset", "-c", String(options.core)];
+    const program = [...pinned, ...(executable === undefined ? [process.execPath, join(build, "bin", "pawl")] : [executable])];
     const ids = Array.from({ length: options.nodes }, (_, at) => `bench-${at + 1}`);
     writeFileSync(join(folder, "cluster.toml"), settings(ids, ports, options.slots ?? 4096), { mode: 0o600 });
     writeFileSync(join(folder, "token"), TOKEN, { mode: 0o600 });

@@ -24,7 +24,7 @@ for (const name of only) known("--only", name, names);
 if (values.nodes !== undefined) known("--nodes", values.nodes, ["1", "3"]);
 const options = { jobs: numberOf("jobs"), rate: numberOf("rate"), minutes: numberOf("minutes"), part: values.part };
 const { build, data } = values;
-const takeBuild = ["aged", "aged-growth", "aged-copies", "burst", "day", "hundred", "workers"];
+const takeBuild = ["aged", "aged-growth", "aged-copies", "burst", "day", "hundred", "scaling", "workers"];
 if (build !== undefined && !takeBuild.includes(only.join())) refuse(`--build needs one of ${takeBuild.join(", ")}`);
 const scale = values.smoke ? "smoke" : "full";
 

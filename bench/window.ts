@@ -22,6 +22,8 @@ export type Window = {
   readonly elections: number;
   readonly lateness: Percentiles;
   readonly logWrite: Percentiles;
+  /** From proposing an entry until the leader has applied it. */
+  readonly commit: Percentiles;
   readonly longestWriteMs: number;
   readonly longestCheckpointMs: number;
   /** Delays of the core threads' loops, all nodes together. */
@@ -92,6 +94,7 @@ function windowOf(before: Reading, after: Reading, memory: Peak, idleLoop: Histo
     elections: Math.max(...pairs.map((pair) => growth(pair.before, pair.after, "pawl_term"))),
     lateness: percentiles(pairs, "pawl_start_lateness_seconds"),
     logWrite: percentiles(pairs, "pawl_log_write_seconds"),
+    commit: percentiles([leader], "pawl_commit_seconds"),
     longestWriteMs: longestMs(pairs, "log_write"),
     longestCheckpointMs: longestMs(pairs, "checkpoint"),
     coreLoop: percentiles(pairs, "pawl_core_loop_delay_seconds"),

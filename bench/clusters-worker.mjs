@@ -1,0 +1,6 @@
+// The worker of one cluster in clusters.ts. It ends when its standard input closes.
+
+import { connect, defineJob } from "pawl/jobs";
+
+process.stdin.on("close", () => process.exit()).resume();
+await connect().work([defineJob("tick", { run: () => undefined })], { concurrency: 4_096 });
