@@ -12,6 +12,7 @@ import { comparedName, labelled, plainUnit, rowKind } from "./labels.ts";
 import { factsMarkdown, fleetAimsMarkdown, tableMarkdown } from "./peers/table.ts";
 import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, RECORDS, readComparison, readRecord } from "./record.ts";
 import type { BenchRecord, ComparisonRecord } from "./record.ts";
+import { scalingPicture } from "./scaling-picture.ts";
 import { withFigures } from "./summary.ts";
 
 const here = import.meta.dirname;
@@ -145,5 +146,6 @@ if (import.meta.main) {
   writeFileSync(file, rendered());
   writeFileSync(partsFile, renderedParts());
   writeFileSync(summaryFile, renderedSummary());
+  writeFileSync(join(here, "..", "docs", "pictures", "scaling.svg"), scalingPicture());
   process.stdout.write(`${file}\n${partsFile}\n${summaryFile}\n`);
 }

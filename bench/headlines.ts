@@ -117,6 +117,18 @@ export function costTable(): Table {
   return [["Jobs a day", "System", "Machines", "Memory of each", "Disk of each"], rows];
 }
 
+export function oneLeaderTable(): Table {
+  const rows = [
+    ["Recurring no-ops, run by the members", shown(recorded("sustained", "completed"))],
+    [
+      "Small one-off jobs of half a second, on 100 workers of five slots",
+      shown(recorded("scaling", "completed", "3 members, 100 workers")),
+    ],
+    ["One-off jobs of 1 KB that each fail twice, on four workers", shown(recorded("day", "completed in the second half"))],
+  ];
+  return [["Work", "Completed a second"], rows];
+}
+
 export function smallMachineTable(): Table {
   const sizes = (...figures: readonly string[]): string[] => figures.map((figure) => `${shown(recorded("edge", figure))} MiB`);
   const loaded = `${shown(recorded("edge", "schedules"))} schedules`;

@@ -8,6 +8,7 @@ import { benches, runsOf } from "../../bench/benches.ts";
 import { rendered, renderedParts, renderedSummary } from "../../bench/docs.ts";
 import { verdict } from "../../bench/figure.ts";
 import type { BenchRecord, ComparisonRecord } from "../../bench/record.ts";
+import { scalingPicture } from "../../bench/scaling-picture.ts";
 
 test("docs/benchmarks.md is what the kept figures make of it", () => {
   const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks.md"), "utf8");
@@ -16,6 +17,8 @@ test("docs/benchmarks.md is what the kept figures make of it", () => {
   assert.equal(results, rendered(), "run `npm run bench:docs`");
   const parts = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks", "parts.md"), "utf8");
   assert.equal(parts, renderedParts(), "run `npm run bench:docs`");
+  const picture = readFileSync(join(import.meta.dirname, "..", "..", "docs", "pictures", "scaling.svg"), "utf8");
+  assert.equal(picture, scalingPicture(), "run `npm run bench:docs`");
 });
 
 const made: BenchRecord = {

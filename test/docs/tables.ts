@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { exampleTable } from "../../bench/capacity.ts";
-import { costTable, headlineTable, requirementTable, smallMachineTable } from "../../bench/headlines.ts";
+import { costTable, headlineTable, oneLeaderTable, requirementTable, smallMachineTable } from "../../bench/headlines.ts";
 import { problems } from "../../src/api/problem.ts";
 import type { ErrorCode } from "../../src/base/errors.ts";
 import { exitCodeMeanings } from "../../src/cli/exitcodes.ts";
@@ -98,6 +98,7 @@ const tables: Readonly<Record<string, () => string>> = {
   },
   headlines: () => table(...headlineTable()),
   requirements: () => table(...requirementTable()),
+  "one leader": () => table(...oneLeaderTable()),
   "small machine": () => table(...smallMachineTable()),
   costs: () => table(...costTable()),
   outages: () => {
