@@ -14,7 +14,12 @@ import { HealthRig } from "./health-rig.ts";
 type Three = [RealNode, RealNode, RealNode];
 
 const dueNow = () => ({ job_type: "noop", schedule_time: new Date().toISOString() });
-const resize = ({ dataDir }: RealNode, size: string): unknown => execFileSync("mount", ["-o", `remount,size=${size}`, dataDir]);
+
+/** A small disk has a small reserve, so it must also be partly filled. */
+function resize({ dataDir }: RealNode, size: string, filledMib = 0): void {
+  writeFileSync(join(dataDir, "ballast"), Buffer.alloc(filledMib * 2 ** 20));
+  execFileSync("mount", ["-o", `remount,size=${size}`, dataDir]);
+}
 
 async function lead(rig: HealthRig, id: string): Promise<void> {
   await rig.eventually(async () => assert.equal((await rig.client.cluster.transfer(id)).leader_id, id));
@@ -29,13 +34,13 @@ async function machines(rig: HealthRig): Promise<void> {
   });
   await rig.trial(
     { code: "disk_low", class: "warning", text: /n1 is low on disk space \(\d+ MiB free\)/ },
-    () => resize(n1, "800m"),
+    () => resize(n1, "800m", 400),
     () => resize(n1, "4g"),
   );
   await rig.trial(
     { code: "disk_full", class: "critical", text: /the disk of n3 is nearly full .* refuses new jobs/, alert: /disk of node n3/ },
     async () => {
-      resize(n3, "100m");
+      resize(n3, "100m", 55);
       await lead(rig, "n3");
       await rig.eventually(() => assert.rejects(rig.client.jobs.submit(dueNow()), { code: "disk_full" }));
     },
