@@ -7,7 +7,7 @@ import { fieldsOf } from "./schedule.ts";
 import type { ScheduleSpec } from "../definition/spec.ts";
 
 /** Matches expressions that the old and new parsers might read differently. Only these need to go through both parsers. */
-const MAY_DIFFER = /\?|#|[a-z]{4}| \*[/,]\S+( \S+ \S+)?$/i;
+const MAY_DIFFER = /\?|#|[a-z]{4}|\d[a-z]{3}|[a-z]{3}\d| \*[/,]\S+( \S+ \S+)?$/i;
 
 export function changedWhenSaved(spec: ScheduleSpec): string | undefined {
   if (spec.kind !== "cron" || spec.days !== undefined) return undefined;

@@ -97,7 +97,8 @@ test("stored expressions are read as 0.4.0 read them", () => {
 test("a stored expression has a warning if saving it again would change its times", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   let read = 0;
-  for (const text of texts(SEED)) {
+  // cron-parser puts a number in a name's place, so it reads `0mar` as 03.
+  for (const text of ["* * * 22 0mar,10 *", "0 0 1 jan0 *", "0 0 * * 0fri", ...texts(SEED)]) {
     const before = firstReading(text);
     if (before === undefined || hasWideStep(text)) continue;
     read += 1;
