@@ -55,6 +55,10 @@ test("a job that was due before a pause may run again when its upstream job catc
   await assertAgreement({ kind: "chained", isAtMostOnce: false }, sequence);
 });
 
+test("a summary that is due gets its run while a hook waits, since only a one-off job waits for hooks", async () => {
+  await assertAgreement({ kind: "summary", isAtMostOnce: false, hasHooks: true }, ["trigger", "wait", "lose the worker", "stop the run"]);
+});
+
 /** What a move does, in the words of the manual's table. */
 function effectOf(before: Model, name: MoveName): string {
   const model = copyOf(before);
