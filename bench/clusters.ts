@@ -1,5 +1,6 @@
-// Measures what a second cluster adds. The example in docs/examples/clusters spreads the same customers over one cluster, or over two.
-// Each cluster and its worker are pinned to a processor of their own, and have more recurring runs due than they can complete.
+// Measures what a second cluster adds. The example in docs/examples/clusters spreads customers over one cluster, or over two.
+// Each cluster and its worker are pinned to a processor of their own, and have more recurring runs due than they can complete. Each has
+// the same number of schedules, because that decides how much of its time an overloaded cluster spends on recording skipped runs.
 
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
@@ -13,15 +14,15 @@ import { BenchCluster, type BenchNode } from "./cluster.ts";
 import { type Figure, figuresOf, known, quantile, type Scale } from "./figure.ts";
 import { scrape } from "./scrape.ts";
 
-type Plan = Readonly<Record<"customers" | "schedules" | "turnMs" | "turns" | "rounds", number>>;
+type Plan = Readonly<Record<"customersEach" | "schedules" | "turnMs" | "turns" | "rounds", number>>;
 
 /** A side waits for less than three seconds, which only makes its runs late. One more round comes first, as a warm-up. */
 const plans: Readonly<Record<Scale, Plan>> = {
-  full: { customers: 20, schedules: 2_000, turnMs: 2_000, turns: 8, rounds: 3 },
-  smoke: { customers: 2, schedules: 5, turnMs: 1_000, turns: 2, rounds: 1 },
+  full: { customersEach: 20, schedules: 2_000, turnMs: 2_000, turns: 8, rounds: 3 },
+  smoke: { customersEach: 2, schedules: 5, turnMs: 1_000, turns: 2, rounds: 1 },
 };
 
-/** The clusters that serve all customers together, with their workers. */
+/** The clusters that serve a side's customers, with their workers. */
 class Side {
   private readonly clusters: BenchCluster[] = [];
   private readonly workers: ChildProcess[] = [];
@@ -42,7 +43,7 @@ class Side {
         this.workers.push(spawn(program, args, { ...options, stdio: ["pipe", "ignore", "inherit"] }));
       }
       const tick = defineJob("tick");
-      for (let customer = 0; customer < plan.customers; customer++) {
+      for (let customer = 0; customer < count * plan.customersEach; customer++) {
         const name = `customer-${customer}`;
         await example.admin.addCustomer(name);
         const schedule = (key: number): Promise<unknown> => example.customers.schedule(name, tick, { key }, { key, cron: "* * * * * *" });
@@ -106,7 +107,7 @@ export async function benchClusters(scale: Scale): Promise<Figure[]> {
   const ratios = measured.map(({ one, two }) => two / one);
   return [
     ...known([
-      { figure: "runs due", value: plan.customers * plan.schedules, unit: "/s" },
+      { figure: "runs due on each cluster", value: plan.customersEach * plan.schedules, unit: "/s" },
       { figure: "completed, two clusters / one", value: quantile(ratios, 0.5), unit: "times", aim: ">= 1.8" },
     ]),
     ...measured.flatMap((each, at) => figuresOf(`round ${at + 1}`, roundFigures(each))),
