@@ -44,9 +44,13 @@ export class ResultTally {
     return this.isSuspect || this.runs >= fitnessLimits.doubtRuns;
   }
 
+  get endedAtMs(): number {
+    return Math.max(this.failedAtMs, this.completedAtMs);
+  }
+
   hasExpired(nowMs: number): boolean {
     const keptMs = this.isSuspect ? fitnessLimits.suspectKeptMs : fitnessLimits.evidenceKeptMs;
-    return nowMs - Math.max(this.failedAtMs, this.completedAtMs) >= keptMs;
+    return nowMs - this.endedAtMs >= keptMs;
   }
 }
 

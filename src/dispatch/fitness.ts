@@ -194,13 +194,18 @@ export class NodeFitness {
     return worstFirst.slice(0, Math.floor(nodes.length / 2));
   }
 
-  /** Whether a shunned node may get a run that can afford to fail: as its next trial, or as `overflow` while it isn't suspect yet. */
-  admits(session: number, needs: ClassSpec, as: "trial" | "overflow"): boolean {
+  /**
+   * Whether a shunned node may get a run that can afford to fail: as its next trial, or as `overflow` while it isn't suspect yet. Until
+   * then, bad payloads may explain its failures, so it is also the `last_resort` of any run now and then.
+   */
+  admits(session: number, needs: ClassSpec, as: "trial" | "overflow" | "last_resort"): boolean {
     const verdict = this.verdicts.get(typeName(needs));
     const tally = verdict?.doubted.get(session);
+    if (verdict === undefined || tally === undefined) return false;
+    const isRested = this.nowMs - Math.max(tally.failedAtMs, tally.trialAtMs) >= fitnessLimits.lastResortEveryMs;
     // Any attempt can be a workflow's last, unless the node's failures have proved to be in steps.
-    if (verdict?.type.hasWorkflows === true && tally?.isSuspect === false) return false;
-    if (tally === undefined || (as === "overflow" ? tally.isSuspect : !this.isTrialDue(tally))) return false;
+    const mayBeLast = as === "last_resort" || (verdict.type.hasWorkflows && !tally.isSuspect);
+    if (as === "trial" ? mayBeLast || !this.isTrialDue(tally) : tally.isSuspect || (mayBeLast && !isRested)) return false;
     tally.trialAtMs = this.nowMs;
     return true;
   }
@@ -209,11 +214,12 @@ export class NodeFitness {
     return this.nowMs - trialAtMs >= fitnessLimits.trialEveryMs;
   }
 
-  /** Whether a job may start there in its own entry (H29). Only the planner starts trials, so none may while a suspect's is due. */
+  /** Whether a job may start there in its own entry (H29). Only the planner starts trials, so none may while a busy type's is due. */
   takesNewJobs(session: number): boolean {
     if (this.lastChoices.has(session) || this.doubted.has(session)) return false;
-    for (const { doubted } of this.verdicts.values()) {
-      for (const tally of doubted.values()) if (tally.isSuspect && this.isTrialDue(tally)) return false;
+    for (const { type, doubted } of this.verdicts.values()) {
+      const isDue = [...doubted.values()].some((tally) => tally.isSuspect && this.isTrialDue(tally));
+      if (isDue && [...type.tallies.values()].some((tally) => this.nowMs - tally.endedAtMs < fitnessLimits.firstResultsMs)) return false;
     }
     return true;
   }

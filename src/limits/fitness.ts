@@ -24,6 +24,8 @@ export const fitnessLimits = {
   witnessFailureShare: 0.25,
   recentAttempts: 32,
   trialEveryMs: 3_000,
+  /** How long a last attempt waits for another node's slot, before it goes to a node whose failures nobody has confirmed. */
+  lastResortEveryMs: 8_000,
   /** How long evidence lasts without a new result: that against a suspect node, and any other. */
   suspectKeptMs: 300_000,
   evidenceKeptMs: 60_000,

@@ -23,10 +23,11 @@ export interface Fitness {
   isGone(session: number): boolean;
   isLastChoice(session: number): boolean;
   shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[];
-  admits(session: number, needs: ClassSpec, as: "trial" | "overflow"): boolean;
+  admits(session: number, needs: ClassSpec, as: ShunnedUse): boolean;
   takesNewJobs(session: number): boolean;
 }
 
+type ShunnedUse = "trial" | "overflow" | "last_resort";
 type IsBarred = (node: NodeRow) => boolean;
 type Pool = { readonly id: number; readonly first: NodeRow };
 
@@ -167,16 +168,17 @@ export class Pools {
   /** Reserves a slot and resources for a run that has used `attempts` already. Returns the session, or 0 if none has room. */
   take(line: RunLine, isClaimed: IsBarred = () => false, attempts = 0): number {
     const fitting = this.fitting(line.needs);
+    if (fitting.shunned.length === 0) return this.takeEligible(fitting, line, isClaimed);
     const { delivery, retry } = line.needs;
-    const canFail = fitting.shunned.length > 0 && delivery !== "at_most_once" && attempts + 1 < retry.maxAttempts;
-    if (!canFail) return this.takeEligible(fitting, line, isClaimed);
-    const takeShunned = (as: "trial" | "overflow"): number => {
+    const canFail = delivery !== "at_most_once" && attempts + 1 < retry.maxAttempts;
+    const takeShunned = (as: ShunnedUse): number => {
       const hasRoom = (node: NodeRow): boolean => this.reserved.shortage(node, line.needs) === 0 && !isClaimed(node);
       const found = fitting.shunned.find(
         (node) => hasRoom(node) && !this.isSick(node) && this.fitness?.admits(node.session, line.needs, as),
       );
       return found === undefined ? 0 : this.given(found, line);
     };
+    if (!canFail) return this.takeEligible(fitting, line, isClaimed) || takeShunned("last_resort");
     return takeShunned("trial") || this.takeEligible(fitting, line, isClaimed) || takeShunned("overflow");
   }
 

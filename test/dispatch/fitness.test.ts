@@ -100,6 +100,26 @@ test("a node is suspect for one type once its failed runs complete elsewhere, un
   assert.deepEqual([leader.shunned(), leader.notes], ["", []]);
 });
 
+test("a trial that no run comes for doesn't keep new jobs from starting in their own entries", () => {
+  const leader = new Leader();
+  const [a, b] = leader.sessions;
+  times(5, () => leader.run([a], b));
+  leader.pass(fitnessLimits.firstResultsMs);
+  assert.deepEqual([leader.shunned(), leader.fitness.takesNewJobs(b)], ["a", true]);
+  leader.run([], b);
+  assert.equal(leader.fitness.takesNewJobs(b), false);
+});
+
+test("a node is a last resort now and then, until its failures are confirmed", () => {
+  const leader = new Leader();
+  const [a, b] = leader.sessions;
+  const admitsAfter = (ms: number): boolean => (leader.pass(ms), leader.fitness.admits(a, plainClass, "last_resort"));
+  times(10, () => [leader.run([a]), leader.run([], b)]);
+  assert.deepEqual([fitnessLimits.lastResortEveryMs - 1, 1, 1].map(admitsAfter), [false, true, false]);
+  times(3, () => leader.run([a], b));
+  assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), false);
+});
+
 test("at most half of the eligible nodes are shunned, the worst first", () => {
   const leader = new Leader();
   const [a, b, c, d] = leader.sessions;

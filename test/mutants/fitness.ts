@@ -37,6 +37,11 @@ export const fitness: readonly Mutant[] = [
     find: "return this.recentFailures <= fitnessLimits.witnessFailureShare * this.recent;",
     put: "return true;",
   }),
+  mutant("H57e", "a last attempt waits for a full node, however long", plays, {
+    file: "src/planner/pools.ts",
+    find: ' || takeShunned("last_resort");',
+    put: ";",
+  }),
   mutant("H57e", "most nodes can be shunned", unit, {
     file: "src/dispatch/fitness.ts",
     find: "Math.floor(nodes.length / 2)",

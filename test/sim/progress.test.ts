@@ -79,6 +79,24 @@ test("H57: broken workers don't turn a backlog into dead letters, however long t
   }
 });
 
+test("H57e: a good run starts within ten seconds beside full workers, although the free one has had only bad payloads", async () => {
+  const cluster = new SickCluster(1);
+  await cluster.begin();
+  cluster.oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
+  const once = { pool: "workers", policies: { retry: { ...plainClass.retry, maxAttempts: 1 } } } as const;
+  for (const [at, worker] of cluster.workers.entries()) Object.assign(worker, { takesMs: 25_000, isBroken: at === 0 });
+  const isShunned = (): boolean => cluster.simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit.length === 1;
+  for (let left = 40; left > 0 && !isShunned(); left--) await cluster.play(200, 200, () => cluster.submit(once));
+  assert.ok(isShunned());
+  Object.assign(cluster.workers[0] ?? {}, { takesMs: 30, isBroken: false });
+  const all = cluster.attempts.size + 8;
+  for (let left = 8; left > 0; left--) cluster.submit(once);
+  await cluster.play(5_000, 1_000, () => undefined);
+  assert.ok(cluster.attempts.size < all, "the other workers are full");
+  await cluster.play(5_000, 1_000, () => undefined);
+  assert.deepEqual([cluster.attempts.size, isShunned()], [all, false]);
+});
+
 test("H57: a repaired worker gets a trial, and then its share", async () => {
   const cluster = await backlogWith(1, 1_000, 1);
   const unfit = (): unknown => cluster.simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit.map(({ id }) => id);
@@ -97,6 +115,21 @@ test("H57: if every worker fails, none is avoided", async () => {
   const { attempts, simulation } = await backlogWith(1, 200, 4);
   assert.deepEqual(new Set(attempts.values()), new Set([plainClass.retry.maxAttempts]));
   assert.deepEqual(simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit, []);
+});
+
+test("during a backlog, the results of long runs share the entries that refill their slots", async () => {
+  const cluster = new SickCluster(1);
+  await cluster.begin();
+  cluster.oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
+  for (const [at, worker] of cluster.workers.entries()) worker.takesMs = 1_000 + at;
+  for (let left = 40; left > 0; left--) cluster.submit({ pool: "workers" });
+  await cluster.play(500, 500, () => undefined);
+  const { state } = cluster.simulation.judge.reference;
+  const [{ watcher }, clocks] = [state, new Set<number>()];
+  state.watcher = { ...watcher, started: (slot, session) => [watcher.started(slot, session), clocks.add(state.clockMs)] };
+  await cluster.play(4_000, 500, () => undefined);
+  const gapsMs = [...clocks].slice(1).map((clockMs, at) => clockMs - ([...clocks][at] as number));
+  assert.ok(gapsMs.length >= 4 && Math.min(...gapsMs) >= 9, String(gapsMs));
 });
 
 for (const count of [1, 7, 14, 200]) {
