@@ -106,7 +106,7 @@ from datetime import datetime
 from typing import Any, Literal, Optional, Union
 
 from . import _streams, types
-from ._caller import UNSET, Call, Caller, fields_body, json_body, key_or_new, segment`;
+from ._caller import UNSET, Call, Caller, fields_body, json_body, key_or_new, seconds_held, segment`;
 
 function routesOf({ paths }: OpenApiDocument): NamedRoute[] {
   const routes = Object.entries(paths).flatMap(([path, methods]) =>
@@ -155,6 +155,7 @@ function renderMethod(route: NamedRoute, types: PythonTypes): string {
     ...(where("header").length > 0 ? [`headers=${renderDict(where("header").map(({ name }) => name))}`] : []),
     ...(body.code === undefined ? [] : [`body=${body.code}`]),
     ...(hasKey ? ["key=key_or_new(idempotency_key)"] : []),
+    ...(["jobs.result", "results.create"].includes(route.name) ? ["wait=seconds_held(wait)"] : []),
   ];
   const [returned, code] = readerOf(route, { mediaType, schema, isPaged }, types);
   const parameters = ["self", ...positional, ...(keywords.length > 0 ? ["*", ...keywords] : [])];

@@ -145,11 +145,25 @@ class SilenceTest(unittest.TestCase):
             caller.with_own_connections().once(0, Call("POST", "/api/v1/workers/w/take", body=b"{}"), read_json)
         self.assertEqual((caller.avoid_silent(), calls(b)), (1, []))
 
-    def test_a_timeout_that_uses_up_retry_for_is_followed_by_a_retry_on_a_new_connection(self):
-        server = self.member("a", lambda request: request.headers["Pawl-Call"].endswith(".0"))
-        client = self.client(server, attempts=1, timeout=0.05)
-        caller = client._caller
+    def test_a_timeout_that_uses_up_retry_for_ends_the_call(self):
+        server = self.member("a", lambda request: "Pawl-Call" in request.headers)
+        caller = self.client(server, attempts=1, timeout=0.05)._caller
         caller.retry_for = 0.001
+        with self.assertRaises(pawl.OutcomeUnknown):
+            caller.json(Call("POST", "/api/v1/secrets", body=b"{}"))
+
+    def test_a_long_poll_is_not_overdue_while_the_server_may_hold_it(self):
+        client = self.client(self.member("a"))
+        with mock.patch.object(client._caller, "json") as send:
+            client.jobs.result("a", wait="10s")
+            client.results.create(jobs=[], wait="PT1M")
+            client.jobs.result("a", wait="soon")
+        self.assertEqual([each.args[0].wait for each in send.call_args_list], [10, 60, 0])
+
+    def test_a_timeout_is_followed_by_a_retry_on_a_new_connection(self):
+        server = self.member("a", lambda request: request.headers["Pawl-Call"].endswith(".0"))
+        client = self.client(server, attempts=2, timeout=0.05)
+        caller = client._caller
         home = caller.servers[0]
         kept = [home.take(60) for _ in range(2)]
         ports = [each.sock.getsockname()[1] for each in kept]

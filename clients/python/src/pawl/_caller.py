@@ -28,7 +28,7 @@ from ._delays import TimedBody, reading_of, with_clock
 from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
 from ._hedging import TRANSIENT as TRANSIENT
 from ._hedging import HedgedAttempt, Success, hedging_of, proves_nothing_done
-from ._job import duration, instant
+from ._job import duration, instant, to_timedelta
 from ._settings import FilePath, Tls, Token, find_servers
 from ._silence import Stopwatch, Watch, look
 from ._values import simplify
@@ -60,6 +60,14 @@ class Call:
     wait: float = 0
     #: False for streams and imports, which never go to two members at once.
     may_copy: bool = True
+
+
+def seconds_held(wait: str | None) -> float:
+    """For `Call.wait`. The server refuses what isn't a duration."""
+    try:
+        return to_timedelta(wait or 0, "wait").total_seconds()
+    except PawlError:
+        return 0
 
 
 class _Copies:
@@ -117,13 +125,13 @@ class Caller:
         failures: list[PawlError] = []
         # Other threads move `turn` too, and this call must still reach every server.
         turn, count = self.avoid_silent(), len(self.servers)
-        copies, attempts, is_owed_retry = _Copies(call), self.attempts, bool(self.retry_for)
+        copies = _Copies(call)
         started = time.monotonic()
         retry_until = started + (self.retry_for or 0)
         not_before = [0.0] * count
         for attempt in itertools.count():
             now = time.monotonic()
-            if attempt >= attempts and now >= retry_until:
+            if attempt >= self.attempts and now >= retry_until:
                 break
             turn = min(((turn + step) % count for step in range(count)), key=lambda each: max(now, not_before[each]))
             if not_before[turn] > now:
@@ -143,9 +151,6 @@ class Caller:
                 copies.maybe_done |= isinstance(failure, OutcomeUnknown)
                 if failure.code not in TRANSIENT:
                     break
-                # One silent member can use up all of `retry_for`.
-                if is_owed_retry and isinstance(failure.__cause__, socket.timeout):
-                    attempts, is_owed_retry = max(attempts, attempt + 2), False
                 not_before[turn] = failure._not_before
                 turn = self.turn = (turn + 1) % count
         if copies.earlier is not None:

@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import Any, Literal, Optional, Union
 
 from . import _streams, types
-from ._caller import UNSET, Call, Caller, fields_body, json_body, key_or_new, segment
+from ._caller import UNSET, Call, Caller, fields_body, json_body, key_or_new, seconds_held, segment
 
 
 class JobsRoutes:
@@ -199,7 +199,8 @@ class JobsRoutes:
 
         Returns the outcome of a job's run. With `wait`, waits for the run to end
         """
-        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/result", query={"wait": wait, "receipt": receipt, "seen": seen})
+        call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/result", query={"wait": wait, "receipt": receipt, "seen": seen},
+                wait=seconds_held(wait))
         return self._caller.json(call)
 
     def occurrences(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
@@ -517,7 +518,7 @@ class ResultsRoutes:
 
         Waits for many jobs at once, and returns the outcomes of those that have news
         """
-        call = Call("POST", "/api/v1/results", body=fields_body({"jobs": jobs}, {"wait": wait}))
+        call = Call("POST", "/api/v1/results", body=fields_body({"jobs": jobs}, {"wait": wait}), wait=seconds_held(wait))
         return self._caller.json(call)
 
 
