@@ -5,7 +5,22 @@ import { isObject } from "./values.ts";
 
 /** Takes the library's spelling and the API's. Don't pass it a payload, which may have any field. */
 export function asksForDryRun(...given: readonly unknown[]): boolean {
-  return given.some((each) => isObject(each) && Boolean(each["dryRun"] || each["dry_run"]));
+  return given.some((each) => isObject(each) && (isOn(each["dryRun"]) || isOn(each["dry_run"])));
+}
+
+/** Options are often filled from the environment. */
+function isOn(value: unknown): boolean {
+  return Boolean(value) && !(typeof value === "string" && /^(?:false|0|no|off)$/i.test(value));
+}
+
+/** A job's reference may be a row of the application's, whose other fields mean nothing to Pawl. */
+export function isDryReference(job: unknown): boolean {
+  return isObject(job) && isOn(job["dryRun"]) && Object.keys(job).every((name) => ["id", "receipt", "dryRun"].includes(name));
+}
+
+/** For erasures and sets of jobs, where every truthy `dryRun` has always been a dry run. */
+export function hasDryRun(...given: readonly unknown[]): boolean {
+  return given.some((each) => isObject(each) && Boolean(each["dryRun"]));
 }
 
 export function noDryRun(): PawlError {

@@ -1,6 +1,6 @@
 // Builds the object that `connect` and `testPawl` return. The platform supplies the transport and the worker.
 
-import { asksForDryRun } from "../base/dry-run.ts";
+import { asksForDryRun, isDryReference } from "../base/dry-run.ts";
 import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import type { CreateReply } from "./batches.ts";
@@ -151,14 +151,15 @@ function canceller(changes: JobChanges, inOrder: InOrder): PawlConnection["cance
     const [key, options] = isObject(second) && !isDefinition(job) ? [undefined, second] : [second as JobKey | undefined, third];
     const running = stopsRunning(options);
     const final = isFinal(options);
-    if (asksForDryRun(job, second, third)) return inOrder(job, key, (id) => changes.wouldChange(id, "cancel", { final, running }));
+    if (isDryReference(job) || asksForDryRun(second, third))
+      return inOrder(job, key, (id) => changes.wouldChange(id, "cancel", { final, running }));
     return inOrder(job, key, (id) => (final ? changes.cancelPermanently(id, running) : changes.cancel(id, undefined, running)));
   };
 }
 
 function waker(changes: JobChanges, inOrder: InOrder): PawlConnection["wake"] {
   return (job: JobDefinition | JobReference | string, second?: JobKey, third?: unknown) => {
-    if (!asksForDryRun(job, second, third)) return inOrder(job, second, (id) => changes.wake(id));
+    if (!isDryReference(job) && !asksForDryRun(second, third)) return inOrder(job, second, (id) => changes.wake(id));
     return inOrder(job, isObject(second) ? undefined : second, (id) => changes.wouldChange(id, "wake"));
   };
 }

@@ -1,6 +1,6 @@
 // Implements `pawl.erase`.
 
-import { asksForDryRun } from "../base/dry-run.ts";
+import { asksForDryRun, hasDryRun } from "../base/dry-run.ts";
 import { isObject } from "../base/values.ts";
 import type { ClientCall } from "../client/caller.ts";
 import { eraseAll, type EraseSelection } from "../client/erasures.ts";
@@ -16,9 +16,10 @@ type InOrder = (job: unknown, key: JobKey | undefined, send: (id: string) => Pro
 export function erase(link: ClusterLink, life: Lifetime, [job, second, third]: readonly unknown[], inOrder: InOrder): Promise<ErasedJobs> {
   const [key, given] = isObject(second) ? [undefined, second] : [second as JobKey | undefined, third];
   const own: EraseOptions = isObject(given) ? given : {};
+  const isByLabel = isObject(job) && "label" in job;
   // A dry run that is asked for beside the label or id must not erase anything.
-  const options = { ...own, dryRun: asksForDryRun(job, second, third) };
-  if (!isObject(job) || !("label" in job)) return inOrder(job, key, (id) => send(link, { job_id: id }, options));
+  const options = { ...own, dryRun: hasDryRun(job, second, third) || asksForDryRun(isByLabel && job, second, third) };
+  if (!isByLabel) return inOrder(job, key, (id) => send(link, { job_id: id }, options));
   return life.call(async () => {
     const { label, thorough } = job as EraseOptions & { readonly label: unknown };
     if (typeof label !== "string" || !label.includes("=")) throw invalid("label", 'expected a name and a value, like "user=42"');

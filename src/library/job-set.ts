@@ -1,6 +1,6 @@
 // Implements `pawl.jobs`, which counts, lists and changes the jobs of a type or queue in the connection's namespace.
 
-import { asksForDryRun } from "../base/dry-run.ts";
+import { asksForDryRun, hasDryRun } from "../base/dry-run.ts";
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { asUnknown } from "../client/caller.ts";
@@ -117,7 +117,7 @@ function warnOfSecond(link: ClusterLink, method: string, second: unknown): void 
 function isDryRun(link: ClusterLink, method: string, first: unknown, second: unknown): boolean {
   const { dryRun: _, dry_run: __, ...others } = isObject(second) ? second : {};
   warnOfSecond(link, method, others);
-  return asksForDryRun(first, second);
+  return hasDryRun(first, second) || asksForDryRun(first, second);
 }
 
 function logged(link: ClusterLink, change: JobSetChange): JobSetChange {

@@ -177,6 +177,8 @@ test("no other call of the library changes anything if it is given a dry run", a
       }
     }
   }
+  assert.equal(await pawl.cancel({ id, dryRun: true } as never), true);
+  assert.deepEqual(await shop.changedSince(before), []);
   const foreseen = [[key], [failed], [failed, true], ["missing"]] as const;
   const dry = await inTurn(foreseen, ([each, final]) => pawl.cancel(order, each, { final, dryRun: true }));
   assert.deepEqual(
@@ -202,6 +204,22 @@ with pawl.connect(namespace="default") as jobs:
         except (TypeError, pawl.PawlError):
             pass
 `;
+
+test("a row's own column, or an option that is switched off in words, is no dry run", async (t) => {
+  await using shop = await Shop.open(t, []);
+  const { pawl, mail } = shop;
+  const cancels: readonly ((id: string) => Promise<unknown>)[] = [
+    (id) => pawl.cancel({ id, dry_run: true } as never),
+    (id) => pawl.cancel({ id, customer: 7, dryRun: true } as never),
+    (id) => pawl.cancel(id, { dryRun: "false" } as never),
+    (id) => pawl.client.jobs.cancel(id, { dryRun: "0" } as never),
+  ];
+  for (const cancel of cancels) {
+    const { id } = await pawl.enqueue(mail, undefined, { in: "1d" });
+    await cancel(id);
+    assert.equal(await pawl.cancel(id), false, String(cancel));
+  }
+});
 
 test("Python's cancel has a dry run, and its other calls refuse one", needsPython(), async (t) => {
   await using shop = await Shop.open(t, ["c0"]);
