@@ -103,6 +103,13 @@ test("a list that uses only its last label names the spelling that requires all"
   await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { dn: "cn=a,ou=b" } });
   const { stdout, stderr } = await shop.type("job ls --count --select dn=cn=a,ou=b");
   assert.deepEqual([stdout, /counts as one label/.test(stderr)], ["1\n", true]);
+  const unsplittable = await shop.type("job ls --count --select url=/x?ids=1,2&p=3");
+  assert.deepEqual([unsplittable.code, unsplittable.stdout], [0, "0\n"]);
+  const long = `a=${"x".repeat(200)},b=${"y".repeat(200)}`;
+  await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { a: "x".repeat(200), b: "y".repeat(200) } });
+  assert.equal((await shop.type(`job ls --count --select ${long}`)).stdout, "1\n");
+  const advice = /use (--select \S+)/.exec((await shop.type("job ls --count --label region --label customer=c0")).stderr)?.[1];
+  assert.equal((await shop.type(`job ls --count ${advice}`)).code, 0);
   await assert.rejects(count("a=1,"), { code: "invalid", field: "labels" });
 });
 

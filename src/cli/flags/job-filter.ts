@@ -95,10 +95,9 @@ export async function listFilterOf(
 ): Promise<Record<string, string>> {
   const { label = [], ...flags } = options;
   const typed = label.at(-1) ?? [];
-  // Earlier releases took `--select` for one label, and a value may contain commas.
-  const isOne = typed.length > 1 && (await hasLabel(connect(options), typed.join()));
-  const last = isOne ? [typed.join()] : typed;
-  if (isOne) io.stderr.write(`warning: ${plain(typed.join())} counts as one label, since a job has it. A bulk action would split it\n`);
+  const whyOne = typed.length > 1 ? await whyOneLabel(connect(options), typed) : undefined;
+  const last = whyOne === undefined ? typed : [typed.join()];
+  if (whyOne !== undefined) io.stderr.write(`warning: ${plain(typed.join())} counts as one label, since ${whyOne}\n`);
   else if (label.length > 1) warnOfLastLabel(label.flat(), last, io);
   else if (last.length === 1 && labelList(last.join()).length > 1) {
     io.stderr.write(
@@ -108,8 +107,19 @@ export async function listFilterOf(
   return { ...filterOf(flags, names), ...labelParameters(last) };
 }
 
-async function hasLabel({ jobs }: Client, label: string): Promise<boolean> {
-  return (await jobs.list({ label, limit: 1 })[Symbol.asyncIterator]().next()).done !== true;
+/** Earlier releases took `--select` for one label, whose value may contain commas. Whatever they found or accepted still works. */
+async function whyOneLabel({ jobs }: Client, labels: readonly string[]): Promise<string | undefined> {
+  const whole = jobs.list({ label: labels.join(), limit: 1 })[Symbol.asyncIterator]();
+  const first = await whole.next().catch(ignoreInvalid);
+  if (first === undefined) return undefined;
+  if (first.done !== true) return "a job has it. A bulk action would split it";
+  const page = await jobs.page({ ...labelParameters(labels), limit: 1 }).catch(ignoreInvalid);
+  return page === undefined ? "its parts aren't labels, or the server is too old to require several" : undefined;
+}
+
+function ignoreInvalid(error: unknown): undefined {
+  if (error instanceof PawlError && error.code === "invalid") return undefined;
+  throw error;
 }
 
 export function warnOfLastLabel(given: readonly string[], last: readonly string[], { stderr }: Context["io"]): void {
