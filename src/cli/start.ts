@@ -17,7 +17,6 @@ import type { Config } from "../config/config.ts";
 import { makeAdminToken } from "../config/admin-token.ts";
 import { exposures } from "../config/exposure.ts";
 import { allKeys } from "../config/keys.ts";
-import { isSoleMember } from "../config/known-members.ts";
 import { flagOf, variableOf } from "../config/place.ts";
 import { certificateTerm } from "../net/certificatecheck.ts";
 import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
@@ -65,7 +64,8 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   const sources = { file, flags: flagsOf(options), env: context.io.env };
   const config = loadConfig(sources);
   if (options["check"] === true) {
-    const warning = certificateTerm(config, context.io.system.wallMs(), isSoleMember(config))?.warning;
+    // A sole member would start with an expired certificate, but no caller would accept it.
+    const warning = certificateTerm(config, context.io.system.wallMs(), false)?.warning;
     const told = exposures(config).map(({ text }) => text);
     const unused = config.tls && unusedCertificateWarning(dirname(config.tls.ca), config.node.id);
     for (const text of [warning, unused, ...told]) if (text !== undefined) context.out.line(`warning: ${text}`);

@@ -9,6 +9,7 @@ import { createClient } from "pawl/client";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { writeKnownMembers } from "../../src/config/known-members.ts";
 import { makeCertificates, type Certificate } from "../../src/net/certificates.ts";
+import { ranWith } from "../cli/helpers.ts";
 import { temporaryFolder, until } from "../support/processes.ts";
 
 const cases = [
@@ -36,6 +37,8 @@ for (const { name, ageDays, message } of cases) {
     } finally {
       await Promise.all([client.close(), node.stop()]);
     }
+    const checked = await ranWith(["start", "--check", "--data-dir", dataDir, "--node-id", "embedded", "--cluster-name", "embedded"]);
+    assert.deepEqual([checked.code, /node.pem expired/.test(checked.stderr)], [2, true], checked.stderr);
     writeKnownMembers(dataDir, ["127.0.0.1:1"]);
     await assert.rejects(createNode({ dataDir }), { code: "config", message: /node.pem expired/ });
   });
