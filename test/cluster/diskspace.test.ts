@@ -77,6 +77,7 @@ test("below the reserve what grows is refused, what shrinks or goes on is not; i
 test("a leader refuses when the disks that are not low make no majority, in each of two sets of voters", () => {
   const at = new Machine(["a", "b", "c"]);
   at.space.heard("b", true);
+  assert.ok(at.space.isAnyExhausted, "filing rests for a member that may give no room back");
   assert.equal(at.refused(), undefined);
   at.space.heard("c", true);
   assert.equal(at.refused(), "disk_full");

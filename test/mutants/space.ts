@@ -105,7 +105,7 @@ export const space: readonly Mutant[] = [
   }),
   mutant("H49h", "deleting a few small jobs waits for room", "test/planner/operations.test.ts", {
     file: "src/cluster/upkeep/operations.ts",
-    find: " && writtenBytes - fromBytes >= spaceLimits.stepMinBytes",
+    find: "(this.movedBytes.get(number) ?? 0) >= spaceLimits.stepMinBytes && ",
     put: "",
   }),
   mutant("H49h", "one low follower slows every start", lowTest, {

@@ -508,21 +508,14 @@ test("H49h: on a low disk, a bulk deletion takes small steps, and waits for thei
   const cluster = new Cluster();
   const { machine } = cluster;
   machine.entry([{ kind: "raiseVersion", to: introducedIn.filing }]);
-  for (let job = 0; job < 9; job++) machine.create(`j${job}`, spec(hourly, {}, { payload: "x".repeat(10_000) }), NOON + HOUR);
-  const diskPace = {
-    stepBytes: 80_000,
-    writtenBytes: 2 ** 30,
-    mustWait: true,
-    mayFile: false,
-    startsMax: () => 0,
-    planned: () => undefined,
-  };
+  for (let job = 0; job < 40; job++) machine.create(`j${job}`, spec(hourly, {}, { payload: "x".repeat(10_000) }), NOON + HOUR);
+  const diskPace = { stepBytes: 80_000, mustWait: true, mayFile: false, startsMax: () => 0, planned: () => undefined };
   cluster.runner = cluster.elected({ diskPace });
   const number = cluster.begin({ action: "cancel", select: {} });
   cluster.apply((await cluster.step()) ?? []);
-  assert.equal(machine.state.jobs.pool.count, 7, "it has written little so far");
-  diskPace.writtenBytes += 2 ** 18;
-  assert.equal(await cluster.step(), undefined);
+  assert.equal(machine.state.jobs.pool.count, 38);
+  for (let step = await cluster.step(); step !== undefined; step = await cluster.step()) cluster.apply(step);
+  assert.equal(machine.state.jobs.pool.count, 14, "it goes on until it has moved 256 KiB");
   diskPace.mustWait = false;
   await cluster.finish(number);
   assert.equal(machine.state.jobs.pool.count, 0);

@@ -150,8 +150,9 @@ export class DiskSpace {
   heard(node: string, low: boolean | DiskStep): void {
     if (low === false) return void this.told.delete(node);
     const atMs = this.parts.system.monotonicMs();
-    // Without reports, a smaller step leaves a margin for a member that is slower than this one.
-    const step: DiskStep = low === true ? [this.ownStepBytes / 4, false, false] : low;
+    // Without reports, a smaller step leaves a margin for a member that is slower than this one. It may be of an earlier release, which
+    // gives no room back, so it counts as exhausted.
+    const step: DiskStep = low === true ? [this.ownStepBytes / 4, false, true] : low;
     const before = step[1] && this.isShort(node) ? this.told.get(node) : undefined;
     this.told.set(node, { step, atMs, keptUpAtMs: before?.keptUpAtMs ?? atMs });
   }

@@ -13,6 +13,7 @@ import type { State } from "../../jobs/state.ts";
 import { liveRowsUsed } from "../../jobs/steps.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
+import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { isAtLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
@@ -86,8 +87,8 @@ export class OperationRunner {
   private lookedMs = 0;
   /** The time at which each rate-limited or blocked operation may continue. */
   private readonly waits = new Map<number, number>();
-  /** What the node had written when each operation first met a low disk. */
-  private readonly writtenBefore = new Map<number, number>();
+  /** The bytes that each operation has moved while a disk was low. */
+  private readonly movedBytes = new Map<number, number>();
 
   constructor(
     { state, cold, history, diskPace }: RunnerParts,
@@ -109,7 +110,7 @@ export class OperationRunner {
   }
 
   get isIdle(): boolean {
-    return this.state.operations.running === 0 && this.waits.size + this.writtenBefore.size === 0;
+    return this.state.operations.running === 0 && this.waits.size + this.movedBytes.size === 0;
   }
 
   nextWakeMs(nowMs: number): number {
@@ -144,7 +145,7 @@ export class OperationRunner {
   /** Removes ended operations from `waits`. This also covers cancelled operations, which end without a final step. */
   private forgetEnded(): void {
     const { rows } = this.state.operations;
-    for (const map of [this.waits, this.writtenBefore])
+    for (const map of [this.waits, this.movedBytes])
       for (const number of map.keys()) if (rows.get(number)?.endedAtMs !== 0) map.delete(number);
   }
 
@@ -219,11 +220,12 @@ export class OperationRunner {
 
   /** An operation that writes little goes on, since deleting a few schedules can be what saves the disk. */
   private waitsForRoom(number: number): boolean {
-    if (this.diskPace === undefined || this.diskPace.stepBytes === Infinity) return false;
-    const { mustWait, writtenBytes } = this.diskPace;
-    const fromBytes = this.writtenBefore.get(number) ?? writtenBytes;
-    this.writtenBefore.set(number, fromBytes);
-    return mustWait && writtenBytes - fromBytes >= spaceLimits.stepMinBytes;
+    return (this.movedBytes.get(number) ?? 0) >= spaceLimits.stepMinBytes && this.diskPace?.mustWait === true;
+  }
+
+  private noteMoved(operation: OperationRow, bytes: () => number): void {
+    if (!movesPayloads(operation) || !Number.isFinite(this.diskPace?.stepBytes)) return;
+    this.movedBytes.set(operation.number, (this.movedBytes.get(operation.number) ?? 0) + bytes());
   }
 
   private wait({ number }: OperationRow, nowMs: number): undefined {
@@ -252,6 +254,8 @@ export class OperationRunner {
     this.gathered = partial;
     if (!isOver && !isFull && nowMs - sinceMs < waitsMs) return undefined;
     this.gathered = undefined;
+    const bytesOf = (job: number): number => (this.state.jobs.has(job, jobFlags.used) ? definitionOf(this.state, job).specJson.length : 0);
+    this.noteMoved(operation, () => jobs.reduce((sum, job) => sum + bytesOf(job), 0));
     const { count } = runs;
     const step = { kind: "step", number, at, next: String(next), isLast: isOver, rights: initiator.since, items: runs.take() } as const;
     return { command: step, jobs, count };
@@ -366,7 +370,9 @@ export class OperationRunner {
       if (!selector.mayFit(row)) continue;
       left--;
       const letter = selector.letter(next, row);
-      if (letter !== undefined) letters.push(letter);
+      if (letter === undefined) continue;
+      letters.push(letter);
+      this.noteMoved(operation, () => value.length);
     }
     this.letterRows = Math.min(limits.pageMax, Math.max(limits.cancelledPerStepMax, left > 0 ? 4 * scanned : scanned));
     const [items, isLast] = [encodeLetters(letters), isLastPage && scanned === rows.length];

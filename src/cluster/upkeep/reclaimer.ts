@@ -42,7 +42,7 @@ export type ReclaimerParts = {
 };
 
 /** What the leader's work asks before it moves payloads. */
-export type DiskPace = Pick<Reclaimer, "stepBytes" | "writtenBytes" | "mustWait" | "mayFile" | "startsMax" | "planned">;
+export type DiskPace = Pick<Reclaimer, "stepBytes" | "mustWait" | "mayFile" | "startsMax" | "planned">;
 type Lead = { add(command: Command): void };
 
 /** How many jobs of this one's size an entry may move. It takes a quarter of a step, in case the others are larger. */
