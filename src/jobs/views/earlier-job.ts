@@ -63,7 +63,8 @@ export class EarlierJobSearch {
     if (!isExclusive(shared) || shared.queue !== queue || shared.lane !== lane) return false;
     if (slot !== 0 && state.live.needsSteps(slot)) return false;
     const wait = slot === 0 ? jobWaitsFor(state, job) : executionWaitsFor(state, slot);
-    if (wait !== undefined && wait.reason !== "slot") return false;
+    // One that waits for nothing is about to start, or waits for a still earlier one.
+    if (wait?.reason !== "slot") return false;
     return eligibleNodes(state, slot === 0 ? shared.spec : needsOf(state, slot)).some(({ slots }) => slots > 0);
   }
 }
