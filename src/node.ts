@@ -37,6 +37,7 @@ import { exposures, exposureSamples } from "./config/exposure.ts";
 import { claimIdentity, makeDataDir } from "./config/identity.ts";
 import type { Claim } from "./config/identity.ts";
 import { advisedFor } from "./config/damage-advice.ts";
+import { keys, type KeySpec } from "./config/keys.ts";
 import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, writeStandstill } from "./config/standstill.ts";
 import { checkLimits } from "./limitchecks.ts";
@@ -221,8 +222,10 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
 
 async function coreOptions(config: Config, claim: Claim, types: readonly string[]): Promise<CoreOptions> {
   const diskScale = await freeSpaceOf(config.node.dataDir).then(scaleOf, () => 1);
-  // The log and LevelDB's buffers must fit on a small disk too. The size of the log's files follows from `logMemoryBytes`.
+  // By default, the log and LevelDB's buffers fit on a small disk too. The size of the log's files follows from `logMemoryBytes`.
   const logMaxMib = diskScale < 1 ? Math.ceil(diskScale * limits.logKeepDefaultMib) : Infinity;
+  const fitted = (key: KeySpec, mib: number): number =>
+    (config.listing?.given.some(({ name }) => name === key.path) === true ? mib : Math.min(mib, logMaxMib)) * MIB;
   const { incarnation, joined, joinedClusterId, isNew, contacts = [] } = claim;
   const listed = config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api }));
   return {
@@ -247,8 +250,8 @@ async function coreOptions(config: Config, claim: Claim, types: readonly string[
     offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId() },
     jobRoom: config.storage.jobCapacity,
     writeBufferMaxBytes: (logMaxMib * MIB) / 2,
-    logKeepBytes: Math.min(config.storage.logKeepMib, logMaxMib) * MIB,
-    logMemoryBytes: Math.min(config.storage.logMemoryMib, logMaxMib) * MIB,
+    logKeepBytes: fitted(keys.logKeepMib, config.storage.logKeepMib),
+    logMemoryBytes: fitted(keys.logMemoryMib, config.storage.logMemoryMib),
   };
 }
 

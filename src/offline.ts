@@ -25,6 +25,7 @@ import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
 import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
+import { backupLimits } from "./limits/backups.ts";
 import { setAside, takeOut } from "./storage/copies/aside.ts";
 import { bodiesIn, refuseLost } from "./storage/copies/backup-objects.ts";
 import { BackupFile } from "./storage/copies/backup.ts";
@@ -166,6 +167,9 @@ export async function recover(config: Config, options: RecoverOptions, system: S
 async function recoverInPlace(config: Config, use: DiskUse, heir: Heir, decide: Decide): Promise<boolean> {
   checkStandstill(config.node.dataDir);
   const remains = await Remains.open(use, heir);
+  // A cluster is down meanwhile, so a large database is left to the node's first scrub.
+  const isChecked = isSoleMember(config) || remains.outlook.finishedJobs <= backupLimits.recoveryCheckedJobsMax;
+  if (!isChecked) return forceIf(decide(remains, { rowsDiffer: false }), remains, config.node.dataDir);
   const rowsDiffer = await remains.rowsDiffer().catch((error: unknown) => {
     if (!isDamage(error) || isSoleMember(config)) throw error;
     return true;

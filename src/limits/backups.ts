@@ -9,4 +9,6 @@ export const backupLimits = {
   /** A backup is overdue once it is one interval late. These are the bounds of that allowance. */
   backupGraceMinMs: 60_000,
   backupGraceMaxMs: 3_600_000,
+  /** With more finished jobs, the recovery of a cluster doesn't stop to check every row. */
+  recoveryCheckedJobsMax: 200_000,
 } as const;

@@ -57,7 +57,7 @@ groups:
           severity: warning
         annotations:
           summary: "Runs in {{ $labels.job }} are due, but no node takes them (waiting for: {{ $labels.for }})."
-          description: "`pawl queue ls` shows where they wait, and `pawl job why` shows why. Start a node or worker that can run them."
+          description: "`pawl queue ls` shows where they wait, and `pawl job why` shows why. Start a node or worker for them, or their target."
       - alert: PawlRunsMissed
         expr: quantile by (job) (0.5, increase(pawl_executions_total{status="missed"}[15m])) > 0
         for: 1m

@@ -1,6 +1,6 @@
 // Carries out a deploy: observes the machines, asks the planner for the next step, and takes it.
 
-import { existsSync, renameSync, statSync } from "node:fs";
+import { existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError, assert } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
@@ -170,8 +170,13 @@ export class Deployment {
     // An older node backs up whatever it has applied. This read makes it catch up first.
     await client.nodes.list();
     if (existsSync(file)) renameSync(file, file.replace(/(?=\.pawl$)/, `-${statSync(file).mtime.toISOString().replaceAll(/[:.]/g, "-")}`));
-    const { rowsDiffer } = await saveBackup(file, await client.cluster.backup(), () => undefined);
-    if (rowsDiffer) throw new PawlError("quarantined", `${file} isn't intact, because the leader's rows are damaged; resync that member`);
+    // Under heavy load, a healthy node of 0.6.0 can leave a deleted row in its backup.
+    for (let left = serviceLimits.deployBackupAttempts; left > 0; left--) {
+      if (!(await saveBackup(file, await client.cluster.backup(), () => undefined)).rowsDiffer) return;
+      if (left > 1) rmSync(file);
+    }
+    const next = "deploy again under less load. If that doesn't help, the member that took it is damaged, so resync it";
+    throw new PawlError("quarantined", `${file} isn't intact; ${next}`);
   }
 
   private accessOf(id: string | undefined): NodeAccess {

@@ -83,7 +83,7 @@ export const prometheusRules: readonly PrometheusRule[] = [
     for: "15m",
     expr: `max by (job, for) (pawl_waiting{for=~"slot|placement|handed_back|pod|target"}) > 0`,
     summary: `Runs in ${CLUSTER} are due, but no node takes them (waiting for: {{ $labels.for }}).`,
-    description: "`pawl queue ls` shows where they wait, and `pawl job why` shows why. Start a node or worker that can run them.",
+    description: "`pawl queue ls` shows where they wait, and `pawl job why` shows why. Start a node or worker for them, or their target.",
   },
   {
     alert: "PawlRunsMissed",

@@ -85,7 +85,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
 
 /** Like `hasRoom`, but alerts may use a member's spare slots, and those that do take no slot from other runs (H58). */
 export function hasRoomForJob(state: State, node: NodeRow, job: number, spec: ClassSpec): boolean {
-  if (node.running < node.slots) return hasRoom(node, spec);
+  if (node.running < node.slots || node.worker !== undefined || state.alerts.rows.size === 0) return hasRoom(node, spec);
   if (mayUseSpareSlot(state, job, spec)) return hasRoom(node, withSpareSlots(state, job, spec));
   const uncounted = spareSlotsInUse(state).get(node.session) ?? 0;
   return uncounted > 0 && hasRoom({ ...node, running: node.running - uncounted }, spec);
