@@ -45,7 +45,7 @@ export const benches: readonly Bench[] = [
   { name: "sustained", about: "50,000 runs a second for ten minutes", run: benchSustained },
   { name: "peak", about: "100,000 runs a second for a minute", run: benchPeak },
   { name: "quiet", about: "lateness at 1,000 runs a second", run: benchQuiet },
-  { name: "day", about: "1,157 jobs a second that each fail twice, for ten minutes", run: benchDay },
+  { name: "day", about: "1,157 jobs a second that each fail twice, for ten minutes", nodes: [1, 3], run: benchDay },
   { name: "hundred", about: "the rate of such jobs on a hundred workers", run: benchHundred },
   { name: "scaling", about: "half-second jobs on 1 to 100 workers, with one, three and five members", run: benchScaling },
   { name: "clusters", about: "recurring runs on one cluster and on two", run: benchClusters },

@@ -1,9 +1,10 @@
-// Pawl's target load on three nodes: 100 million jobs a day, each with 1 KB of records, and each failing twice before it succeeds.
+// Pawl's target load: 100 million jobs a day, each with 1 KB of records, and each failing twice before it succeeds.
 
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { BenchCluster } from "./cluster.ts";
+import { threadSecondsOf } from "./cpu.ts";
 import { type BenchOptions, type Figure, figuresOf, known, say, type Scale, shown } from "./figure.ts";
 import { MemoryWatch } from "./memorywatch.ts";
 import { FLEET } from "./peers/application/fleet-rows.ts";
@@ -19,19 +20,20 @@ const FOUR_WORKERS: OrderWorkers = { workers: 4, slots: 250 };
 const BACKLOG_MAX = 50_000;
 const SPANS = 10;
 
-type Span = Readonly<Record<"perSecond" | "backlog" | "unarchived" | "ownMib" | "serverCores" | "programCores", number>>;
+type Span = Readonly<Record<"perSecond" | "backlog" | "unarchived" | "ownMib" | "serverCores" | "programCores" | "busiestCores", number>>;
 
-export function benchDay(scale: Scale, { rate = TARGET_PER_SECOND, minutes = 10, build }: BenchOptions): Promise<Figure[]> {
-  return hold(scale, FOUR_WORKERS, { rate, minutes, build });
+export function benchDay(scale: Scale, { rate = TARGET_PER_SECOND, minutes = 10, ...options }: BenchOptions): Promise<Figure[]> {
+  return hold(scale, FOUR_WORKERS, { ...options, rate, minutes });
 }
 
 /** Without `--rate`, a fixed number of jobs is under way, so the cluster sets the pace. */
 export function benchHundred(scale: Scale, options: BenchOptions): Promise<Figure[]> {
-  return hold(scale, FLEET, options);
+  return hold(scale, FLEET, { ...options, nodes: 3 });
 }
 
-async function hold(scale: Scale, workers: OrderWorkers, { rate, minutes = 3, build = THIS_BUILD }: BenchOptions): Promise<Figure[]> {
-  const [nodes, forMs] = scale === "full" ? ([3, 60_000 * minutes] as const) : ([1, 500] as const);
+async function hold(scale: Scale, workers: OrderWorkers, options: BenchOptions): Promise<Figure[]> {
+  const { rate, minutes = 3, build = THIS_BUILD } = options;
+  const [nodes, forMs] = scale === "full" ? ([options.nodes === 1 ? 1 : 3, 60_000 * minutes] as const) : ([1, 500] as const);
   const sending: OrderSending = { ...orderLoads.retries, ...(rate !== undefined && { perSecond: rate, underWay: BACKLOG_MAX }) };
   const application = await RunningApplication.start(
     pawlSide("pawl", nodes, { api: "library", build: resolve(build), concurrency: 1 }),
@@ -66,10 +68,13 @@ async function watchUntil(application: RunningApplication, cluster: BenchCluster
   const before = await application.orderProgress();
   const { serverSeconds, programSeconds } = application;
   const memory = new MemoryWatch(cluster.nodes);
+  const threads = (): ReturnType<typeof threadSecondsOf> => cluster.nodes.flatMap(({ pid }) => threadSecondsOf(pid));
+  const earlier = new Map(threads().map(({ id, seconds }) => [id, seconds]));
   await wait(Math.max(0, untilMs - performance.now()));
   const { ownMib } = memory.stop();
   const { atMs, succeeded, mostUnfinished } = await application.orderProgress();
   const seconds = (atMs - before.atMs) / 1_000;
+  const busiestSeconds = Math.max(...threads().map((thread) => thread.seconds - (earlier.get(thread.id) ?? 0)));
   const metrics = await Promise.all(cluster.nodes.map((node) => scrape(cluster, node)));
   return {
     perSecond: (succeeded - before.succeeded) / seconds,
@@ -78,6 +83,7 @@ async function watchUntil(application: RunningApplication, cluster: BenchCluster
     ownMib,
     serverCores: (application.serverSeconds - serverSeconds) / seconds,
     programCores: (application.programSeconds - programSeconds) / seconds,
+    busiestCores: busiestSeconds / seconds,
   };
 }
 
@@ -85,12 +91,15 @@ async function watchUntil(application: RunningApplication, cluster: BenchCluster
 function summary(spans: readonly Span[], rate: number | undefined): Figure[] {
   const late = spans.slice(SPANS / 2);
   const perSecond = late.reduce((sum, span) => sum + span.perSecond, 0) / late.length;
+  const busiestUs = (1e6 * late.reduce((sum, span) => sum + span.busiestCores, 0)) / late.length / perSecond;
   // Arrivals are random, so their number varies a little.
   const aim = rate === undefined ? undefined : `>= ${Math.floor(0.99 * rate)}, within 1 % of ${rate}`;
   return known([
     { figure: "completed in the second half", value: perSecond, unit: "jobs/s", aim },
     { figure: "most unfinished in the second half", value: Math.max(...late.map(({ backlog }) => backlog)), unit: "jobs" },
     { figure: "own memory, end / middle", value: Number(late.at(-1)?.ownMib) / Number(late[0]?.ownMib), unit: "times", aim: "<= 1.1" },
+    { figure: "busiest thread", value: busiestUs, unit: "us/job" },
+    { figure: "calculated: what that thread allows", value: 1e6 / busiestUs, unit: "jobs/s" },
   ]);
 }
 
