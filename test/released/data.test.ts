@@ -1,8 +1,9 @@
-// Tests that the current code can open data written by each release. There are four cases:
+// Tests that the current code can open data written by each release. There are five cases:
 // - a single node that was killed while it was working
 // - the same node, opened years later
 // - the only surviving member of a three-node cluster
 // - a scheduled backup
+// - an incremental backup
 // The responses must match what the release itself returned for that data (see make.ts).
 
 import assert from "node:assert/strict";
@@ -20,6 +21,7 @@ import { readV3 } from "./seen3.ts";
 import { readV4, restoreV4 } from "./seen4.ts";
 import { readV5 } from "./seen5.ts";
 import { readV6 } from "./seen6.ts";
+import { readV7, restoreV7 } from "./seen7.ts";
 import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
@@ -33,6 +35,7 @@ const addedInV3 = ["every_node", "owner", "output_encoding", "exit_codes", "stat
 const addedInV4 = ["traceparent"];
 const addedInV5 = ["rate", "burst", "keep", "give_up_on_timeout", "lost_if_evicted"];
 const addedInV6 = ["large_values"];
+const addedInV7 = ["wait_for_target"];
 
 type Recorded = {
   readonly alone: ApiSnapshot & {
@@ -56,6 +59,10 @@ type Recorded = {
   /** Likewise for `readV6`. */
   readonly sixth?: unknown;
   readonly sixthRestored?: unknown;
+  /** Likewise for `readV7`, and the expected result of `restoreV7`. */
+  readonly seventh?: unknown;
+  readonly seventhRestored?: unknown;
+  readonly incremental?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
@@ -77,7 +84,7 @@ function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows 
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
 function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): object {
-  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5, addedInV6].slice(0, number).flat();
+  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5, addedInV6, addedInV7].slice(0, number).flat();
   // `readV4` sets the debounced jobs again, and a body with a `keep` is gone by then.
   const untouched = filterMapRows(jobs, (row) => (/:(?:debounced|note:kept|kept-.+)$/.test(String(row["job_id"])) ? undefined : row));
   const defined = filterMapRows(untouched, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
@@ -95,10 +102,9 @@ test("the README names the commit of each version", () => {
 });
 
 for (const version of versions) {
-  const { alone, member, credentials, records, resumed, third, fourth, restored, fifth, fifthRestored, sixth, sixthRestored } = recorded(
-    version,
-    "data",
-  ) as Recorded;
+  const data = recorded(version, "data") as Recorded;
+  const { alone, member, credentials, records, resumed, third, fourth, restored, fifth, fifthRestored, sixth, sixthRestored } = data;
+  const { seventh, seventhRestored, incremental } = data;
 
   test(`data of ${version.commit} open whole, and what ran goes on`, async (t) => {
     const node = await nodeOn(t, version, ids.alone);
@@ -115,6 +121,7 @@ for (const version of versions) {
     if (fourth !== undefined) assertCompatible(version, "data of a node, what version 4 added", fourth, await readV4(node));
     if (fifth !== undefined) assertCompatible(version, "data of a node, what version 5 added", fifth, await readV5(node));
     if (sixth !== undefined) assertCompatible(version, "data of a node, what version 6 added", sixth, await readV6(node));
+    if (seventh !== undefined) assertCompatible(version, "data of a node, what version 7 added", seventh, await readV7(node));
 
     await node.end("SIGKILL");
     const later = await openLater(node);
@@ -128,6 +135,13 @@ for (const version of versions) {
       assertCompatible(version, "data of a backup", restored, await restoreV4(node));
       if (fifth !== undefined) assertCompatible(version, "data of a backup, what version 5 added", fifthRestored, await readV5(node));
       if (sixth !== undefined) assertCompatible(version, "data of a backup, what version 6 added", sixthRestored, await readV6(node));
+      if (seventh !== undefined) assertCompatible(version, "data of a backup, what version 7 added", seventhRestored, await readV7(node));
+    });
+  }
+
+  if (incremental !== undefined) {
+    test(`an incremental backup of ${version.commit} is restored with its shared bodies`, async (t) => {
+      assertCompatible(version, "data of an incremental backup", incremental, await restoreV7(await nodeOn(t, version, "incremental")));
     });
   }
 

@@ -78,12 +78,17 @@ async function fillReplaced(filler: Filler, age: Age, { pawl, echo }: Shop): Pro
   await filler.send("POST", "/jobs?if_exists=replace", { ...running, ...later });
 }
 
-async function takeBackup(filler: Filler, count: number): Promise<void> {
-  const to = join(dirname(filler.node.dataDir), BACKUPS);
+export async function scheduleBackups(filler: Filler, hour: number, folder: string, options: object): Promise<void> {
+  const to = join(dirname(filler.node.dataDir), folder);
   mkdirSync(to, { recursive: true });
-  await filler.send("PUT", "/cluster/backup/schedule", { to, keep: 1, schedule: { cron: `0 ${count} 1 1 *` } });
+  await filler.send("PUT", "/cluster/backup/schedule", { to, keep: 1, schedule: { cron: `0 ${hour} 1 1 *` }, ...options });
+}
+
+export async function takeBackup(filler: Filler, hour: number, folder = BACKUPS, options: object = {}): Promise<void> {
+  await scheduleBackups(filler, hour, folder, options);
+  const earlier = await filler.send<readonly unknown[]>("GET", "/jobs/pawl~backup/executions?status=completed");
   await filler.send("POST", "/jobs/pawl~backup/trigger");
-  await filler.see({ "pawl~backup": `completed ${count}` });
+  await filler.see({ "pawl~backup": `completed ${earlier.length + 1}` });
 }
 
 export async function fillV4(filler: Filler, age: Age): Promise<void> {

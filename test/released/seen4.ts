@@ -60,13 +60,18 @@ export async function readV4(node: DatedNode): Promise<Row> {
   return seen;
 }
 
-/** Restores the newest scheduled backup into `node`, which has no data yet, and finishes the runs in it. */
-export async function restoreV4(node: DatedNode): Promise<Row> {
+/** Restores the newest backup in the folder `backups` into `node`, which has no data yet, and starts it. */
+export async function restore(node: DatedNode, backups: string): Promise<void> {
   const folder = dirname(node.dataDir);
-  const source = [join(folder, BACKUPS, "latest"), "--cluster-key", join(folder, ids.alone, "cluster.key")];
-  const restore = new Pawl(["restore", ...source, "--config", node.configFile, "--json"], fakeClockEnv(reopenedAtMs), node.build);
-  assert.equal((await restore.ended).code, 0, restore.stderr);
+  const source = [join(folder, backups, "latest"), "--cluster-key", join(folder, ids.alone, "cluster.key")];
+  const command = new Pawl(["restore", ...source, "--config", node.configFile, "--json"], fakeClockEnv(reopenedAtMs), node.build);
+  assert.equal((await command.ended).code, 0, command.stderr);
   await node.start(reopenedAtMs + WAIT_MAX_MS);
+}
+
+/** Restores the newest scheduled backup, and finishes the runs in it. */
+export async function restoreV4(node: DatedNode): Promise<Row> {
+  await restore(node, BACKUPS);
   const filler = new Filler(node);
   const seen: Record<string, unknown> = {};
   for (const age of ages) seen[age] = await finishRuns(filler, age, age === "early");

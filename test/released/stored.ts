@@ -12,6 +12,7 @@ import { readV3 } from "./seen3.ts";
 import { readV4, restoreV4 } from "./seen4.ts";
 import { readV5 } from "./seen5.ts";
 import { readV6 } from "./seen6.ts";
+import { readV7, restoreV7 } from "./seen7.ts";
 import type { Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
@@ -59,6 +60,12 @@ export async function readData(written: Written, build: string, folder: string, 
   const fourth = isV4 ? { fourth: await readV4(first), restored: await restoreV4(restored) } : {};
   const fifth = version.number > 4 ? { fifth: await readV5(first), fifthRestored: await readV5(restored) } : {};
   const sixth = version.number > 5 ? { sixth: await readV6(first), sixthRestored: await readV6(restored) } : {};
+  const [incremental] = (await cluster(["incremental"])) as [DatedNode];
+  const seventh =
+    version.number > 6
+      ? { seventh: await readV7(first), seventhRestored: await readV7(restored), incremental: await restoreV7(incremental) }
+      : {};
+  await incremental.end("SIGKILL");
   await restored.end("SIGKILL");
   await first.end("SIGKILL");
   const { next } = await openLater(first);
@@ -68,5 +75,14 @@ export async function readData(written: Written, build: string, folder: string, 
   await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
   const singleNode = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  return { alone: singleNode, ...second, ...third, ...fourth, ...fifth, ...sixth, member: { told: recovered.told, ...recovered.lasting } };
+  return {
+    alone: singleNode,
+    ...second,
+    ...third,
+    ...fourth,
+    ...fifth,
+    ...sixth,
+    ...seventh,
+    member: { told: recovered.told, ...recovered.lasting },
+  };
 }

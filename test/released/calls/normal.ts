@@ -5,7 +5,7 @@
 const varying = new Set([
   "cluster_id", "term", "commit_index", "applied_index", "match_index", "lag", "clock_skew_ms", "fencing_token", "lateness_ms", "session",
   "cursor", "bytes", "index", "tokens_above", "prefix", "last_index", "checkpoint_index", "per_second", "p50_ms", "p95_ms", "p99_ms",
-  "max_ms", "version", "cpu_ms", "offered", "disk_free_bytes",
+  "max_ms", "version", "cpu_ms", "offered", "disk_free_bytes", "load",
 ]);
 const INSTANT = /^\d{4}-\d\d-\d\dT/;
 const EXECUTION_ID = /^[a-z0-9]{8}-[a-z0-9]{1,3}$/;

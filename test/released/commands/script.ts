@@ -190,6 +190,24 @@ const sinceVersion6: readonly Row[] = [
   ...["", " --through today"].map((flags): Call => ({ line: `cluster free-space${flags}`, compare: "code" })),
 ];
 
+// oxfmt-ignore
+const sinceVersion7: readonly Row[] = [
+  "job add --id patient --at 2096-01-01T00:00:00Z --url {target} --wait-for-target 7d --label site=a --label kind=b", "job get patient",
+  "job update patient --wait-for-target 1d", "job update patient --wait-for-target 0s", "job update nobody --wait-for-target 1d",
+  ...["job ls", "job export", "execution ls", "dead-letter ls"].map((command) => `${command} --select site=a,kind=b`),
+  "job ls --select site=a,kind=none", "dead-letter aside --select site=a,kind=b --reason known --dry-run",
+  "alert add typed --on failed --type nothing --skip-children --webhook {target}", "job get typed", "alert rm typed",
+  "job rm --prefix patient --final --dry-run", "job rm --prefix patient --final", "job rm --prefix nobody --final",
+  "job add --id cramped --max-attempts 1 -- false", { line: "job history cramped", after: "cramped" },
+  "dead-letter redrive --prefix cramped --large-values --dry-run", "dead-letter redrive cramped --large-values",
+  "dead-letter redrive nobody --large-values", "job redrive nobody --large-values",
+  "backup schedule --incremental maybe", "backup schedule --incremental yes",
+  "backup schedule --to {folder}/made --cron @yearly --incremental yes --bodies no",
+  ...["--give-up-bodies", "--accept-damage"]
+    .map((flag) => `restore {folder}/made/absent ${CONFIG} --data-dir {folder}/made/restored ${flag}`),
+  `recover ${CONFIG} --data-dir {folder}/made/absent --force-new-cluster --accept-damage --dry-run`,
+];
+
 export const script: readonly Call[] = [
   ...emptyCluster,
   ...missing,
@@ -201,4 +219,5 @@ export const script: readonly Call[] = [
   ...sinceVersion4,
   ...sinceVersion5,
   ...sinceVersion6,
+  ...sinceVersion7,
 ].map((row) => (typeof row === "string" ? { line: row } : row));
