@@ -53,7 +53,7 @@ function email(news: Briefing, subject?: string): ReturnType<typeof buildEmail> 
 
 test("an email names the job and its parent, and has the commands that lead to them", async () => {
   const { subject, text } = email(await briefing());
-  assert.equal(subject, "order 2001 / label failed, and 1 more");
+  assert.equal(subject, `order 2001 / label failed, and 1 more (${(await briefing()).events[0]?.jobId})`);
   assert.deepEqual(text.split("\n"), [
     "order 2001 / label failed at 2026-12-20 02:10:00 UTC: no tariff",
     `It is a child of order 2001 (${ORDER}), which has failed.`,
@@ -91,8 +91,8 @@ test("placeholders, a webhook's text and PagerDuty's keys keep the id", async ()
 test("a key stays text, and a long one fits", async () => {
   const news = await briefing(`order <!channel>\r\nBcc: {{text}} ${"*".repeat(500)}`);
   const { subject } = email(news);
-  assert.match(subject, /^order <!channel> Bcc: {{text}} \*+\.\.\. failed, and 1 more$/);
-  assert.ok(subject.length <= limits.alertTitleMaxChars);
+  assert.match(subject, /^order <!channel> Bcc: {{text}} \*+\.\.\. failed, and 1 more \(default:\S+\)$/);
+  assert.ok(subject.lastIndexOf(" (") <= limits.alertTitleMaxChars);
   assert.match(JSON.stringify(alertPayload(alertForms.slack(URL).payload, news, "x-9")), /"text":"order &lt;!channel&gt; Bcc/);
   for (const style of [plainStyle, slackStyle, discordStyle]) {
     const text = detailedText(news, style);

@@ -7,7 +7,8 @@ import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { RunContext } from "../executor.ts";
 import { payloadFields, textOf, unprocessable } from "../payload.ts";
-import { alertSubject } from "../alerts/message.ts";
+import type { Briefing } from "../alerts/context.ts";
+import { alertSubject, alertTitle } from "../alerts/message.ts";
 import { Template, wordsOf } from "../alerts/templates.ts";
 
 export type Email = { readonly to: readonly MailAddress[]; readonly subject: string | undefined; readonly text: string | undefined };
@@ -46,14 +47,20 @@ export function buildEmail(context: RunContext, from: MailAddress): EmailMessage
   return { to: email.to, subject, text, messageId: `<${context.executionId}@${from.address.split("@")[1]}>` };
 }
 
+/** People's filters may look for the job's id. */
+function defaultSubject(news: Briefing): string {
+  // A mail client would decode a key like "=?utf-8?B?...?=".
+  const named = alertSubject(news).replaceAll("=?", "= ?");
+  const jobId = news.events[0]?.jobId ?? "";
+  return named.includes(jobId) || !alertTitle(news).includes(jobId) ? named : `${named} (${jobId})`;
+}
+
 /** Returns the email's subject and text. By default, they describe the alert, the upstream outcomes or the due time. */
 function subjectAndText({ subject, text }: Email, context: RunContext): { subject: string; text: string } {
   const { jobId, news, upstream, scheduledAtMs, executionId } = context;
   if (news !== undefined) {
     const template = new Template(wordsOf(news, executionId));
-    // A mail client would decode a key like "=?utf-8?B?...?=".
-    const line =
-      subject === undefined ? alertSubject(news).replaceAll("=?", "= ?") : template.fill(subject, (word) => word.replaceAll("\n", "; "));
+    const line = subject === undefined ? defaultSubject(news) : template.fill(subject, (word) => word.replaceAll("\n", "; "));
     return { subject: String(line), text: String(template.fill(text ?? "{{details}}")) };
   }
   const outcomes = upstream?.map((run) => `${run.jobId} ${run.status}`) ?? [];
