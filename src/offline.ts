@@ -132,7 +132,7 @@ function mustBeEmpty(dataDir: string): void {
 }
 
 /** `aside` is where the old databases go, if they are rebuilt. */
-export type RecoveryCheck = { readonly rowsDiffer: boolean; readonly aside?: string };
+export type RecoveryCheck = { readonly rowsDiffer: boolean; readonly isUnchecked?: true; readonly aside?: string };
 type RecoverOptions = CarryOptions & { readonly isDryRun?: boolean };
 type Decide = (remains: Remains, check: RecoveryCheck) => boolean;
 
@@ -169,7 +169,7 @@ async function recoverInPlace(config: Config, use: DiskUse, heir: Heir, decide: 
   const remains = await Remains.open(use, heir);
   // A cluster is down meanwhile, so a large database is left to the node's first scrub.
   const isChecked = isSoleMember(config) || remains.outlook.finishedJobs <= backupLimits.recoveryCheckedJobsMax;
-  if (!isChecked) return forceIf(decide(remains, { rowsDiffer: false }), remains, config.node.dataDir);
+  if (!isChecked) return forceIf(decide(remains, { rowsDiffer: false, isUnchecked: true }), remains, config.node.dataDir);
   const rowsDiffer = await remains.rowsDiffer().catch((error: unknown) => {
     if (!isDamage(error) || isSoleMember(config)) throw error;
     return true;

@@ -133,6 +133,7 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   const isDone = await offline.recover(config, carry, io.system, (remains, check) => {
     if (options.json) out.json({ ...remainsJson(config, remains), ...checkJson(check), done: isWanted });
     else tellRemains(config, remains, context);
+    if (check.isUnchecked && !options.json) out.line("database: too large to check now; the node checks its rows after it has started");
     if (check.rowsDiffer) warnOfRows("Choose another node or a backup, or add", options, context);
     if (check.aside !== undefined && !options.json) {
       out.line(`database: ${isWanted ? "rebuilt" : "can be rebuilt"}, ${check.rowsDiffer ? "with what is left" : "with every row"}`);
