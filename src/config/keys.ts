@@ -259,12 +259,12 @@ export const keys = {
   ),
   logKeepMib: key(
     "storage.log_keep_mib", "integer", `an integer from 1 to ${limits.logKeepMaxMib}`, "64",
-    "MiB of log to keep, for up to two days, for members that fall behind; then they get a snapshot; default 64",
+    "MiB of log to keep, for up to two days, for members that fall behind; then they get a snapshot; default 64, less on a tiny disk",
     between(1, limits.logKeepMaxMib),
   ),
   logMemoryMib: key(
     "storage.log_memory_mib", "integer", `an integer from ${limits.logMemoryMinMib} to ${limits.logKeepMaxMib}`, "128",
-    "MiB of log to keep in memory; less means more disk writes; default: 1/16 of the machine's memory, up to 128",
+    "MiB of log to keep in memory; less means more disk writes; default: 1/16 of the machine's memory, up to 128, less on a tiny disk",
     between(limits.logMemoryMinMib, limits.logKeepMaxMib),
   ),
   jobCapacity: key(
