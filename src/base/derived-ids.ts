@@ -53,6 +53,7 @@ export function readableSummaryId(item: string, summaryType: string): string | u
 }
 
 function escaped(part: string): string {
+  if (/^[A-Za-z0-9.-]*$/.test(part)) return part;
   return part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"));
 }
 
