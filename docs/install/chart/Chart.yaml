@@ -1,4 +1,4 @@
 apiVersion: v2
 name: pawl
 description: A clustered job scheduler
-version: 0.6.0
+version: 0.7.0
