@@ -91,7 +91,7 @@ test("placeholders, a webhook's text and PagerDuty's keys keep the id", async ()
 test("a key stays text, and a long one fits", async () => {
   const news = await briefing(`order <!channel>\r\nBcc: {{text}} ${"*".repeat(500)}`);
   const { subject } = email(news);
-  assert.match(subject, /^order <!channel> Bcc: {{text}} \*+\.\.\. failed, and 1 more \(default:\S+\)$/);
+  assert.match(subject, /^order <!channel> Bcc: {{text}} \*+\.\.\. failed, and 1 more \(k3x9a2bq-7:label\)$/);
   assert.ok(subject.lastIndexOf(" (") <= limits.alertTitleMaxChars);
   assert.match(JSON.stringify(alertPayload(alertForms.slack(URL).payload, news, "x-9")), /"text":"order &lt;!channel&gt; Bcc/);
   for (const style of [plainStyle, slackStyle, discordStyle]) {
