@@ -74,6 +74,14 @@ class Side {
     return { completed, tookMs: performance.now() - sinceMs };
   }
 
+  /** What its members say of themselves, for a side that completes nothing. */
+  async report(): Promise<string> {
+    this.signal("SIGCONT");
+    const paths = ["/cluster/health", "/nodes", "/executions?limit=3"];
+    const answers = await Promise.all(this.clusters.flatMap((cluster) => paths.map((path) => ask(cluster, nodeOf(cluster), path))));
+    return JSON.stringify({ workers: this.workers.map(({ exitCode, signalCode }) => exitCode ?? signalCode ?? "running"), answers });
+  }
+
   async stop(): Promise<void> {
     this.signal("SIGCONT");
     for (const worker of this.workers) worker.kill("SIGKILL");
@@ -123,5 +131,7 @@ async function round(sides: readonly Side[], totals: number[], { turns, turnMs }
       [totals[at], ranMs[at]] = [completed, Number(ranMs[at]) + tookMs];
     }
   }
+  const stuck = sides.find((_, at) => totals[at] === before[at]);
+  if (stuck !== undefined) assert.fail(`a side has completed nothing in a whole round: ${await stuck.report()}`);
   return totals.map((total, at) => (1_000 * (total - Number(before[at]))) / Number(ranMs[at]));
 }
