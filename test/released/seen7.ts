@@ -69,6 +69,8 @@ export async function readV7(node: DatedNode): Promise<Row> {
       copy: await sendEarlierCopy(filler, yard),
       ...(await finishWork(filler, yard)),
     };
+    // Otherwise the alert would still be due when the data are opened years later.
+    await filler.send("POST", `/queues/${age}-filtered/resume`);
   }
   return { ...seen, released: await releaseParked(filler) };
 }
