@@ -322,7 +322,7 @@ export class Planner {
     }
     if (this.isBarred(line, from, nowMs)) return 0;
     const isOrdered = line.key !== undefined && lines.keepsOrder(item) && !this.waitsForOwn(line);
-    if (isOrdered && this.pools.hasRoomFor(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
+    if (isOrdered && this.pools.mayPlace(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
     const [taken, { free }] = [this.taken.length, this.pools];
     const slot = this.state.liveOfItem(item);
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);

@@ -165,10 +165,15 @@ export class Pools {
     return this.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
   }
 
+  /** Also counts the shunned nodes, which get some runs. */
+  mayPlace(needs: ClassSpec): boolean {
+    return this.hasRoomFor(needs) || this.fitting(needs).shunned.some((node) => this.reserved.shortage(node, needs) === 0);
+  }
+
   /** Reserves a slot and resources for a run that has used `attempts` already. Returns the session, or 0 if none has room. */
-  take(line: RunLine, isClaimed: IsBarred = () => false, attempts = 0): number {
+  take(line: RunLine, isClaimed: IsBarred = () => false, attempts = 0, takeSpare?: () => number): number {
     const fitting = this.fitting(line.needs);
-    if (fitting.shunned.length === 0) return this.takeEligible(fitting, line, isClaimed);
+    if (fitting.shunned.length === 0) return this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
     const { delivery, retry } = line.needs;
     const canFail = delivery !== "at_most_once" && attempts + 1 < retry.maxAttempts;
     const takeShunned = (as: ShunnedUse): number => {
@@ -178,8 +183,9 @@ export class Pools {
       );
       return found === undefined ? 0 : this.given(found, line);
     };
-    if (!canFail) return this.takeEligible(fitting, line, isClaimed) || takeShunned("last_resort");
-    return takeShunned("trial") || this.takeEligible(fitting, line, isClaimed) || takeShunned("overflow");
+    const takeTrusted = (): number => this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
+    if (!canFail) return takeTrusted() || takeShunned("last_resort");
+    return takeShunned("trial") || takeTrusted() || takeShunned("overflow");
   }
 
   private takeEligible(fitting: Candidates, line: RunLine, isClaimed: IsBarred): number {

@@ -11,7 +11,7 @@ type IsBarred = (node: NodeRow) => boolean;
 /** Like `Pools.take`, but an alert may get a spare slot. That of a healthy member goes before any slot of a sick node. */
 export function takeSlot(pools: Pools, reserved: Reserved, line: RunLine, isBarred: IsBarred, attempts: number): number {
   if (line.needs.mayUseSpareSlot !== true) return pools.take(line, isBarred, attempts);
-  const take = (isOut: IsBarred): number => pools.take(line, isOut, attempts) || takeSpareSlot(pools, reserved, line, isOut);
+  const take = (isOut: IsBarred): number => pools.take(line, isOut, attempts, () => takeSpareSlot(pools, reserved, line, isOut));
   return take((node) => pools.isSick(node) || isBarred(node)) || take((node) => !pools.isSick(node) || isBarred(node));
 }
 

@@ -34,6 +34,9 @@ export const keyOrder: readonly Mutant[] = [
   mutant("H46f", "a schedule with the key restarts the wait for a stall", units, {
     file: order, find: " && lines.keepsOrder(lines.head(line))", put: "",
   }),
+  mutant("H46e", "a later job passes on a shunned node", units, {
+    file: "src/planner/planner.ts", find: "this.pools.mayPlace(", put: "this.pools.hasRoomFor(",
+  }),
   mutant("H46f", "starts that need no processor hide a stall", units, {
     file: "src/planner/stalls.ts", find: ", ...lacking]", put: "]",
   }),

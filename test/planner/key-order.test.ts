@@ -61,6 +61,19 @@ test("H46e: a job waits for an earlier one whose nodes are busy, but not for one
   }
 });
 
+test("H46e: it also waits if its only free slot is on a shunned node", () => {
+  const shop = new Shop({ version: 6 });
+  shop.machine.up("worker", { tags: ["busy"], slots: 1 });
+  shop.add("other", 1, on("busy"));
+  shop.leader.settle();
+  shop.shun("n");
+  shop.add("first", 1, key("a", on("busy")));
+  shop.add("second", 1, key("a"));
+  shop.leader.settle();
+  assert.equal(shop.starts.join(" "), "other");
+  assert.equal(shop.run(3), "first second");
+});
+
 test("H46f: a job stops waiting for an earlier one whose nodes start nothing, but not while they work off a backlog", () => {
   for (const isStuck of [true, false]) {
     const shop = new Shop({ version: 6 });

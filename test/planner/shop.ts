@@ -7,6 +7,7 @@ import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { KeyUpkeep } from "../../src/planner/key-upkeep.ts";
+import type { Fitness } from "../../src/planner/pools.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, HOUR, Machine, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
@@ -51,6 +52,14 @@ export class Shop {
     const { state, clockMs } = this.machine;
     const { settle, command } = planChange(state, new ScheduleBook(state), change, undefined, clockMs);
     return this.machine.entry(settle ? [{ kind: "plan", items: settle }, command] : [command]).at(-1);
+  }
+
+  /** Jobs that fit on other nodes too avoid this one, but it admits any run that reaches it. */
+  shun(name: string): void {
+    const { pools } = this.leader.planner ?? assert.fail();
+    const [no, yes] = [(): boolean => false, (): boolean => true];
+    const shunned: Fitness["shunned"] = (_, eligible) => (eligible().length > 1 ? eligible().filter(({ id }) => id === name) : []);
+    pools.fitness = { version: 1, isLastChoice: no, isGone: no, shunned, admits: yes, takesNewJobs: yes };
   }
 
   set(value: object | undefined): void {

@@ -89,6 +89,16 @@ test("H58a: a healthy member's spare slot goes before a sick member's free one",
   assert.equal(onSick.length, 1);
 });
 
+test("H58a: it also goes before a shunned member's, for a last attempt", () => {
+  const shop = fullShop();
+  const shunned = shop.machine.up("shunned", { tags: ["alerts"], slots: 100 });
+  Object.assign(shop.machine.state.nodes.find("n") ?? {}, { tags: ["alerts"] });
+  shop.shun("shunned");
+  alert(shop, 3, { placement: { tags: ["alerts"], mode: "any" }, delivery: "at_most_once" });
+  const { machine } = shop;
+  assert.equal([0, 1, 2].filter((number) => machine.state.live.session[machine.only(`alert.${number}`)] === shunned).length, 1);
+});
+
 test("H58c: a slot that comes free goes to the next job, although alerts are still running", () => {
   const shop = fullShop();
   alert(shop, 2);
