@@ -520,3 +520,21 @@ test("H49h: on a low disk, a bulk deletion takes small steps, and waits for thei
   await cluster.finish(number);
   assert.equal(machine.state.jobs.pool.count, 0);
 });
+
+test("H49h: so does a bulk redrive, by the size of its jobs and not of their dead letters", async () => {
+  const cluster = new Cluster();
+  const { machine } = cluster;
+  machine.entry([{ kind: "raiseVersion", to: introducedIn.filing }]);
+  for (let job = 0; job < 40; job++) machine.create(`j${job}`, spec(hourly, {}, { payload: "x".repeat(10_000) }), NOON + HOUR);
+  await cluster.finish(cluster.begin({ action: "trigger", select: {} }));
+  for (let slot = 1; slot <= 40; slot++) endExecution(machine.state, slot, endings.indexOf("failed"), machine.clockMs, "no");
+  const diskPace = { stepBytes: 80_000, mustWait: true, mayFile: false, startsMax: () => 0, planned: () => undefined };
+  cluster.runner = cluster.elected({ diskPace });
+  const number = cluster.begin({ action: "redrive", select: {} });
+  cluster.apply((await cluster.step()) ?? []);
+  assert.equal(machine.state.live.pool.count, 2);
+  for (let step = await cluster.step(); step !== undefined; step = await cluster.step()) cluster.apply(step);
+  assert.equal(machine.state.live.pool.count, 26);
+  diskPace.mustWait = false;
+  assert.equal((await cluster.finish(number)).done, 40);
+});

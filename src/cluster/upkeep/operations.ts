@@ -362,8 +362,9 @@ export class OperationRunner {
     const selector = new JobSelector(this.state, operation, initiator.rights);
     const letters: RedriveStepItem[] = [];
     let [next, left] = [at, Math.min(this.mostOf(operation), limits.cancelledPerStepMax)];
-    let scanned = 0;
-    for (; scanned < rows.length && left > 0; scanned++) {
+    const bytesMax = movesPayloads(operation) ? (this.diskPace?.stepBytes ?? Infinity) / 4 : Infinity;
+    let [scanned, bytes] = [0, 0];
+    for (; scanned < rows.length && left > 0 && bytes < bytesMax; scanned++) {
       const [key, value] = rows[scanned] as (typeof rows)[number];
       const row = decodeDeadLetter(value);
       next = key.slice(coldKeys.deadLetter("").length);
@@ -372,8 +373,9 @@ export class OperationRunner {
       const letter = selector.letter(next, row);
       if (letter === undefined) continue;
       letters.push(letter);
-      this.noteMoved(operation, () => value.length);
+      bytes += letter.specBytes;
     }
+    this.noteMoved(operation, () => bytes);
     this.letterRows = Math.min(limits.pageMax, Math.max(limits.cancelledPerStepMax, left > 0 ? 4 * scanned : scanned));
     const [items, isLast] = [encodeLetters(letters), isLastPage && scanned === rows.length];
     return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length };

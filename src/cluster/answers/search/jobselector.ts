@@ -193,8 +193,8 @@ export class JobSelector {
     return (countedAs ?? lastStatus ?? due) === undefined && (recurring !== false || schedule.kind === "at");
   }
 
-  /** Returns the step's item for a dead letter, or undefined if it isn't selected. */
-  letter(jobId: string, row: DeadLetterRow): RedriveStepItem | undefined {
+  /** Returns the step's item for a dead letter, with the size of its job's definition, or undefined if it isn't selected. */
+  letter(jobId: string, row: DeadLetterRow): (RedriveStepItem & { readonly specBytes: number }) | undefined {
     const { state, filter, operation } = this;
     const { sequence, ending } = row;
     if (!this.mayFit(row)) return undefined;
@@ -213,6 +213,6 @@ export class JobSelector {
     if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     const isFreed = operation.action === "cancel" && job !== 0 && !this.isKeptForFollowers(job);
-    return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence, ...(isFreed && { isFreed }) };
+    return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence, specBytes: definition.specJson.length, ...(isFreed && { isFreed }) };
   }
 }
