@@ -83,8 +83,9 @@ function warnOfRows(retry: string, { acceptDamage }: CarryOptions, { io }: Conte
   io.stderr.write(`warning: rows are missing, extra or stale, so ${effect}\n`);
 }
 
-function checkJson({ rowsDiffer, aside }: Partial<RecoveryCheck>): object {
-  return { ...(rowsDiffer && { rows_match: false }), ...(aside !== undefined && { kept_in: aside }) };
+function checkJson({ rowsDiffer, isUnchecked, aside }: Partial<RecoveryCheck>): object {
+  const rows = { ...(rowsDiffer && { rows_match: false }), ...(isUnchecked && { rows_checked: false }) };
+  return { ...rows, ...(aside !== undefined && { kept_in: aside }) };
 }
 
 function restoredJson({ node }: Config, done: RestoreReport & { readonly location: string }): unknown {
