@@ -264,6 +264,8 @@ async function stopAll(folder: string, started: readonly Started[]): Promise<voi
 function tellWarnings(id: string, log: string): void {
   const said = readFileSync(log, "utf8").split("\n").filter((line) => Number(/"level":(\d+)/.exec(line)?.[1]) >= WARN);
   if (said.length === 0) return;
-  const texts = said.slice(-WARNINGS_TOLD).map((line) => /"msg":"([^"]*)/.exec(line)?.[1] ?? line);
-  say(`${id} warned ${said.length} times, in the end: ${texts.join("; ")}`);
+  const texts = said.map((line) => /"msg":"([^"]*)/.exec(line)?.[1] ?? line);
+  // A warning that repeats with other numbers mustn't hide a rare one.
+  const kinds = [...new Map(texts.map((text) => [text.replaceAll(/[\d.]+/g, ""), text])).values()];
+  say(`${id} warned ${said.length} times: ${kinds.slice(-WARNINGS_TOLD).join("; ")}`);
 }

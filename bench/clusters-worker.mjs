@@ -4,3 +4,4 @@ import { connect, defineJob } from "pawl/jobs";
 
 process.stdin.on("close", () => process.exit()).resume();
 await connect().work([defineJob("tick", { run: () => undefined })], { concurrency: 4_096 });
+throw new Error("the benchmark's worker was stopped");
