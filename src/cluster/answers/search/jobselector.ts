@@ -213,6 +213,12 @@ export class JobSelector {
     if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     const isFreed = operation.action === "cancel" && job !== 0 && !this.isKeptForFollowers(job);
-    return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence, specBytes: definition.specJson.length, ...(isFreed && { isFreed }) };
+    return {
+      isForbidden: !this.mayIn(spec.namespace),
+      jobId,
+      sequence,
+      specBytes: definition.specJson.length,
+      ...(isFreed && { isFreed }),
+    };
   }
 }
