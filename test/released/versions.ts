@@ -13,6 +13,7 @@ export const versions: readonly Version[] = [
   { number: 4, commit: "5a88416f" },
   { number: 5, commit: "b43ae8fc" },
   { number: 6, commit: "30979327" },
+  { number: 7, commit: "beda6741" },
 ];
 
 /** The release whose tests judge this build. */
