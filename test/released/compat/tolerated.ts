@@ -17,11 +17,8 @@ const tolerated: readonly Tolerated[] = [
   ["process/hooks.test.ts:164", "It is a hook of print ", "a message for people has the job's name before its id"],
   ["process/clean-up.test.ts:41", "dead-letter aside --type resize", "the advice selected more dead letters than were meant"],
   ["cli/selection.test.ts:20", "/api/v1/auth/me", "a relative time first asks for the node's clock, and the test looks at every request"],
-  [
-    "cli/selection.test.ts:48",
-    "dead-letter ",
-    "dead letters can now be selected by several labels, and the test then has requests left over",
-  ],
+  ["cli/selection.test.ts:48", "]: dead-letter ", "dead letters can now be selected by several labels"],
+  ["cli/selection.test.ts:48", "    2,\n+   [\n", "the later lines are still refused, but the test keeps those dead letters' requests"],
   ["test_a_handler_behind_a_lock_frees_its_slot_for_a_child_with_a_near_deadline", "'behind a lock' not found", OWN_LOCK],
   ["test_a_handler_behind_a_lock_gets_time_to_go_on_and_is_never_suspended_silently", "([], False) != ([], True)", OWN_LOCK],
 ];
