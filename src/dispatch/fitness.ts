@@ -109,7 +109,7 @@ export class NodeFitness {
     this.reviewAtMs = nowMs + fitnessLimits.reviewMs;
     this.failures.hasNews = false;
     const { nodes } = this.state;
-    // An idle sole member spends much of its time here, and has nobody to compare itself with.
+    // A sole member has nobody to compare itself with.
     if (nodes.rows.length === 1 && this.failures.types.size + this.lastChoices.size + this.verdicts.size === 0) return;
     const { commit = 0, peers = [] } = logs?.() ?? {};
     const members = peers.map(({ id, match }) => ({ session: nodes.find(id)?.session ?? 0, match })).filter(({ session }) => session !== 0);
