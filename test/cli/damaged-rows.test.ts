@@ -7,11 +7,13 @@ import { test, type TestContext } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
 import { applyAll } from "../../src/cluster/recovery/outlook.ts";
 import { claimIdentity } from "../../src/config/identity.ts";
+import { writeKnownMembers } from "../../src/config/known-members.ts";
 import { readStandstill, writeStandstill } from "../../src/config/standstill.ts";
 import { refOfJob } from "../../src/jobs/everynode.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { findJob } from "../../src/jobs/tables/job-ids.ts";
 import { limits } from "../../src/limits.ts";
+import { backupLimits } from "../../src/limits/backups.ts";
 import { BackupFile, writeBackup } from "../../src/storage/copies/backup.ts";
 import { StateCopy } from "../../src/storage/copies/statecopy.ts";
 import { written } from "../../src/storage/copies/statestage.ts";
@@ -131,6 +133,20 @@ test("after accepted damage, finished jobs are counted and expire, and no new me
     ]);
     assert.deepEqual([state.endedJobs, await keysUnder(kept, coldKeys.ended(""))], [0, []]);
   });
+});
+
+test("recover says when it leaves a member's many rows unchecked, and always checks a sole member's", async (t) => {
+  const [dataDir, usual] = [await soleNode(t), { ...backupLimits }];
+  t.after(() => Object.assign(backupLimits, usual));
+  const isUnchecked = async (recoveryCheckedJobsMax: number): Promise<boolean> => {
+    Object.assign(backupLimits, { recoveryCheckedJobsMax });
+    const { stdout } = await ranWith([...RECOVER.split(" "), "--dry-run", "--json", "--config", `${dataDir}.toml`]);
+    return (JSON.parse(stdout) as { rows_checked?: boolean }).rows_checked === false;
+  };
+  assert.equal(await isUnchecked(-1), false);
+  writeKnownMembers(dataDir, ["127.0.0.1:7501"]);
+  assert.deepEqual([await isUnchecked(0), await isUnchecked(-1)], [false, true]);
+  await expect(dataDir, `${RECOVER} --dry-run`, 0, /too large to check now/);
 });
 
 test("recover finishes a swap that a crash interrupted", async (t) => {
