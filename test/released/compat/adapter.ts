@@ -17,7 +17,7 @@ const entryPoints = ["index", "client/index", "library/index", "testing/index", 
 const publicNames = ["PawlError", "createNode", "createWorker", "definePlugin"];
 /** Tests take expected values and tools from these modules, so they stay the release's. */
 const fixtures =
-  /^(?:limits|system$|base\/(?:errors|fallbacks|duration)$|definition\/backup-job$|cli\/(?:worker-check\/|dev\/ports$)|net\/certificates$)/;
+  /^(?:limits|system$|base\/(?:errors|fallbacks|duration|freespace)$|definition\/backup-job$|cli\/(?:worker-check\/|dev\/ports$)|net\/certificates$)/;
 
 const INTERNAL_MODULE = `export function internal(name) {
   const refuse = () => { throw new Error("${INTERNAL} " + name); };

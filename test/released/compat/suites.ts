@@ -43,7 +43,7 @@ export const pairings: readonly Pairing[] = [
         "apply roles steps workers httpworkers results revisions replacing everynode copycombos steering-steps neighbors",
       ),
       ...under("process", "import import-fields pause credentials workerwarnings worker-members current-backup dependencies failover"),
-      ...under("process", "families large-values removal free-space stopping damage"),
+      ...under("process", "families large-values free-space stopping damage"),
       ...under("cli", "alertverdicts calendar times exitcodes importing/quoting importing/timer"),
     ],
   },
