@@ -43,27 +43,31 @@ async function heldBy({ client }: RealCluster, ...expected: string[]): Promise<C
   });
 }
 
-async function status({ nodes, folder }: RealCluster): Promise<string> {
-  const { stdout } = await ran(["cluster", "status", "--server", nodes[0]?.api ?? "", "--token-file", join(folder, "admin.token")]);
-  return stdout;
+/** Asks again if it differs, because a busy machine can fill the slots or stall a thread for a moment. */
+async function expectStatus({ nodes, folder }: RealCluster, wanted: RegExp): Promise<void> {
+  const args = ["cluster", "status", "--server", nodes[0]?.api ?? "", "--token-file", join(folder, "admin.token")];
+  let stdout = "";
+  await until(String(wanted), 20_000, async () => wanted.test(({ stdout } = await ran(args)).stdout), 250).catch((cause: unknown) => {
+    throw new Error(stdout, { cause });
+  });
 }
 
 test("slots and rules, and then nothing", async (t) => {
   const cluster = await start(t, ["a"], 5);
   const { client } = cluster;
   await heldBy(cluster);
-  assert.match(await status(cluster), /^load: nothing holds work back\nload: the leader has \d+% room \(scheduler thread \d+% busy/m);
+  await expectStatus(cluster, /^load: nothing holds work back\nload: the leader has \d+% room \(scheduler thread \d+% busy/m);
 
   await client.queues.set("limited", { rate_limit: { count: 200, per: "PT1S" } });
   await add(cluster, 20_000, { job_type: "noop", queue: "limited" });
   await heldBy(cluster, "rule");
-  assert.match(await status(cluster), /^load: held back by a rule: [\d,]+ due runs wait for a rate limit; more machines won't help/m);
+  await expectStatus(cluster, /^load: held back by a rule: [\d,]+ due runs wait for a rate limit; more machines won't help/m);
   await client.queues.pause("limited");
   await add(cluster, 12, { job_type: "work", payload: { waitMs: 600_000 } });
   const { bottlenecks } = await heldBy(cluster, "rule", "slots");
   assert.match(bottlenecks[0]?.text ?? "", /wait for a pause to end/);
   assert.equal(bottlenecks[1]?.waiting, 7);
-  assert.match(await status(cluster), /^load: held back by slots: 7 due runs wait for a free slot; add workers$/m);
+  await expectStatus(cluster, /^load: held back by slots: 7 due runs wait for a free slot; add workers$/m);
   const metrics = await client.request({ method: "GET", path: "/metrics" });
   assert.match(metrics.text, /^pawl_bottleneck\{kind="slots"\} 1\npawl_bottleneck\{kind="rule"\} 1$/m);
 
@@ -77,7 +81,7 @@ test("the leader's scheduler thread", async (t) => {
   const cluster = await start(t, ["a"], 4_096);
   await add(cluster, 200_000, { job_type: "noop", schedule: { every: "PT1S" }, overlap: "allow" });
   await until("the leader has no room", 60_000, async () => ((await heldBy(cluster, "processor a")).leader?.room ?? 1) <= 0.1, 500);
-  assert.match(await status(cluster), /^load: held back by a processor: the leader's scheduler thread is \d+% busy; use a faster/m);
+  await expectStatus(cluster, /^load: held back by a processor: the leader's scheduler thread is \d+% busy; use a faster/m);
 });
 
 test("a follower's API thread", async (t) => {
@@ -97,7 +101,7 @@ test("a slow disk, and a full one", async (t) => {
   await heldBy(cluster);
   faults.set([{ call: "sync", delayMs: 300, path: cluster.folder }]);
   await heldBy(cluster, "disk a");
-  assert.match(await status(cluster), /^load: held back by a disk: the disk of a takes \d+ ms for a log write/m);
+  await expectStatus(cluster, /^load: held back by a disk: the disk of a takes \d+ ms for a log write/m);
   faults.set([]);
   await heldBy(cluster);
   faults.set([{ call: "free", bytes: 200 * 2 ** 20, path: cluster.folder }]);
