@@ -51,7 +51,7 @@ const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "p
 /** These run in every share of CI. */
 const required = ["sim/sim.", "process/small-machine.", ...under("lifecycle", "pairs settings families")];
 /** These depend on how long elections and leases take, so no other cluster runs beside them. */
-const alone = under("process", "failover pause chaos on-time health payload-costs");
+const alone = under("process", "failover pause chaos on-time health payload-costs oidc");
 /** These run several clusters at once. */
 const wide = [...under("process", "deploy workercheck"), "python/cases.", "dashboard/pages."];
 /** Each case of these files is a group of its own. The module exports the cases' `names`, and the environment variable selects one. */
