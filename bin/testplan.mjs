@@ -6,13 +6,13 @@ export const CLUSTERS_MAX = 3;
 
 /** The seconds of test/costs.json that each part may use in CI's share. A part that isn't listed always runs whole. */
 export const budgets = {
-  simulator: 360,
-  properties: 130,
-  browser: 150,
-  manual: 200,
-  processes: 320,
-  example: 120,
-  bench: 65,
+  simulator: 345,
+  properties: 80,
+  browser: 120,
+  manual: 120,
+  processes: 305,
+  example: 90,
+  bench: 50,
   engines: 500,
 };
 
