@@ -16,8 +16,10 @@ const entryPoints = ["index", "client/index", "library/index", "testing/index", 
 /** Names that the package exports, but that tests import from the modules that define them. */
 const publicNames = ["PawlError", "createNode", "createWorker", "definePlugin"];
 /** Tests take expected values and tools from these modules, so they stay the release's. */
-const fixtures =
-  /^(?:limits|system$|base\/(?:errors|fallbacks|duration|freespace)$|definition\/backup-job$|cli\/(?:worker-check\/|dev\/ports$)|net\/certificates$)/;
+const fixtures = [
+  /^(?:limits|system$|definition\/backup-job$|cli\/(?:worker-check\/|dev\/ports$)|net\/certificates$)/,
+  /^base\/(?:errors|fallbacks|duration|freespace)$/,
+];
 
 const INTERNAL_MODULE = `export function internal(name) {
   const refuse = () => { throw new Error("${INTERNAL} " + name); };
@@ -44,7 +46,7 @@ function standIn(module: string, release: string, stage: string): string {
   const { open = [], hidden = [] } = Object.groupBy(names, (name) => (publicNames.includes(name) ? "open" : "hidden"));
   // The client's entry point loads much faster than the whole package.
   const redirected = open.map((name) => `export { ${name} } ${from(stage, name === "PawlError" ? "client/index" : "index")}`).join("");
-  if (fixtures.test(module)) return `${redirected}export * ${from(release, module)}`;
+  if (fixtures.some((pattern) => pattern.test(module))) return `${redirected}export * ${from(release, module)}`;
   const stubs = hidden.map((name) => `export const ${name} = internal("${name}");\n`).join("");
   return `import { internal } from ${JSON.stringify(join(stage, "internal.js"))};\n${redirected}${stubs}`;
 }
