@@ -20,15 +20,20 @@ const SHRUNK_PROGRAMS_MAX = 2;
 export async function playerOf(checkout: string, intended: readonly Intended[] = []): Promise<Player> {
   const build = await loadBuild(checkout);
   for (const { turnOff } of intended) await turnOff?.(checkout);
-  return (program, luck) =>
-    (program.nodes === undefined ? playOnWorkers : playOnNodes)(build, luck % 2 === 0 ? mirrored(program) : program, luck);
+  return (program, luck) => (program.nodes === undefined ? playOnWorkers : playOnNodes)(build, reordered(program, luck), luck);
 }
 
-/** Placement breaks ties by the order in which nodes and workers joined, which is luck too. */
-function mirrored(program: Program): Program {
+/** Placement breaks ties by the order in which nodes and workers joined, which is luck too. Six plays have every order of three. */
+function reordered(program: Program, luck: number): Program {
+  const inOrder = <T>(items: readonly T[]): T[] => {
+    const cut = Math.floor((luck - 1) / 2) % items.length;
+    const rotated = [...items.slice(cut), ...items.slice(0, cut)];
+    return luck % 2 === 0 ? rotated.toReversed() : rotated;
+  };
   const first = program.actions.filter(({ kind, atMs }) => kind === "start worker" && atMs === 0);
-  const actions = program.actions.map((action) => (first.includes(action) ? (first.at(-1 - first.indexOf(action)) ?? action) : action));
-  return { ...program, nodes: program.nodes?.toReversed(), actions };
+  const others = inOrder(first);
+  const actions = program.actions.map((action) => others[first.indexOf(action)] ?? action);
+  return { ...program, nodes: program.nodes && inOrder(program.nodes), actions };
 }
 
 /** Yields a report for each seed whose program differs. Shrinking is slow, so only the first reports have their programs. */

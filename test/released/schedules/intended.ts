@@ -36,4 +36,13 @@ export const intended: readonly Intended[] = [
     covers: () => false,
     turnOff: withoutTickets,
   },
+  {
+    whyNoProgramSuffers:
+      "Workers take turns, and the turn moves when the leader's view of their health changes. Beside a worker that fails and one that " +
+      "hangs, other runs then meet them, and every later turn shifts. On the release, enqueuing seconds later does the same. With the " +
+      "seed 7383021 and 14 such times, 335 runs completed against the release's 334, and there were 17 overdue alerts against 13.",
+    covers: ({ kind }, { actions }) =>
+      ["outcome", "later", "alert"].includes(kind) &&
+      ["fails", "hangs"].every((fault) => actions.some((action) => action.kind === "start worker" && action.fault === fault)),
+  },
 ];
