@@ -16,6 +16,10 @@ export class ResultTally {
   failedAtMs = Number.NEGATIVE_INFINITY;
   completedAtMs = Number.NEGATIVE_INFINITY;
   trialAtMs = Number.NEGATIVE_INFINITY;
+  /** How many runs could have been its trial since the last one. */
+  runsSinceTrial = 0;
+  /** Until then, an outage that only this node met may explain it all. */
+  hasFailedAsSuspect = false;
   private recent = 0;
   private recentFailures = 0;
 
@@ -23,6 +27,7 @@ export class ResultTally {
     if (this.recent >= fitnessLimits.recentAttempts) [this.recent, this.recentFailures] = [this.recent / 2, this.recentFailures / 2];
     this.recent++;
     this.recentFailures += Number(isFailure);
+    this.hasFailedAsSuspect = isFailure && this.isSuspect;
     if (!isFailure) {
       [this.streak, this.runs, this.confirmed, this.completedAtMs] = [0, 0, 0, nowMs];
       return;

@@ -109,8 +109,6 @@ export class NodeFitness {
     this.reviewAtMs = nowMs + fitnessLimits.reviewMs;
     this.failures.hasNews = false;
     const { nodes } = this.state;
-    // A sole member has nobody to compare itself with.
-    if (nodes.rows.length === 1 && this.failures.types.size + this.lastChoices.size + this.verdicts.size === 0) return;
     const { commit = 0, peers = [] } = logs?.() ?? {};
     const members = peers.map(({ id, match }) => ({ session: nodes.find(id)?.session ?? 0, match })).filter(({ session }) => session !== 0);
     this.symptoms.compareLogs(members, commit, nowMs);
@@ -197,18 +195,22 @@ export class NodeFitness {
   }
 
   /**
-   * Whether a shunned node may get a run that can afford to fail: as its next trial, or as `overflow` while it isn't suspect yet. Until
-   * then, bad payloads may explain its failures, so it is also the `last_resort` of any run now and then.
+   * Whether a shunned node may get a run that can afford to fail: as its next `trial`, ahead of the others of the `nodeCount` eligible
+   * nodes, or as `overflow` when they are full. It gets all overflow until it is suspect. While bad payloads or an outage may explain
+   * its failures, it is also the `last_resort` of any run now and then.
    */
-  admits(session: number, needs: ClassSpec, as: "trial" | "overflow" | "last_resort"): boolean {
+  admits(session: number, needs: ClassSpec, as: "trial" | "overflow" | "last_resort", nodeCount: number): boolean {
     const verdict = this.verdicts.get(typeName(needs));
     const tally = verdict?.doubted.get(session);
     if (verdict === undefined || tally === undefined) return false;
     const isRested = this.nowMs - Math.max(tally.failedAtMs, tally.trialAtMs) >= fitnessLimits.lastResortEveryMs;
     // Any attempt can be a workflow's last, unless the node's failures have proved to be in steps.
     const mayBeLast = as === "last_resort" || (verdict.type.hasWorkflows && !tally.isSuspect);
-    if (as === "trial" ? mayBeLast || !this.isTrialDue(tally) : tally.isSuspect || (mayBeLast && !isRested)) return false;
-    tally.trialAtMs = this.nowMs;
+    // By time alone, every run of a rare job would be a trial (H57f).
+    if (as === "trial" && ++tally.runsSinceTrial <= nodeCount) return false;
+    const mayRisk = as !== "trial" && isRested && !tally.hasFailedAsSuspect;
+    if (!(mayBeLast ? mayRisk : this.isTrialDue(tally) || (as === "overflow" && !tally.isSuspect))) return false;
+    [tally.trialAtMs, tally.runsSinceTrial] = [this.nowMs, 0];
     return true;
   }
 

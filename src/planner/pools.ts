@@ -23,7 +23,7 @@ export interface Fitness {
   isGone(session: number): boolean;
   isLastChoice(session: number): boolean;
   shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[];
-  admits(session: number, needs: ClassSpec, as: ShunnedUse): boolean;
+  admits(session: number, needs: ClassSpec, as: ShunnedUse, nodeCount: number): boolean;
   takesNewJobs(session: number): boolean;
 }
 
@@ -176,10 +176,11 @@ export class Pools {
     if (fitting.shunned.length === 0) return this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
     const { delivery, retry } = line.needs;
     const canFail = delivery !== "at_most_once" && attempts + 1 < retry.maxAttempts;
+    const nodeCount = fitting.sessions.length + fitting.shunned.length;
     const takeShunned = (as: ShunnedUse): number => {
       const hasRoom = (node: NodeRow): boolean => this.reserved.shortage(node, line.needs) === 0 && !isClaimed(node);
       const found = fitting.shunned.find(
-        (node) => hasRoom(node) && !this.isSick(node) && this.fitness?.admits(node.session, line.needs, as),
+        (node) => hasRoom(node) && !this.isSick(node) && this.fitness?.admits(node.session, line.needs, as, nodeCount),
       );
       return found === undefined ? 0 : this.given(found, line);
     };

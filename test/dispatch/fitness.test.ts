@@ -91,11 +91,14 @@ test("a node is suspect for one type once its failed runs complete elsewhere, un
   assert.equal(leader.shunned("abcd", { ...plainClass, jobType: "mail" }), "");
   assert.equal(leader.shunned("abcd", { ...plainClass, namespace: "shop" }), "");
   assert.equal(leader.shunned("a"), "", "it gets what no other node is eligible for");
-  const admits = (as: "trial" | "overflow"): boolean => leader.fitness.admits(a, plainClass, as);
-  assert.deepEqual([admits("overflow"), admits("trial"), admits("trial")], [false, true, false]);
+  const admits = (as: "trial" | "overflow"): boolean => leader.fitness.admits(a, plainClass, as, 2);
+  assert.deepEqual((["trial", "trial", "trial"] as const).map(admits), [false, false, true], "it waits for its turn");
+  assert.deepEqual((["trial", "trial", "trial", "overflow"] as const).map(admits), [false, false, false, false]);
   assert.deepEqual([leader.fitness.takesNewJobs(a), leader.fitness.takesNewJobs(b)], [false, true]);
   leader.pass(fitnessLimits.trialEveryMs);
   assert.deepEqual([leader.fitness.takesNewJobs(b), admits("trial")], [false, true]);
+  leader.pass(fitnessLimits.trialEveryMs);
+  assert.deepEqual((["trial", "overflow", "overflow"] as const).map(admits), [false, true, false], "or until the others are full");
   leader.run([], a);
   assert.deepEqual([leader.shunned(), leader.notes], ["", []]);
 });
@@ -110,13 +113,15 @@ test("a trial that no run comes for doesn't keep new jobs from starting in their
   assert.equal(leader.fitness.takesNewJobs(b), false);
 });
 
-test("a node is a last resort now and then, until its failures are confirmed", () => {
+test("a node is a last resort now and then, until it fails as a suspect", () => {
   const leader = new Leader();
   const [a, b] = leader.sessions;
-  const admitsAfter = (ms: number): boolean => (leader.pass(ms), leader.fitness.admits(a, plainClass, "last_resort"));
+  const admitsAfter = (ms: number): boolean => (leader.pass(ms), leader.fitness.admits(a, plainClass, "last_resort", 4));
   times(10, () => [leader.run([a]), leader.run([], b)]);
   assert.deepEqual([fitnessLimits.lastResortEveryMs - 1, 1, 1].map(admitsAfter), [false, true, false]);
   times(3, () => leader.run([a], b));
+  assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), true, "a short outage can make a healthy node suspect");
+  leader.run([a]);
   assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), false);
 });
 
@@ -152,7 +157,7 @@ test("after ten failures, a node still gets what can afford to fail, and a minut
   const leader = new Leader();
   const [a, b] = leader.sessions;
   times(10, () => [leader.run([a]), leader.run([], b)]);
-  assert.deepEqual([leader.shunned(), leader.shunned("ac"), leader.fitness.admits(a, plainClass, "overflow")], ["a", "", true]);
+  assert.deepEqual([leader.shunned(), leader.shunned("ac"), leader.fitness.admits(a, plainClass, "overflow", 4)], ["a", "", true]);
   leader.pass(fitnessLimits.evidenceKeptMs);
   assert.equal(leader.shunned(), "");
 });
@@ -227,6 +232,9 @@ test("workflows that give up or retry a step count against their node, which the
     times(fitnessLimits.doubtRuns, () => leader.flow(outcome, retriesStep));
     leader.run([], b);
     assert.equal(leader.shunned(), shunned, `${outcome} ${retriesStep}`);
-    assert.deepEqual([leader.fitness.admits(a, plainClass, "trial"), leader.fitness.admits(a, plainClass, "overflow")], [false, false]);
+    assert.deepEqual(
+      [leader.fitness.admits(a, plainClass, "trial", 0), leader.fitness.admits(a, plainClass, "overflow", 4)],
+      [false, false],
+    );
   }
 });

@@ -42,10 +42,20 @@ export const fitness: readonly Mutant[] = [
     find: ' || takeShunned("last_resort");',
     put: ";",
   }),
+  mutant("H57e", "a suspect gets no chance with a last attempt", unit, {
+    file: "src/dispatch/fitness.ts",
+    find: " && !tally.hasFailedAsSuspect;",
+    put: " && !tally.isSuspect;",
+  }),
   mutant("H57e", "most nodes can be shunned", unit, {
     file: "src/dispatch/fitness.ts",
     find: "Math.floor(nodes.length / 2)",
     put: "nodes.length",
+  }),
+  mutant("H57f", "trials go by time alone", plays, {
+    file: "src/dispatch/fitness.ts",
+    find: "++tally.runsSinceTrial <= nodeCount",
+    put: "nodeCount < 0",
   }),
   mutant("H16.7", "slack isn't paid for", rates, {
     file: "src/definition/rate.ts",

@@ -74,7 +74,8 @@ test("H57: broken workers don't turn a backlog into dead letters, however long t
       [8_000, 1],
     ] as const) {
       const { unfinished } = await backlogWith(seed, takesMs, broken);
-      assert.ok(unfinished.size <= 1, `PAWL_SEED=${seed}: ${unfinished.size} of 40 failed with ${broken} broken and ${takesMs} ms a job`);
+      // A suspect has one chance to clear itself with a last attempt.
+      assert.ok(unfinished.size <= 2, `PAWL_SEED=${seed}: ${unfinished.size} of 40 failed with ${broken} broken and ${takesMs} ms a job`);
     }
   }
 });
@@ -109,6 +110,15 @@ test("H57: a repaired worker gets a trial, and then its share", async () => {
   assert.deepEqual(unfit(), ["w1"], "a trial is never a last attempt");
   await cluster.play(1_000, 200, () => cluster.submit({ pool: "workers" }));
   assert.deepEqual(unfit(), []);
+});
+
+test("H57f: trials take no more of a rare job's runs than the broken worker's turns would", async () => {
+  const cluster = await backlogWith(1, 1_000, 1);
+  const before = new Set(cluster.attempts.keys());
+  await cluster.play(80_000, 4_000, () => cluster.submit({ pool: "workers" }));
+  const attempts = [...cluster.attempts].filter(([id]) => !before.has(id)).map(([, count]) => count);
+  const trials = attempts.reduce((sum, count) => sum + count - 1, 0);
+  assert.ok(trials > 0 && trials <= attempts.length / cluster.workers.length + 1, `attempts: ${attempts.join(" ")}`);
 });
 
 test("H57: if every worker fails, none is avoided", async () => {
