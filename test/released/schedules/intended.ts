@@ -4,7 +4,7 @@
 
 import type { Difference } from "./compare.ts";
 import type { Program } from "./program.ts";
-import { withoutTickets } from "./tie-order.ts";
+import { withoutEvidence, withoutTickets } from "./turned-off.ts";
 
 export type Intended = {
   readonly whyNoProgramSuffers: string;
@@ -19,7 +19,7 @@ export type Intended = {
 export const intended: readonly Intended[] = [
   {
     whyNoProgramSuffers: "These notes are new advice. A note changes neither the cluster's health nor any alert.",
-    covers: ({ kind, subject }) => kind === "health" && /^note (?:slots_full|schedule_too_fast|node_failing)$/.test(subject),
+    covers: ({ kind, subject }) => kind === "health" && /^note (?:slots_full|schedule_too_fast)$/.test(subject),
   },
   {
     whyNoProgramSuffers:
@@ -38,11 +38,9 @@ export const intended: readonly Intended[] = [
   },
   {
     whyNoProgramSuffers:
-      "Workers take turns, and the turn moves when the leader's view of their health changes. Beside a worker that fails and one that " +
-      "hangs, other runs then meet them, and every later turn shifts. On the release, enqueuing seconds later does the same. With the " +
-      "seed 7383021 and 14 such times, 335 runs completed against the release's 334, and there were 17 overdue alerts against 13.",
-    covers: ({ kind }, { actions }) =>
-      ["outcome", "later", "alert"].includes(kind) &&
-      ["fails", "hangs"].every((fault) => actions.some((action) => action.kind === "start worker" && action.fault === fault)),
+      "New runs avoid a worker that fails what others complete. Other runs then meet that worker, and all later turns shift, as they " +
+      "do on the release if a job comes seconds later. test/released/failing-workers.test.ts compares the totals instead.",
+    covers: () => false,
+    turnOff: withoutEvidence,
   },
 ];
