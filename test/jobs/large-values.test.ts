@@ -76,3 +76,20 @@ test("H47f: only from state version 7 does the setting reach an unfinished run, 
     for (const change of changes) assert.equal(upgradePending(version, change)?.field, version === 7 ? undefined : "large_values");
   }
 });
+
+test("H47g: an update doesn't take a run away from workers that all lack support", () => {
+  for (const support of [[], [false], [false, false], [false, true]]) {
+    const shop = new Shop({ version: 7 });
+    const { state } = shop.machine;
+    for (const [number, largeValues] of support.entries()) {
+      const offer = { types: ["noop"], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0, largeValues };
+      const fields = { connection: 1, birth: 7, turn: 1, replaces: 0, newest: 0, slots: 0, lostAfterMs: 15_000, held: [] };
+      shop.machine.entry([{ kind: "attach", node: `w${number}`, tags: ["far"], offer, ...fields }]);
+    }
+    shop.change({ kind: "create", jobId: "a", spec: spec(at(NOON + HOUR), { placement: { tags: ["far"], mode: "any" } }) });
+    shop.change({ kind: "trigger", jobId: "a" });
+    shop.change({ kind: "update", jobId: "a", patch: { class: { hasLargeValues: true } } });
+    const isGiven = state.classOfLive(state.live.pool.nextUsed(0)).hasLargeValues === true;
+    assert.equal(isGiven, support.length === 0 || support.includes(true), String(support));
+  }
+});

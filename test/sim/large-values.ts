@@ -1,6 +1,7 @@
 // Simulates jobs whose handlers return large results, on both kinds of worker. Some workers are too old for them.
 // (I86) A job with `large_values` runs only on a worker that supports it, and its result reaches the state whole. No other job keeps such
-//       a result. An update gives the setting to the job's unfinished runs, but an attempt that has begun by then may go either way.
+//       a result. An update gives the setting to the job's unfinished runs, unless only older workers are known. An attempt that has begun
+//       by then may go either way.
 
 import { supports } from "../../src/base/state-versions.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
@@ -32,6 +33,8 @@ export class LargeValues {
   private readonly open = new Map<number, { readonly jobId: string; readonly isLarge: boolean; readonly isUnsure: boolean }>();
   /** By run: the newest token when it was first seen with its job's update. */
   private readonly enlargedAt = new Map<number, number>();
+  /** Runs that were seen while only older workers were known. */
+  private readonly spared = new Set<number>();
   private submitted = 0;
 
   constructor(around: WorkerSimContext) {
@@ -95,6 +98,8 @@ export class LargeValues {
       demand(isRight, "I86", `${run.jobId} has a result of ${result?.length} bytes`);
       this.counts[run.isLarge ? "kept" : "omitted"]++;
     }
+    const known = nodes.rows.filter(({ offer, halt }) => halt === undefined && offer?.types?.includes(LARGE_TYPE));
+    const hasOnlyOlder = known.length > 0 && known.every(({ id }) => isOlder(id));
     for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
       const { jobType, hasLargeValues: isLarge = false } = state.classOfLive(slot);
       const node = nodes.withSession(live.session[slot] as number);
@@ -102,7 +107,8 @@ export class LargeValues {
       const [job, sequence] = [live.job[slot] as number, live.sequence[slot] as number];
       const { jobId } = definitionOf(state, job);
       const isGiven = supports(state, "lateLargeValues") && state.classOf(job).spec.hasLargeValues === true;
-      demand(isLarge || !isGiven, "I86", `${jobId} has large_values, but its run doesn't`);
+      if (hasOnlyOlder) this.spared.add(sequence);
+      demand(isLarge || !isGiven || this.spared.has(sequence), "I86", `${jobId} has large_values, but its run doesn't`);
       if (isLarge && state.jobs.revision[job] !== 1 && !this.enlargedAt.has(sequence)) {
         this.enlargedAt.set(sequence, state.tokenCounter);
         this.counts.enlarged += Number(live.version[slot] === 1);

@@ -7,11 +7,21 @@ import { payloadJsonIn, specBytes } from "../../definition/stored.ts";
 import { settingsOf, type Definition } from "../definition.ts";
 import type { State } from "../state.ts";
 import { addDefinition, dropDefinition, findDefinition } from "../tables/definitionrows.ts";
+import { lacksLargeValues, mayRun } from "./admission.ts";
 
 export function specWithLargeValues(definition: Definition): Uint8Array {
   const spec = settingsOf(definition);
   const payloadJson = utf8Text(payloadJsonIn(definition.specJson));
   return specBytes({ ...spec, class: { ...spec.class, hasLargeValues: true }, payload: null }, payloadJson);
+}
+
+/** Whether the job's nodes are all workers that lack support, so that its runs would wait for ever. Workers that are away count. */
+export function wouldStrand(state: State, job: number): boolean {
+  const { spec } = state.classOf(job);
+  if (spec.hasLargeValues !== true || state.jobs.liveHead[job] === 0) return false;
+  const plain = { ...spec, hasLargeValues: undefined };
+  const nodes = state.nodes.rows.filter((node) => mayRun(node, plain));
+  return nodes.length > 0 && nodes.every((node) => lacksLargeValues(node, spec));
 }
 
 /** The caller must arm the runs again, since fewer workers may now take them. */
