@@ -21,11 +21,16 @@ export type RateRules = { hasSlack: boolean };
 const SLACK_MS = 25;
 const SLACK_SPAN_MS = 1_000;
 const SLACK_INTERVAL_MAX_MS = 100;
+/** On a quiet machine, timers are this late, and a burst that covers this long loses nothing. Slack must cost no more than that. */
+const SLACK_PER_START_MAX_MS = 1;
+const SLACK_BURST_MAX_MS = 5;
 
 /** How much lateness a backlog may make up, beyond what its burst covers. */
 function slackOf({ count, perMs, burst }: Rate, { hasSlack }: RateRules): number {
-  if (!hasSlack || perMs / count > SLACK_INTERVAL_MAX_MS) return 0;
-  return Math.max(0, (SLACK_MS * Math.min(perMs, SLACK_SPAN_MS)) / SLACK_SPAN_MS - (burst * perMs) / count);
+  const burstMs = (burst * perMs) / count;
+  if (!hasSlack || perMs / count > SLACK_INTERVAL_MAX_MS || burstMs >= SLACK_BURST_MAX_MS) return 0;
+  const perSpanMs = Math.min(SLACK_MS, (SLACK_PER_START_MAX_MS * SLACK_SPAN_MS * count) / perMs);
+  return Math.max(0, (perSpanMs * Math.min(perMs, SLACK_SPAN_MS)) / SLACK_SPAN_MS - burstMs);
 }
 
 /** The time that `starts` take. Slack stretches each period by at least itself, so no period can hold an extra start (H16.7). */
