@@ -29,7 +29,7 @@ import { searchTable, type Records } from "../answers/search/error-search.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
 import { afterAction } from "../../jobs/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
-import { jobsPerEntry, type DiskPace } from "./reclaimer.ts";
+import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -362,7 +362,7 @@ export class OperationRunner {
     const selector = new JobSelector(this.state, operation, initiator.rights);
     const letters: RedriveStepItem[] = [];
     let [next, left] = [at, Math.min(this.mostOf(operation), limits.cancelledPerStepMax)];
-    const bytesMax = movesPayloads(operation) ? (this.diskPace?.stepBytes ?? Infinity) / 4 : Infinity;
+    const bytesMax = movesPayloads(operation) ? bytesPerEntry(this.diskPace) : Infinity;
     let [scanned, bytes] = [0, 0];
     for (; scanned < rows.length && left > 0 && bytes < bytesMax; scanned++) {
       const [key, value] = rows[scanned] as (typeof rows)[number];

@@ -45,10 +45,15 @@ export type ReclaimerParts = {
 export type DiskPace = Pick<Reclaimer, "stepBytes" | "mustWait" | "mayFile" | "startsMax" | "planned">;
 type Lead = { add(command: Command): void };
 
-/** How many jobs of this one's size an entry may move. It takes a quarter of a step, in case the others are larger. */
+/** An entry moves only a quarter of a step, in case its jobs are larger than expected. */
+export function bytesPerEntry(pace: DiskPace | undefined): number {
+  return (pace?.stepBytes ?? Infinity) / 4;
+}
+
+/** How many jobs of this one's size an entry may move. */
 export function jobsPerEntry(state: State, job: number, pace: DiskPace | undefined): number {
-  if (pace === undefined || pace.stepBytes === Infinity) return Infinity;
-  return Math.ceil(pace.stepBytes / 4 / definitionOf(state, job).specJson.length);
+  const bytes = bytesPerEntry(pace);
+  return bytes === Infinity ? Infinity : Math.ceil(bytes / definitionOf(state, job).specJson.length);
 }
 
 export class Reclaimer {

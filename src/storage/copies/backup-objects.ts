@@ -42,7 +42,7 @@ export function bodiesIn(objects: readonly SharedObject[]): number {
 export function refuseLost(lost: readonly SharedObject[]): void {
   if (lost[0] === undefined) return;
   const which = lost.length === 1 ? `${lost[0].name} is` : `${lost[0].name} and ${lost.length - 1} more are`;
-  const repair = "Other backups may lack the same. If the cluster still runs, take a new one with `pawl backup schedule --now`";
+  const repair = "Other backups may lack the same. If the cluster still runs, take a new backup with `pawl backup schedule --now`";
   const next = `${repair}. To restore everything else, use \`pawl restore --give-up-bodies\``;
   throw new PawlError("quarantined", `the backup lacks ${bodiesIn(lost)} of its bodies: ${which} missing or damaged. ${next}`);
 }
