@@ -59,8 +59,11 @@ if (ending === "stop") {
   faults.set([{ call: "sync", hang: true, path: join(path, "log-1") }]);
   const submitted = node.client.jobs.submit({ job_type: "noop" });
   await until("it isn't ready", 10_000, async () => /waiting for the disk/.test(await readiness()));
+  const problems = async (): Promise<string[]> => (await node.client.cluster.health()).problems.map((each) => `${each.class} ${each.code}`);
+  await until("health says so", 10_000, async () => (await problems()).includes("critical disk_stalled"));
   faults.set([]);
   await submitted;
+  await until("health forgets it", 10_000, async () => !(await problems()).includes("critical disk_stalled"));
   await fail(full);
   assert.equal(hasFailed, false);
 } else {

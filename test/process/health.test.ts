@@ -1,5 +1,5 @@
 // Brings about each health condition on three real nodes, and sees it appear and go on every surface. adoption.test.ts has the two
-// conditions that need a container worker.
+// conditions that need a container worker, and embed-restart-program.ts has that of a sole member's disk.
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";

@@ -81,6 +81,7 @@ export class HealthMonitor {
       nowMs,
       members,
       hasMajority: replica.hasMajority,
+      stalledMember: replica.writer.isWaiting ? replica.id : undefined,
       stateVersion: replica.state.version,
       time: this.time(members),
       settings: new Map(members.map(({ id }) => [id, sources?.settingsOf(id)?.shared ?? {}])),

@@ -298,7 +298,7 @@ function unknown(message: string, code: "timeout" | "no_quorum" = "timeout"): Pa
 function overdue(): PawlError {
   return new PawlError(
     "unavailable",
-    "the change waited too long to be proposed; retry, and if this continues, compare the nodes' clocks (`pawl cluster confirm-clock`)",
+    "the change waited too long to be proposed; retry, and if this continues, check the disks and clocks with `pawl cluster status`",
   );
 }
 

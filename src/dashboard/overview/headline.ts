@@ -19,7 +19,7 @@ type Types = readonly Pick<JobTypeSummary, "job_type" | "retrying" | "last_retry
 const ERROR_CHARS = 60;
 
 /** With any of these problems, no job can be said to run on time. */
-const STOPPING: ReadonlySet<string> = new Set(["no_majority", "clock_unconfirmed", "clocks_disagree", "time_ahead"]);
+const STOPPING: ReadonlySet<string> = new Set(["no_majority", "disk_stalled", "clock_unconfirmed", "clocks_disagree", "time_ahead"]);
 
 const CONDITIONS = [
   ["paused", "is paused", "are paused", to(["jobs"], { status: "paused" })],

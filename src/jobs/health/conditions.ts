@@ -26,6 +26,11 @@ const EXPIRY_WARNING_MS = limits.certificateWarningDays * DAY_MS;
 
 export const conditions = {
   no_majority: { class: "critical", command: commands.start, find: ({ hasMajority }) => when(!hasMajority, "no majority") },
+  disk_stalled: {
+    class: "critical",
+    command: commands.readLog,
+    find: ({ stalledMember: id }) => when(id !== undefined, `${id} is waiting for its disk, so no job can change or start`),
+  },
   member_unreachable: {
     class: "warning",
     command: commands.readLog,

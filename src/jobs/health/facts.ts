@@ -75,6 +75,8 @@ export type OutdatedSet = Readonly<Record<"namespace" | "name", string> & Record
 export type HealthFacts = {
   readonly nowMs: number;
   readonly hasMajority: boolean;
+  /** The id of a sole member that waits for its disk. A member of several steps down instead. */
+  readonly stalledMember?: string | undefined;
   readonly isPaused: boolean;
   readonly stateVersion?: number;
   readonly members: readonly MemberFacts[];

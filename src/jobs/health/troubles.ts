@@ -7,8 +7,8 @@ import { healthLimits } from "../../limits/health.ts";
 import type { Trouble } from "../tables/settings.ts";
 import type { Finding, HealthReport } from "./facts.ts";
 
-/** Nothing can be sent without a majority, and a pause is somebody's decision. */
-const SILENT: ReadonlySet<string> = new Set(["no_majority", "paused", "queue_paused"]);
+/** Nothing can be sent without a majority or a disk, and a pause is somebody's decision. */
+const SILENT: ReadonlySet<string> = new Set(["no_majority", "disk_stalled", "paused", "queue_paused"]);
 
 /**
  * `known` lists the problems that were already reported. They keep their text, because PagerDuty finds an incident by it. A leader that
