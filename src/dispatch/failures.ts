@@ -18,8 +18,8 @@ export class ResultTally {
   trialAtMs = Number.NEGATIVE_INFINITY;
   /** How many runs could have been its trial since the last one. */
   runsSinceTrial = 0;
-  /** Until then, an outage that only this node met may explain it all. */
-  hasFailedAsSuspect = false;
+  /** Whether it has got a last attempt as a suspect. It gets one, because its outage may be over. */
+  hasHadLastChance = false;
   private recent = 0;
   private recentFailures = 0;
 
@@ -27,9 +27,9 @@ export class ResultTally {
     if (this.recent >= fitnessLimits.recentAttempts) [this.recent, this.recentFailures] = [this.recent / 2, this.recentFailures / 2];
     this.recent++;
     this.recentFailures += Number(isFailure);
-    this.hasFailedAsSuspect = isFailure && this.isSuspect;
     if (!isFailure) {
       [this.streak, this.runs, this.confirmed, this.completedAtMs] = [0, 0, 0, nowMs];
+      this.hasHadLastChance = false;
       return;
     }
     if (this.streak++ === 0) this.streakSinceMs = nowMs;

@@ -196,8 +196,8 @@ export class NodeFitness {
 
   /**
    * Whether a shunned node may get a run that can afford to fail: as its next `trial`, ahead of the others of the `nodeCount` eligible
-   * nodes, or as `overflow` when they are full. It gets all overflow until it is suspect. While bad payloads or an outage may explain
-   * its failures, it is also the `last_resort` of any run now and then.
+   * nodes, or as `overflow` when they are full. Until it is suspect, bad payloads may explain its failures. So it gets all overflow, and
+   * is the `last_resort` of any run now and then. A suspect is that only once.
    */
   admits(session: number, needs: ClassSpec, as: "trial" | "overflow" | "last_resort", nodeCount: number): boolean {
     const verdict = this.verdicts.get(typeName(needs));
@@ -208,9 +208,10 @@ export class NodeFitness {
     const mayBeLast = as === "last_resort" || (verdict.type.hasWorkflows && !tally.isSuspect);
     // By time alone, every run of a rare job would be a trial (H57f).
     if (as === "trial" && ++tally.runsSinceTrial <= nodeCount) return false;
-    const mayRisk = as !== "trial" && isRested && !tally.hasFailedAsSuspect;
+    const mayRisk = as !== "trial" && isRested && !tally.hasHadLastChance;
     if (!(mayBeLast ? mayRisk : this.isTrialDue(tally) || (as === "overflow" && !tally.isSuspect))) return false;
     [tally.trialAtMs, tally.runsSinceTrial] = [this.nowMs, 0];
+    tally.hasHadLastChance ||= mayBeLast && tally.isSuspect;
     return true;
   }
 

@@ -113,14 +113,14 @@ test("a trial that no run comes for doesn't keep new jobs from starting in their
   assert.equal(leader.fitness.takesNewJobs(b), false);
 });
 
-test("a node is a last resort now and then, until it fails as a suspect", () => {
+test("a node is a last resort now and then, and once as a suspect", () => {
   const leader = new Leader();
   const [a, b] = leader.sessions;
   const admitsAfter = (ms: number): boolean => (leader.pass(ms), leader.fitness.admits(a, plainClass, "last_resort", 4));
   times(10, () => [leader.run([a]), leader.run([], b)]);
   assert.deepEqual([fitnessLimits.lastResortEveryMs - 1, 1, 1].map(admitsAfter), [false, true, false]);
-  times(3, () => leader.run([a], b));
-  assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), true, "a short outage can make a healthy node suspect");
+  times(5, () => leader.run([a], b));
+  assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), true, "a suspect's outage may be over");
   leader.run([a]);
   assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), false);
 });

@@ -44,7 +44,7 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57e", "a suspect gets no chance with a last attempt", unit, {
     file: "src/dispatch/fitness.ts",
-    find: " && !tally.hasFailedAsSuspect;",
+    find: " && !tally.hasHadLastChance;",
     put: " && !tally.isSuspect;",
   }),
   mutant("H57e", "most nodes can be shunned", unit, {
