@@ -18,12 +18,16 @@ export async function freeSpaceOf(path: string): Promise<FreeSpace> {
   return freeSpaceIn(await statfs(path));
 }
 
-type Statistics = Readonly<Record<"bavail" | "bsize" | "files" | "ffree", number> & Partial<Record<"frsize" | "blocks", number>>>;
+type Statistics = Readonly<Record<"bavail" | "bsize" | "files" | "ffree", number> & Partial<Record<"frsize" | "blocks" | "type", number>>>;
+
+/** Linux's number for it. A dataset's size is what it uses plus what its pool has left, so a full pool would look like a small disk. */
+const ZFS = 0x2fc12fc1;
 
 /** Blocks are counted in `frsize`, which older versions of Node.js don't report. `bsize` is the best size for a write. */
-export function freeSpaceIn({ bavail, blocks = 0, bsize, frsize, files, ffree }: Statistics): FreeSpace {
+export function freeSpaceIn({ bavail, blocks = 0, bsize, frsize, files, ffree, type }: Statistics): FreeSpace {
+  const sizeBytes = type === ZFS ? undefined : blocks * (frsize || bsize);
   // File systems without a fixed inode count, such as Btrfs, report 0.
-  return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree, sizeBytes: blocks * (frsize || bsize) };
+  return { bytes: bavail * (frsize || bsize), inodes: files === 0 ? Infinity : ffree, sizeBytes };
 }
 
 /**

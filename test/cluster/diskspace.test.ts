@@ -134,6 +134,11 @@ test("free blocks are counted in the file system's own unit, not in its best siz
   assert.deepEqual([freeSpaceIn({ ...mount, frsize: 4_096 }).bytes, freeSpaceIn(mount).bytes], [40_960, 10 * 2 ** 20]);
 });
 
+test("a ZFS dataset counts as a large disk, because its size shrinks as its pool fills", () => {
+  const mount = { bavail: 10, blocks: 11, bsize: 2 ** 20, files: 0, ffree: 0 };
+  assert.deepEqual([0xef53, 0x2fc12fc1].map((type) => freeSpaceIn({ ...mount, type }).sizeBytes), [11 * 2 ** 20, undefined]);
+});
+
 test("under a hold at version 6, only a sole member is judged by the size of its disk", () => {
   const free = { bytes: 1, inodes: 1, sizeBytes: 2 };
   assert.deepEqual([true, false].map((isAlone) => outlookOf({ version: 6 }, free, undefined, isAlone).sizeBytes), [2, undefined]);
