@@ -64,6 +64,7 @@ type Sending<T> = {
   readonly retryAfter?: RetryAfter | undefined;
   copy: number;
   maybeDone: boolean;
+  bodyLength?: number | undefined;
   /** Set once the cluster is known to stop earlier copies. */
   stopsEarlier?: boolean;
   /** The answer to an earlier copy of a change, which came while a later one could still take effect. */
@@ -180,6 +181,7 @@ export class Caller {
     if (watch === undefined || hedging === undefined) return this.send(call, sending, server, call.signal);
     return HedgedTry.run(watch, {
       hedging, servers, server, waitMs: call.waitMs ?? 0, signal: call.signal, isFinal: isFinalFailure,
+      isTooLarge: () => (sending.bodyLength ?? 0) > silenceLimits.copiedBodyMax,
       isProof: (failure) => provesNothingDone(call.path, failure),
       send: (to, signal, isCopy) => {
         if (isCopy && hedging === "change") sending.maybeDone = sending.stopsEarlier = true;
@@ -200,6 +202,7 @@ export class Caller {
     const { method, path, lines, waitMs } = call;
     const { key, id, read, retryAfter, maybeDone } = sending;
     const body = lines ?? withinLimit(call.json ?? JSON.stringify(call.body));
+    sending.bodyLength = body?.length;
     const headers: Record<string, string> = { authorization: `Bearer ${token}` };
     if (body !== undefined) headers["content-type"] = lines === undefined ? "application/json" : "application/x-ndjson";
     if (key !== undefined) headers["idempotency-key"] = key;

@@ -17,6 +17,8 @@ export type HedgedCall<T> = {
   readonly server: string;
   readonly waitMs: number;
   readonly signal: AbortSignal | undefined;
+  /** Known once the first request has been sent. */
+  isTooLarge(): boolean;
   isFinal(failure: PawlError): boolean;
   /** Whether a copy's refusal also speaks for the earlier copies. */
   isProof(failure: PawlError): boolean;
@@ -143,7 +145,7 @@ export class HedgedTry<T> {
 
   private needsCopy(): boolean {
     const { copies, outcomes, call } = this;
-    if (copies.length > silenceLimits.copiesPerTryMax || call.signal?.aborted === true) return false;
+    if (copies.length > silenceLimits.copiesPerTryMax || call.signal?.aborted === true || call.isTooLarge()) return false;
     return outcomes.every((outcome, at) =>
       outcome === undefined
         ? copies[at]?.watched.alternative !== undefined

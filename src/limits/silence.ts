@@ -17,6 +17,8 @@ export const silenceLimits = {
   copiesMax: 64,
   copyEarnedMs: 500,
   copiesPerTryMax: 4,
+  /** The length of the longest body that is copied. On a slow link, a copy would halve the speed of its upload. */
+  copiedBodyMax: 65_536,
   spareControllersMax: 64,
   /** The highest number that a copy of a change can have. */
   copyNumberMax: 9_999,

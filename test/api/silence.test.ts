@@ -170,12 +170,13 @@ test("the first request stays open, and can still win", async () => {
   assert.deepEqual([read.value, network.members], ["a", ["a", "b"]]);
 });
 
-test("streams, backups, imports and changes outside the log are never copied, and their retry takes a new connection", async () => {
+test("streams, backups, imports, large changes and those outside the log are never copied, and retry on a new connection", async () => {
   for (const call of [
     { method: "GET", path: "/api/v1/events" },
     { method: "GET", path: "/api/v1/executions/e/logs?follow=true" },
     { method: "GET", path: "/api/v1/cluster/backup" },
     { method: "POST", path: "/api/v1/jobs/batch", change: true, lines: "{}" },
+    { method: "POST", path: "/api/v1/jobs", change: true, body: "x".repeat(silenceLimits.copiedBodyMax) },
     { method: "POST", path: "/api/v1/cluster/members", change: true },
   ] as const) {
     const network = new Network("lb");

@@ -3,6 +3,7 @@
 import socket
 import threading
 import unittest
+from dataclasses import replace
 from unittest import mock
 
 import pawl
@@ -105,6 +106,15 @@ class SilenceTest(unittest.TestCase):
         self.assertEqual(client.request("GET", "/api/v1/jobs"), {"from": "b"})
         self.thaw.set()
         self.assertEqual((answer.result(60), [each.path for each in calls(b)]), ({"from": "a"}, ["/api/v1/jobs"]))
+
+    def test_a_large_change_is_not_copied(self):
+        a, b = self.member("a", lambda _: True), self.member("b")
+        client = self.client(a, b)
+        answer = self.in_thread(client, replace(ENQUEUE, body=b" " * (_hedging.COPIED_MAX_BYTES + 1)))
+        until(lambda: calls(a))
+        self.assertEqual(client.request("GET", "/api/v1/jobs"), {"from": "b"})
+        self.thaw.set()
+        self.assertEqual((answer.result(60), len(calls(b))), ({"from": "a"}, 1))
 
     def test_a_change_waits_for_its_newest_copy(self):
         first, lost = _hedging.Success("first"), pawl.OutcomeUnknown("timeout", "")

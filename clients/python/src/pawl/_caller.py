@@ -27,7 +27,7 @@ from ._connections import NETWORK_ERRORS, TICK_SECONDS, Connections, Response, T
 from ._delays import TimedBody, reading_of, with_clock
 from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
 from ._hedging import TRANSIENT as TRANSIENT
-from ._hedging import HedgedAttempt, Success, hedging_of, proves_nothing_done
+from ._hedging import COPIED_MAX_BYTES, HedgedAttempt, Success, hedging_of, proves_nothing_done
 from ._job import duration, instant, to_timedelta
 from ._settings import FilePath, Tls, Token, find_servers
 from ._silence import Stopwatch, Watch, look
@@ -175,7 +175,8 @@ class Caller:
         return self.attempt(turn, call, read, tick)
 
     def _hedged(self, turn: int, call: Call, read: Callable[[Response], T], copies: _Copies) -> T:
-        hedging = hedging_of(call.method, call.path) if call.may_copy and (self.attempts > 1 or self.retry_for) else None
+        may_copy = call.may_copy and len(call.body or b"") <= COPIED_MAX_BYTES
+        hedging = hedging_of(call.method, call.path) if may_copy and (self.attempts > 1 or self.retry_for) else None
         if hedging is None:
             return self.attempt(turn, call, read, None, copies.next_header())
 

@@ -29,6 +29,8 @@ _POSTED_READS = re.compile(r"/api/v1/(?:results|schedules/preview)(?:\?|$)")
 _COPIED_CHANGES = re.compile(r"/api/v1/(?:jobs|executions/[^/]+/(?:cancel|wake)|queues|schedule-sets)(?:[/?]|$)")
 _KEY_FIRST = re.compile(r"/api/v1/(?:jobs|executions)(?:[/?]|$)")
 _STATE_REFUSALS = ("not_found", "conflict", "exists", "has_dependants")
+#: On a slow link, a copy would halve the speed of a larger body's upload.
+COPIED_MAX_BYTES = 64 * 1024
 
 Hedging = Literal["read", "change"]
 

@@ -17,7 +17,6 @@ from ._errors import OutcomeUnknown, Rejected
 SILENCE_SECONDS = 60.0
 EVENT_MAX_BYTES = 1024 * 1024
 BATCH_LINES_MAX = 4096
-COPIED_MAX_BYTES = 256 * 1024
 
 
 class _Sent(NamedTuple):
@@ -101,7 +100,7 @@ def batch(caller: Caller, call: Call, jobs: Iterable[object], is_import: bool = 
     results: list[Any] = []
     for number, (before, body) in enumerate(_cut(jobs)):
         part = replace(call, headers={"content-type": "application/x-ndjson"}, body=body, key=f"{key}-{number}")
-        part = replace(part, may_copy=not is_import and len(body) <= COPIED_MAX_BYTES)
+        part = replace(part, may_copy=not is_import)
         try:
             results += ({**line, "line": before + line["line"]} for line in caller.run(part, _read_batch))
         except (Rejected, OutcomeUnknown) as failure:
