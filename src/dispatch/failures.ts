@@ -18,8 +18,8 @@ export class ResultTally {
   trialAtMs = Number.NEGATIVE_INFINITY;
   /** How many runs could have been its trial since the last one. */
   runsSinceTrial = 0;
-  /** Whether it has got a last attempt as a suspect. It gets one, because its outage may be over. */
-  hasHadLastChance = false;
+  /** How many last attempts it has got as a suspect. */
+  lastResorts = 0;
   private recent = 0;
   private recentFailures = 0;
 
@@ -28,8 +28,7 @@ export class ResultTally {
     this.recent++;
     this.recentFailures += Number(isFailure);
     if (!isFailure) {
-      [this.streak, this.runs, this.confirmed, this.completedAtMs] = [0, 0, 0, nowMs];
-      this.hasHadLastChance = false;
+      [this.streak, this.runs, this.confirmed, this.lastResorts, this.completedAtMs] = [0, 0, 0, 0, nowMs];
       return;
     }
     if (this.streak++ === 0) this.streakSinceMs = nowMs;

@@ -197,21 +197,21 @@ export class NodeFitness {
   /**
    * Whether a shunned node may get a run that can afford to fail: as its next `trial`, ahead of the others of the `nodeCount` eligible
    * nodes, or as `overflow` when they are full. Until it is suspect, bad payloads may explain its failures. So it gets all overflow, and
-   * is the `last_resort` of any run now and then. A suspect is that only once.
+   * is the `last_resort` of any run now and then. So is a suspect, ever more rarely, because its outage may be over.
    */
   admits(session: number, needs: ClassSpec, as: "trial" | "overflow" | "last_resort", nodeCount: number): boolean {
     const verdict = this.verdicts.get(typeName(needs));
     const tally = verdict?.doubted.get(session);
     if (verdict === undefined || tally === undefined) return false;
-    const isRested = this.nowMs - Math.max(tally.failedAtMs, tally.trialAtMs) >= fitnessLimits.lastResortEveryMs;
+    const isRested = this.nowMs - Math.max(tally.failedAtMs, tally.trialAtMs) >= fitnessLimits.lastResortEveryMs * 2 ** tally.lastResorts;
     // Any attempt can be a workflow's last, unless the node's failures have proved to be in steps.
     const mayBeLast = as === "last_resort" || (verdict.type.hasWorkflows && !tally.isSuspect);
     // By time alone, every run of a rare job would be a trial (H57f).
     if (as === "trial" && ++tally.runsSinceTrial <= nodeCount) return false;
-    const mayRisk = as !== "trial" && isRested && !tally.hasHadLastChance;
-    if (!(mayBeLast ? mayRisk : this.isTrialDue(tally) || (as === "overflow" && !tally.isSuspect))) return false;
+    const isDue = mayBeLast ? as !== "trial" && isRested : this.isTrialDue(tally) || (as === "overflow" && !tally.isSuspect);
+    if (!isDue) return false;
     [tally.trialAtMs, tally.runsSinceTrial] = [this.nowMs, 0];
-    tally.hasHadLastChance ||= mayBeLast && tally.isSuspect;
+    if (mayBeLast && tally.isSuspect) tally.lastResorts++;
     return true;
   }
 

@@ -24,7 +24,7 @@ export const fitnessLimits = {
   witnessFailureShare: 0.25,
   recentAttempts: 32,
   trialEveryMs: 3_000,
-  /** An avoided node gets a last attempt that fits nowhere else, this long after its latest run. A suspect gets only one. */
+  /** An avoided node gets a last attempt that fits nowhere else, this long after its latest run. A suspect's wait doubles each time. */
   lastResortEveryMs: 8_000,
   /** How long evidence lasts without a new result: that against a suspect node, and any other. */
   suspectKeptMs: 300_000,

@@ -113,16 +113,17 @@ test("a trial that no run comes for doesn't keep new jobs from starting in their
   assert.equal(leader.fitness.takesNewJobs(b), false);
 });
 
-test("a node is a last resort now and then, and once as a suspect", () => {
+test("a node is a last resort now and then, and ever more rarely as a suspect", () => {
   const leader = new Leader();
   const [a, b] = leader.sessions;
   const admitsAfter = (ms: number): boolean => (leader.pass(ms), leader.fitness.admits(a, plainClass, "last_resort", 4));
   times(10, () => [leader.run([a]), leader.run([], b)]);
   assert.deepEqual([fitnessLimits.lastResortEveryMs - 1, 1, 1].map(admitsAfter), [false, true, false]);
   times(5, () => leader.run([a], b));
-  assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), true, "a suspect's outage may be over");
-  leader.run([a]);
-  assert.equal(admitsAfter(fitnessLimits.lastResortEveryMs), false);
+  for (const factor of [1, 2, 4]) {
+    assert.deepEqual([factor * fitnessLimits.lastResortEveryMs - 1, 1].map(admitsAfter), [false, true], `${factor} times as long`);
+    leader.run([a], b);
+  }
 });
 
 test("at most half of the eligible nodes are shunned, the worst first", () => {

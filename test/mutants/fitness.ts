@@ -42,10 +42,10 @@ export const fitness: readonly Mutant[] = [
     find: ' || takeShunned("last_resort");',
     put: ";",
   }),
-  mutant("H57e", "a suspect gets no chance with a last attempt", unit, {
+  mutant("H57e", "a suspect is never a last resort", unit, {
     file: "src/dispatch/fitness.ts",
-    find: " && !tally.hasHadLastChance;",
-    put: " && !tally.isSuspect;",
+    find: 'as !== "trial" && isRested :',
+    put: 'as !== "trial" && isRested && !tally.isSuspect :',
   }),
   mutant("H57e", "most nodes can be shunned", unit, {
     file: "src/dispatch/fitness.ts",

@@ -74,8 +74,8 @@ test("H57: broken workers don't turn a backlog into dead letters, however long t
       [8_000, 1],
     ] as const) {
       const { unfinished } = await backlogWith(seed, takesMs, broken);
-      // A suspect has one chance to clear itself with a last attempt.
-      assert.ok(unfinished.size <= 2, `PAWL_SEED=${seed}: ${unfinished.size} of 40 failed with ${broken} broken and ${takesMs} ms a job`);
+      // A suspect gets a last attempt now and then, to clear itself.
+      assert.ok(unfinished.size <= 3, `PAWL_SEED=${seed}: ${unfinished.size} of 40 failed with ${broken} broken and ${takesMs} ms a job`);
     }
   }
 });
