@@ -77,19 +77,29 @@ test("H47f: only from state version 7 does the setting reach an unfinished run, 
   }
 });
 
+type Worker = { readonly largeValues?: boolean; readonly tag?: string; readonly isDrained?: boolean };
+
 test("H47g: an update doesn't take a run away from workers that all lack support", () => {
-  for (const support of [[], [false], [false, false], [false, true]]) {
+  const cases: readonly (readonly [workers: readonly Worker[], newTag: string, isGiven: boolean])[] = [
+    [[], "far", true],
+    [[{}, { largeValues: true }], "far", true],
+    [[{}, {}], "far", false],
+    [[{ isDrained: true }], "far", false],
+    [[{}, { largeValues: true, isDrained: true }], "far", false],
+    [[{}, { largeValues: true, tag: "new" }], "new", false],
+  ];
+  for (const [workers, newTag, isGiven] of cases) {
     const shop = new Shop({ version: 7 });
     const { state } = shop.machine;
-    for (const [number, largeValues] of support.entries()) {
+    for (const [number, { largeValues, tag = "far", isDrained }] of workers.entries()) {
       const offer = { types: ["noop"], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0, largeValues };
       const fields = { connection: 1, birth: 7, turn: 1, replaces: 0, newest: 0, slots: 0, lostAfterMs: 15_000, held: [] };
-      shop.machine.entry([{ kind: "attach", node: `w${number}`, tags: ["far"], offer, ...fields }]);
+      shop.machine.entry([{ kind: "attach", node: `w${number}`, tags: [tag], offer, ...fields }]);
+      if (isDrained) Object.assign(state.nodes.find(`w${number}`) ?? {}, { halt: { by: "ann", reason: "", atMs: NOON } });
     }
     shop.change({ kind: "create", jobId: "a", spec: spec(at(NOON + HOUR), { placement: { tags: ["far"], mode: "any" } }) });
     shop.change({ kind: "trigger", jobId: "a" });
-    shop.change({ kind: "update", jobId: "a", patch: { class: { hasLargeValues: true } } });
-    const isGiven = state.classOfLive(state.live.pool.nextUsed(0)).hasLargeValues === true;
-    assert.equal(isGiven, support.length === 0 || support.includes(true), String(support));
+    shop.change({ kind: "update", jobId: "a", patch: { class: { hasLargeValues: true, placement: { tags: [newTag], mode: "any" } } } });
+    assert.equal(state.classOfLive(state.live.pool.nextUsed(0)).hasLargeValues === true, isGiven, JSON.stringify(workers));
   }
 });

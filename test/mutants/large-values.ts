@@ -23,13 +23,13 @@ export const largeValues: readonly Mutant[] = [
     file: "src/jobs/apply/signals.ts", find: 'signalSizeProblem(value, sizes === "large")', put: "undefined",
   }),
   mutant("H47f", "an update doesn't reach an unfinished run", simulated, {
-    file: "src/jobs/apply/applychanges.ts", find: "if (!wouldStrand(state, job)) enlargeRuns(state, job);", put: "",
+    file: "src/jobs/apply/applychanges.ts", find: 'enlargeRuns(state, job, "update");', put: "",
   }),
   mutant("H47f", "a redrive doesn't give the job the setting", library, {
     file: "src/jobs/apply/applyfailures.ts", find: "if (enlarged !== undefined) enlargeJob(state, job, enlarged);", put: "",
   }),
   mutant("H47g", "an update takes a run away from its only workers", units, {
-    file: "src/jobs/apply/applychanges.ts", find: "if (!wouldStrand(state, job)) enlargeRuns", put: "enlargeRuns",
+    file: "src/jobs/apply/applychanges.ts", find: 'job, "update");', put: 'job, "redrive");',
   }),
   mutant("H47e", "an update reaches unfinished runs before the upgrade", units, {
     file: "src/jobs/apply/enlarged-runs.ts", find: ' || !supports(state, "lateLargeValues")', put: "",

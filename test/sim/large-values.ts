@@ -98,8 +98,8 @@ export class LargeValues {
       demand(isRight, "I86", `${run.jobId} has a result of ${result?.length} bytes`);
       this.counts[run.isLarge ? "kept" : "omitted"]++;
     }
-    const known = nodes.rows.filter(({ offer, halt }) => halt === undefined && offer?.types?.includes(LARGE_TYPE));
-    const hasOnlyOlder = known.length > 0 && known.every(({ id }) => isOlder(id));
+    const known = nodes.rows.filter(({ offer }) => offer?.types?.includes(LARGE_TYPE));
+    const hasOnlyOlder = known.some(({ id }) => isOlder(id)) && known.every(({ id, halt }) => isOlder(id) || halt !== undefined);
     for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
       const { jobType, hasLargeValues: isLarge = false } = state.classOfLive(slot);
       const node = nodes.withSession(live.session[slot] as number);

@@ -62,7 +62,7 @@ import { expectHook } from "../families/hooks.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { isGroupItem } from "../families/relatives.ts";
 import { listJob } from "../tables/unfiled.ts";
-import { enlargeRuns, wouldStrand } from "./enlarged-runs.ts";
+import { enlargeRuns } from "./enlarged-runs.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -225,7 +225,7 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
   jobs.schedule[job] = schedule;
   reclass(state, job, fields.classText);
-  if (!wouldStrand(state, job)) enlargeRuns(state, job);
+  enlargeRuns(state, job, "update");
   limitRuns(state, job, runsMax);
   const paused = (jobs.flags[job] as number) & jobFlags.paused;
   jobs.mark(job, jobFlags.oneShot, fields.oneShot || isLastRun(state, job, when));

@@ -39,7 +39,7 @@ export function enlargeJob(state: State, job: number, text: string): void {
   const { jobs, live } = state;
   revise(state, job, specWithLargeValues(definitionOf(state, job)), undefined);
   reclass(state, job, text);
-  enlargeRuns(state, job);
+  enlargeRuns(state, job, "redrive");
   state.armJob(job);
   for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) state.armLive(slot);
 }

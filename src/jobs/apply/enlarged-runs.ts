@@ -3,11 +3,13 @@
 
 import { utf8Text } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 import { payloadJsonIn, specBytes } from "../../definition/stored.ts";
 import { settingsOf, type Definition } from "../definition.ts";
 import type { State } from "../state.ts";
 import { addDefinition, dropDefinition, findDefinition } from "../tables/definitionrows.ts";
-import { lacksLargeValues, mayRun } from "./admission.ts";
+import type { NodeRow } from "../tables/nodes.ts";
+import { acceptsJob, lacksLargeValues, matchesTags, mayRun } from "./admission.ts";
 
 export function specWithLargeValues(definition: Definition): Uint8Array {
   const spec = settingsOf(definition);
@@ -15,17 +17,15 @@ export function specWithLargeValues(definition: Definition): Uint8Array {
   return specBytes({ ...spec, class: { ...spec.class, hasLargeValues: true }, payload: null }, payloadJson);
 }
 
-/** Whether the job's nodes are all workers that lack support, so that its runs would wait for ever. Workers that are away count. */
-export function wouldStrand(state: State, job: number): boolean {
-  const { spec } = state.classOf(job);
-  if (spec.hasLargeValues !== true || state.jobs.liveHead[job] === 0) return false;
-  const plain = { ...spec, hasLargeValues: undefined };
-  const nodes = state.nodes.rows.filter((node) => mayRun(node, plain));
-  return nodes.length > 0 && nodes.every((node) => lacksLargeValues(node, spec));
+/** Whether a worker takes this class now, and no node would with the setting (H47g). Workers that are away count. */
+function wouldStrand({ nodes }: State, own: ClassSpec): boolean {
+  const large = { ...own, hasLargeValues: true };
+  const losesIt = (node: NodeRow): boolean => lacksLargeValues(node, large) && matchesTags(node, own.placement) && acceptsJob(node, own);
+  return nodes.rows.some(losesIt) && !nodes.rows.some((node) => mayRun(node, large));
 }
 
-/** The caller must arm the runs again, since fewer workers may now take them. */
-export function enlargeRuns(state: State, job: number): void {
+/** The caller must arm the runs again, since fewer workers may now take them. A redrive asks for the setting for its own run. */
+export function enlargeRuns(state: State, job: number, by: "update" | "redrive"): void {
   const { jobs, live } = state;
   if (state.classOf(job).spec.hasLargeValues !== true || !supports(state, "lateLargeValues")) return;
   const versions = new Set<number>();
@@ -35,6 +35,7 @@ export function enlargeRuns(state: State, job: number): void {
   for (const version of versions) {
     const pinned = findDefinition(state, job, version);
     if (pinned === undefined || settingsOf(pinned).class.hasLargeValues === true) continue;
+    if (by === "update" && wouldStrand(state, settingsOf(pinned).class)) continue;
     const specJson = specWithLargeValues(pinned);
     dropDefinition(state, job, version);
     addDefinition(state, job, version, { ...pinned, specJson });
