@@ -17,7 +17,7 @@ export const silenceLimits = {
   copiesMax: 64,
   copyEarnedMs: 500,
   copiesPerTryMax: 4,
-  /** The length of the longest body that is copied. On a slow link, a copy would halve the speed of its upload. */
+  /** The longest body that is copied, in characters or bytes. On a slow link, a copy would halve the speed of its upload. */
   copiedBodyMax: 65_536,
   spareControllersMax: 64,
   /** The highest number that a copy of a change can have. */

@@ -66,7 +66,7 @@ async function backlogWith(seed: number, takesMs: number, broken: number, order:
   return cluster;
 }
 
-test("H57: broken workers don't turn a backlog into dead letters, however long the jobs take", async () => {
+test("H57: broken workers turn little of a backlog into dead letters, however long the jobs take", async () => {
   for (const seed of seeds(1)) {
     for (const [takesMs, broken] of [
       [2_000, 1],
