@@ -27,7 +27,8 @@ if (lost !== undefined) {
   refuse(`no mutant has "${lost}" in its name or file; there are those of the rules ${rules.join(", ")}`);
 }
 
-type Work = { readonly mutant: Mutant; readonly sound: boolean };
+/** A control has `passLines`: what its test file must print. */
+type Work = { readonly mutant: Mutant; readonly passLines?: readonly string[] };
 
 const copies = new Copies(join(import.meta.dirname, "..", ".."));
 process.once("exit", () => {
@@ -46,23 +47,25 @@ function sampled(all: readonly Mutant[]): readonly Mutant[] {
   return shuffled(all, ({ name }) => name).slice(0, positive("--sample", values.sample));
 }
 
-/** What kills mutants must let the code pass as it is: each test file, and as many seeds. */
-function soundWork(chosen: readonly Mutant[]): Work[] {
-  const killers = [...new Set(chosen.map(({ killer }) => killer))];
-  return killers.map((killer) => ({ mutant: { rules: [], name: "the code as it is", killer, edits: [] }, sound: true }));
+/** What has killed a mutant must pass on the code as it is. A sample runs after the other tests, so it doubts only the timeouts. */
+function controlsOf(verdicts: ReadonlyMap<Mutant, Verdict>): Work[] {
+  const kills = [...verdicts].filter(([, { outcome, isTimeout }]) => outcome === "killed" && (values.sample === undefined || isTimeout));
+  return [...Map.groupBy(kills, ([{ killer }]) => killer)].map(([killer, own]) => ({
+    mutant: { rules: [], name: "the code as it is", killer, edits: [] },
+    passLines: own.flatMap(([, { passLine }]) => passLine ?? []),
+  }));
 }
 
-async function verdictOf({ mutant, sound }: Work): Promise<Verdict> {
+async function verdictOf({ mutant, passLines }: Work): Promise<Verdict> {
   let copy: string;
   try {
     copy = copies.make(mutant.edits);
   } catch (error) {
     return { outcome: "broken", by: error instanceof Error ? error.message : String(error) };
   }
-  const verdict = await judge(copy, mutant.killer);
+  const verdict = await judge(copy, mutant.killer, passLines);
   copies.release(copy, mutant.edits);
-  if (!sound) return verdict;
-  return verdict.outcome === "alive" ? { outcome: "killed", by: "" } : { outcome: "broken", by: verdict.by };
+  return passLines !== undefined && verdict.outcome === "killed" ? { outcome: "broken", by: verdict.by } : verdict;
 }
 
 function print({ rules, name }: Mutant, { outcome, by }: Verdict, seconds: number): void {
@@ -70,26 +73,36 @@ function print({ rules, name }: Mutant, { outcome, by }: Verdict, seconds: numbe
   else console.log(`${rules.join(" ").padEnd(10)} ${outcome.padEnd(6)} ${name}  (${by})`);
 }
 
-async function main(): Promise<number> {
-  const chosen = sampled(mutants.filter((mutant) => only.length === 0 || only.some((text) => has(mutant, text))));
-  const count = { killed: 0, alive: 0, broken: 0 };
-  // A sample runs after the other tests, which have tried the code as it is.
-  const controls = values.sample === undefined ? soundWork(chosen) : [];
-  const queue: Work[] = [...controls, ...chosen.map((mutant) => ({ mutant, sound: false }))];
-  const startedMs = performance.now();
+/** Prints each verdict, except that of a control that passes. */
+async function judgeAll(queue: Work[]): Promise<Map<Mutant, Verdict>> {
+  const verdicts = new Map<Mutant, Verdict>();
   const work = async (): Promise<void> => {
     for (let next = queue.shift(); next; next = queue.shift()) {
       const sinceMs = performance.now();
       const verdict = await verdictOf(next);
-      if (next.sound && verdict.outcome === "killed") continue;
-      count[verdict.outcome]++;
+      verdicts.set(next.mutant, verdict);
+      if (next.passLines !== undefined && verdict.outcome === "alive") continue;
       print(next.mutant, verdict, Math.round((performance.now() - sinceMs) / 100) / 10);
     }
   };
   await Promise.all(Array.from({ length: workers }, work));
+  return verdicts;
+}
+
+function count(verdicts: ReadonlyMap<Mutant, Verdict>, outcome: Verdict["outcome"]): number {
+  return [...verdicts.values()].filter((verdict) => verdict.outcome === outcome).length;
+}
+
+async function main(): Promise<number> {
+  const chosen = sampled(mutants.filter((mutant) => only.length === 0 || only.some((text) => has(mutant, text))));
+  const startedMs = performance.now();
+  const verdicts = await judgeAll(chosen.map((mutant) => ({ mutant })));
+  const controls = await judgeAll(controlsOf(verdicts));
+  const [killed, passed] = [count(verdicts, "killed"), count(controls, "alive")];
   const seconds = Math.round((performance.now() - startedMs) / 1000);
-  console.error(`${chosen.length} mutants: ${count.killed} killed, ${count.alive} alive, ${count.broken} broken, in ${seconds} s`);
-  return count.alive + count.broken === 0 && chosen.length > 0 ? 0 : 1;
+  const outcomes = `${killed} killed, ${count(verdicts, "alive")} alive, ${count(verdicts, "broken")} broken`;
+  console.error(`${chosen.length} mutants: ${outcomes}, in ${seconds} s. ${passed} of ${controls.size} controls passed`);
+  return killed === chosen.length && passed === controls.size && chosen.length > 0 ? 0 : 1;
 }
 
 process.exit(await main());
