@@ -141,7 +141,7 @@ test("H14: any one member's hold keeps the version, whoever leads, and the older
     for (let round = 0; round < 8 && simulation.leader() !== holder; round++) {
       await restart(simulation, simulation.leader() ?? holder, newer);
     }
-    assert.deepEqual([simulation.leader(), versionsOf(simulation)], [holder, held]);
+    assert.deepEqual([simulation.leader()?.id, versionsOf(simulation)], [holder.id, held]);
   }
   for (const node of nodes) await restart(simulation, node, ownVersions);
   assert.deepEqual(versionsOf(simulation), held);
