@@ -7,8 +7,12 @@ import { seeded } from "../../src/testing/eventqueue.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
 import { KeyOrderCheck } from "./key-order.ts";
-import type { SimNode } from "./node.ts";
+import { OFFER, type SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
+
+// A small job often fits on a node while an earlier large one doesn't.
+const large = { jobType: "http", resources: { cpuMilli: OFFER.cpuMilli, memoryMib: 0 } };
+const small = { jobType: "noop", resources: { cpuMilli: OFFER.cpuMilli / 2, memoryMib: 0 } };
 
 for (const seed of seeds(1)) {
   test(`I85: jobs with one key start in order, across types, batches and failovers (PAWL_SEED=${seed})`, async () => {
@@ -28,8 +32,8 @@ for (const seed of seeds(1)) {
     for (let batch = 0; batch < 8; batch++) {
       const [node, writer] = [await leader(), new BulkWriter()];
       for (let line = 0; line < 10; line++) {
-        const job = { id: `ordered-${batch}-${line}`, key: `default/${Math.floor(3 * random())}`, dueAtMs: Math.floor(world.wallMs) };
-        writer.add(job.id, spec(at(job.dueAtMs), { concurrencyKey: job.key, jobType: random() < 0.5 ? "noop" : "http" }));
+        const job = { id: `ordered-${batch}-${line}`, key: `default/${Math.floor(5 * random())}`, dueAtMs: Math.floor(world.wallMs) };
+        writer.add(job.id, spec(at(job.dueAtMs), { concurrencyKey: job.key, ...(random() < 0.3 ? large : small) }));
         check.created(job);
       }
       await simulation.askedAt(node, 1_000, { kind: "create_many", batch: writer.take() });
