@@ -14,11 +14,17 @@ import { fakeBackup } from "../support/backups.ts";
 
 const [FOLDER, TIMEOUT_MS, JOBS] = ["shared-bodies/one/", 1000, 4];
 
-type Variant = { readonly frameJobs?: number; readonly laterMs?: number; readonly clusterId?: string; readonly onRead?: () => void };
+type Variant = {
+  readonly keep?: number;
+  readonly frameJobs?: number;
+  readonly laterMs?: number;
+  readonly clusterId?: string;
+  readonly onRead?: () => void;
+};
 
-/** Keeps one backup. Each text is the payload of one segment's jobs. Without texts, the backup isn't incremental. */
+/** Keeps one backup by default. Each text is the payload of one segment's jobs. Without texts, the backup isn't incremental. */
 function take(store: BackupStore, index: number, texts: readonly string[] | undefined, variant: Variant = {}): Promise<TakenBackup> {
-  const { frameJobs = JOBS, laterMs = 0, clusterId = "one", onRead } = variant;
+  const { keep = 1, frameJobs = JOBS, laterMs = 0, clusterId = "one", onRead } = variant;
   const segments = (texts ?? []).map((stamp, at) => ({ stamp, places: [{ from: firstPlaceOf(at + 1), to: firstPlaceOf(at + 1) + JOBS }] }));
   const read: ClosedBodies["read"] = async ({ from }) => {
     const body = { jobId: "j", terms: [7], definition: utf8Bytes(texts?.[segmentOf(from) - 1] ?? ""), details: new Uint8Array(0) };
@@ -29,7 +35,7 @@ function take(store: BackupStore, index: number, texts: readonly string[] | unde
     fakeBackup({ index, clusterId, objects: await share?.({ clusterId, index, segments, read }) });
   const [system, { signal }] = [{ ...stillSystem, wallMs: () => NOW_MS + laterMs }, new AbortController()];
   const incremental = texts && { timeoutMs: TIMEOUT_MS, digests: new Map() };
-  return takeBackup(store, { node: "a", keep: 1, revision: 1, last: undefined, system, signal, source, incremental, log() {} });
+  return takeBackup(store, { node: "a", keep, revision: 1, last: undefined, system, signal, source, incremental, log() {} });
 }
 
 async function assertWhole(store: BackupStore, note?: string): Promise<void> {
@@ -81,6 +87,14 @@ const alone: Contract = {
     await overwrite(store, `${FOLDER}notes`, Uint8Array.of(1));
     await take(store, 4, undefined);
     assert.deepEqual([await namesIn(store), (await namesIn(store, "shared-bodies/two/")).length], [[`${FOLDER}notes`], 1]);
+  },
+
+  "an object stays while only an older backup names it": async ({ store }) => {
+    for (const [at, text] of ["a", "b", "c"].entries()) {
+      await take(store, at + 1, [text], { keep: 2 });
+      await assertWhole(store);
+    }
+    assert.deepEqual([(await listBackups(store)).length, (await namesIn(store)).length], [2, 2]);
   },
 
   "a segment that is rewritten during its upload gets the new name": async ({ store }) => {
