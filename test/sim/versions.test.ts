@@ -137,10 +137,7 @@ test("H14: any one member's hold keeps the version, whoever leads, and the older
     for (const node of nodes) node.heldVersion = node === holder ? ownVersions.max : undefined;
     for (const node of nodes) simulation.crash(node, 500);
     await simulation.until(simulation.world.nowMs + 8_000);
-    // Each member gets a chance to lead.
-    for (let round = 0; round < 8 && simulation.leader() !== holder; round++) {
-      await restart(simulation, simulation.leader() ?? holder, newer);
-    }
+    await simulation.askedAt(holder, 6_000, { kind: "transfer", to: holder.id });
     assert.deepEqual([simulation.leader()?.id, versionsOf(simulation)], [holder.id, held]);
   }
   for (const node of nodes) await restart(simulation, node, ownVersions);
