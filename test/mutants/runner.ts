@@ -69,7 +69,9 @@ function reason(output: string): string {
 }
 
 /** The code is that of the process; null when it was ended because its output was enough (R2, R3). */
-function run(copy: string, args: readonly string[], isEnough: (output: string) => boolean): Promise<{ code: number | null; output: string }> {
+type Exit = { code: number | null; output: string };
+
+function run(copy: string, args: readonly string[], isEnough: (output: string) => boolean): Promise<Exit> {
   return new Promise((resolve) => {
     const env = { ...process.env, PAWL_SOURCE_SEED: SOURCE_SEED, NODE_COMPILE_CACHE: join(copy, "compiled") };
     const child = spawn(process.execPath, args, { cwd: copy, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
