@@ -66,7 +66,8 @@ export class Terminal {
   }
 
   async type(line: string): Promise<LanOutput> {
-    const { code, text } = await this.run("script -qec 'bash /tmp/line' /dev/null", line);
+    const resize = /^# (stty columns \d+)$/m.exec(setupOf(this.page))?.[1];
+    const { code, text } = await this.run(`script -qec '${resize ? `${resize}; ` : ""}bash /tmp/line' /dev/null`, line);
     if (/^(?:export|unset|cd|umask) /.test(line)) this.exports.push(line);
     // Remove progress lines, which start with a carriage return.
     return { code, text: withoutWaits(stripVTControlCharacters(text)).replace(/^\r[^\n]+\n/gm, "") };

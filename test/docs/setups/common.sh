@@ -1,5 +1,6 @@
 # What a page needs before a reader types its commands. A page's own file here, such as backup.sh for docs/backup.md, overrides these two.
 # Both run as the reader, in the reader's home folder. A line `# varies: REGEXP` there names output that differs from run to run.
+# A line `# stty columns N` sets the terminal's width.
 
 set_up() { one_node; }
 # Gets each command before it is typed, to make something happen in between, such as a crash.

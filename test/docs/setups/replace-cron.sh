@@ -1,3 +1,6 @@
+# The table of jobs needs up to 103 columns, depending on the date and on summer time.
+# stty columns 104
+
 set_up() {
   cat > .crontab <<END
 MAILTO=anna@example.com
