@@ -44,7 +44,8 @@ function volumeRows(): string[][] {
   const calculated = recorded("day-3", "calculated: what that thread allows");
   const sizes = readRecord("aged-growth")?.figures.map(({ of = "" }) => /^([\d,]+) jobs$/.exec(of)?.[1] ?? "0") ?? [];
   const kept = Math.max(...sizes.map((size) => Number(size.replaceAll(",", ""))));
-  const fleet = recorded(FLEET, "Fleet at 1,157 jobs/s, handled, until the last is stored", THREE_NODES);
+  const fleet = recorded("hundred", "completed in the second half");
+  const fleetMinutes = readRecord("hundred")?.options.minutes ?? 3;
   const schedules = recorded("scale-3", "schedules");
   const memoryMib = recorded("scale-3", "own memory of a node", "while firing");
   const runs = recorded("sustained", "completed");
@@ -56,7 +57,7 @@ function volumeRows(): string[][] {
       verdict(alone >= 0.99 * 1_157, day >= 0.99 * 1_157),
     ],
     ["Kept for 30 days: three billion finished jobs", `${shown(kept)} small ones, on one node`, verdict(kept >= 3e9)],
-    ["100 workers at that rate", `${shown(fleet)} jobs a second, without retries`, verdict(fleet >= 1_157)],
+    ["100 workers at that rate", `${shown(fleet)} such jobs a second, for ${fleetMinutes} minutes`, verdict(fleet >= 1_157)],
     ["10 million schedules", `${shown(schedules)}, in ${shown(memoryMib)} MiB on each member`, verdict(schedules >= 1e7)],
     ["50,000 recurring runs a second", `${shown(runs)} no-ops a second, for ten minutes`, verdict(runs >= 50_000)],
   ];
