@@ -130,7 +130,9 @@ async function timeTextSearches(place: Setup, { jobs, asks }: Plan): Promise<Fig
     if (search.name.includes("again")) await searchText(cluster, node, search, 0);
     figures.push(...(await timeCalls(place, asks, search.name, (at) => searchText(cluster, node, search, at))));
   }
-  return [...figures, ...known([{ figure: "memory that all searches added", value: memoryMib() - beforeMib, unit: "MiB" }])];
+  // A collection may free more than the searches took.
+  const addedMib = Math.max(0, memoryMib() - beforeMib);
+  return [...figures, ...known([{ figure: "memory that all searches added", value: addedMib, unit: "MiB" }])];
 }
 
 /** Times a call that reads every job. The latency target doesn't apply to it, but the one for holding a thread does. */

@@ -91,8 +91,8 @@ async function withSchedules(executable: string): Promise<Figure[]> {
     await wait(SETTLES_MS);
     const of = "a million schedules: memory beyond that of an empty node";
     return known([
-      { of, figure: "after a start", value: highest(cluster.nodes, "anonymousMib") - emptyMib, unit: "MiB", aim: "<= 150" },
-      { of, figure: "half a minute after they were submitted", value: loadedMib - emptyMib, unit: "MiB", aim: "<= 150" },
+      { of, figure: "after a start", value: Math.max(0, highest(cluster.nodes, "anonymousMib") - emptyMib), unit: "MiB", aim: "<= 150" },
+      { of, figure: "half a minute after they were submitted", value: Math.max(0, loadedMib - emptyMib), unit: "MiB", aim: "<= 150" },
     ]);
   } finally {
     await cluster.stop();
