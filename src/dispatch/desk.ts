@@ -22,6 +22,7 @@ import { sparseColumn } from "../base/sparse.ts";
 import { orphansOf } from "../jobs/views/pods.ts";
 import { splitWarned } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
+import { fitnessLimits } from "../limits/fitness.ts";
 import { planAdoptions, strandedPods } from "./adoptions.ts";
 import { attachRefusal } from "./attaching.ts";
 import type { AttachMessage } from "./attaching.ts";
@@ -168,6 +169,11 @@ export class LeaderDesk {
 
   isQuiet(session: number, nowMs: number): boolean {
     return nowMs - (this.leases.get(session)?.heardAtMs ?? nowMs) >= limits.beatSilenceMs;
+  }
+
+  isOverdue(session: number, nowMs: number): boolean {
+    const lease = this.leases.get(session);
+    return lease?.gate !== undefined && nowMs - lease.heardAtMs >= fitnessLimits.workerOverdueMs;
   }
 
   lightTypesOf(session: number): readonly string[] | undefined {

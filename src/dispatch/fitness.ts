@@ -19,6 +19,8 @@ export interface Leases {
   gateOf(session: number): string | undefined;
   /** Whether a member's beats have stopped. One that is leaving still serves its workers. */
   isQuiet(session: number, nowMs: number): boolean;
+  /** Whether a worker has missed a heartbeat. */
+  isOverdue(session: number, nowMs: number): boolean;
 }
 
 /** What is known of one node, or of the member that a worker calls. */
@@ -57,6 +59,8 @@ export class NodeFitness {
   private readonly state: State;
   private readonly leases: Leases;
   private lastChoices: ReadonlySet<number> = new Set();
+  /** The workers that are last choices only until their next heartbeat. That is too brief for health to mention. */
+  private readonly absent = new Set<number>();
   private verdicts: ReadonlyMap<string, Verdict> = new Map();
   private doubted: ReadonlySet<number> = new Set();
   private summary = "";
@@ -71,10 +75,10 @@ export class NodeFitness {
 
   /** `gate` is the member that passed the message on, if it is about a worker. */
   reported(from: string, { session, symptom, forMs }: SymptomMessage, nowMs: number, gate: string | undefined): void {
-    // The worker may have hung up because it has moved to another member.
-    if (this.state.nodes.withSession(session)?.id !== from || this.leases.gateOf(session) !== gate) return;
-    if (symptom === "hung_up") this.symptoms.gone.add(session);
-    else this.symptoms.delayed(session, { kind: symptom, forMs }, nowMs);
+    if (this.state.nodes.withSession(session)?.id !== from) return;
+    const isCurrent = this.leases.gateOf(session) === gate;
+    if (symptom === "hung_up") this.symptoms[isCurrent ? "gone" : "missing"].add(session);
+    else if (isCurrent) this.symptoms.delayed(session, { kind: symptom, forMs }, nowMs);
     this.reviewAtMs = nowMs;
   }
 
@@ -85,7 +89,9 @@ export class NodeFitness {
   }
 
   heard(session: number, hasMoved: boolean): void {
-    if (this.symptoms.gone.delete(session) || (hasMoved && this.lastChoices.has(session))) this.reviewAtMs = Number.NEGATIVE_INFINITY;
+    this.symptoms.missing.delete(session);
+    const wasAbsent = this.symptoms.gone.delete(session) || this.absent.has(session);
+    if (wasAbsent || (hasMoved && this.lastChoices.has(session))) this.reviewAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** The attempt in `slot` has this result. */
@@ -105,15 +111,11 @@ export class NodeFitness {
   /** Called in every turn of the leader, before it plans. */
   review(nowMs: number, logs?: () => Logs): void {
     this.nowMs = nowMs;
-    if (nowMs < this.reviewAtMs && !this.failures.hasNews) return;
-    this.reviewAtMs = nowMs + fitnessLimits.reviewMs;
+    const isDue = nowMs >= this.reviewAtMs;
+    if (!isDue && !this.failures.hasNews) return;
     this.failures.hasNews = false;
-    const { nodes } = this.state;
-    const { commit = 0, peers = [] } = logs?.() ?? {};
-    const members = peers.map(({ id, match }) => ({ session: nodes.find(id)?.session ?? 0, match })).filter(({ session }) => session !== 0);
-    this.symptoms.compareLogs(members, commit, nowMs);
     const { lastChoices, verdicts } = this;
-    this.lastChoices = this.findLastChoices();
+    if (isDue) this.reviewSigns(logs?.());
     this.verdicts = this.judgeFailures();
     if (lastChoices.size + verdicts.size + this.lastChoices.size + this.verdicts.size === 0) return;
     this.doubted = new Set([...this.verdicts.values()].flatMap(({ doubted }) => [...doubted.keys()]));
@@ -121,6 +123,17 @@ export class NodeFitness {
     const summary = JSON.stringify([[...this.lastChoices], judged]);
     if (summary !== this.summary) this.version++;
     this.summary = summary;
+  }
+
+  private reviewSigns(logs: Logs | undefined): void {
+    const { nowMs } = this;
+    const { nodes } = this.state;
+    const { commit = 0, peers = [] } = logs ?? {};
+    this.reviewAtMs = nowMs + fitnessLimits.reviewMs;
+    const members = peers.map(({ id, match }) => ({ session: nodes.find(id)?.session ?? 0, match })).filter(({ session }) => session !== 0);
+    this.symptoms.compareLogs(members, commit, nowMs);
+    this.lastChoices = this.findLastChoices();
+    this.failures.expire((session) => nodes.withSession(session) !== undefined, nowMs);
   }
 
   private signsOf(session: number): Signs {
@@ -136,11 +149,15 @@ export class NodeFitness {
   private findLastChoices(): ReadonlySet<number> {
     const found = new Set<number>();
     const members = new Map<string, Signs>();
+    if (this.absent.size > 0) this.absent.clear();
     for (const { session } of this.state.nodes.rows) {
       if (session === 0) continue;
       const gate = this.leases.gateOf(session);
       if (gate !== undefined && !members.has(gate)) members.set(gate, this.memberSigns(gate));
-      if (fitnessOf(this.signsOf(session), gate === undefined ? undefined : members.get(gate)) === "last_choice") found.add(session);
+      const fitness = fitnessOf(this.signsOf(session), gate === undefined ? undefined : members.get(gate));
+      const isAbsent = fitness === "fit" && (this.symptoms.missing.has(session) || this.leases.isOverdue(session, this.nowMs));
+      if (isAbsent) this.absent.add(session);
+      if (isAbsent || fitness === "last_choice") found.add(session);
     }
     return found;
   }
@@ -148,9 +165,9 @@ export class NodeFitness {
   private judgeFailures(): ReadonlyMap<string, Verdict> {
     const { failures, state, nowMs } = this;
     const verdicts = new Map<string, Verdict>();
-    failures.expire((session) => state.nodes.withSession(session) !== undefined, nowMs);
     for (const [name, type] of failures.types) {
-      const doubted = new Map([...type.tallies].filter(([, tally]) => tally.isDoubted));
+      const doubted = new Map<number, ResultTally>();
+      for (const [session, tally] of type.tallies) if (tally.isDoubted) doubted.set(session, tally);
       if (doubted.size === 0) continue;
       const hasSuspect = [...doubted.values()].some(({ isSuspect }) => isSuspect);
       const isEarly = [...doubted.values()].some(({ streakSinceMs }) => nowMs - streakSinceMs < fitnessLimits.firstResultsMs);
@@ -238,7 +255,7 @@ export class NodeFitness {
       const { isGone, delay } = this.signsOf(session);
       if (isGone) found.push({ id, reason: "gone" });
       else if (delay !== undefined) found.push({ id, reason: delay.kind, forMs: Math.round(delay.forMs) });
-      else if (this.lastChoices.has(session)) found.push({ id, reason: "member" });
+      else if (this.lastChoices.has(session) && !this.absent.has(session)) found.push({ id, reason: "member" });
       for (const { type, doubted } of this.doubted.has(session) ? this.verdicts.values() : []) {
         const tally = doubted.get(session);
         if (tally === undefined || !tally.isDoubted) continue;

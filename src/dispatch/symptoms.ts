@@ -24,6 +24,8 @@ export function delayOf(blockedMs: number, behindMs: number): Delay | undefined 
 export class Symptoms {
   /** Sessions whose process has exited or hung up, until they are heard again. */
   readonly gone = new Set<number>();
+  /** Workers that hung up at one member after another had heard them. They have exited or moved, and a heartbeat will tell which. */
+  readonly missing = new Set<number>();
   private readonly delays = new Map<number, Delay & { readonly seenAtMs: number }>();
   /** The commit index that each member has to reach next, and since when. */
   private goals = new Map<number, { readonly index: number; readonly sinceMs: number }>();
@@ -57,6 +59,7 @@ export class Symptoms {
 
   forget(session: number): void {
     this.gone.delete(session);
+    this.missing.delete(session);
     this.delays.delete(session);
   }
 }

@@ -9,6 +9,8 @@ export const fitnessLimits = {
   symptomKeptMs: { blocked: 1_200, behind: 5_000 },
   /** Health mentions it from this delay on. */
   symptomNoteMs: 1_400,
+  /** A worker is a last choice once its heartbeat is a second late. */
+  workerOverdueMs: 2_000,
   /** How often a member that is behind may ask a worker to try another. */
   moveEveryMs: 10_000,
   /** How often the leader reconsiders, unless it hears something new. */

@@ -22,6 +22,7 @@ class Leader {
     usable: (session) => session !== 0,
     gateOf: (session) => this.gates.get(session),
     isQuiet: () => false,
+    isOverdue: () => false,
   });
   nowMs = 0;
   private jobs = 0;
@@ -171,7 +172,7 @@ test("the evidence is bounded", () => {
   assert.equal(failures.types.size, 0);
 });
 
-test("a hang-up counts only from the worker's current member, and until it is heard again", () => {
+test("a worker is gone only if it hangs up at its current member, and until it is heard again", () => {
   const { fitness, gates, sessions } = new Leader();
   const hangUp = { kind: "symptom", session: sessions[3], symptom: "hung_up", forMs: 0 } as const;
   gates.set(hangUp.session, "a");
@@ -182,6 +183,19 @@ test("a hang-up counts only from the worker's current member, and until it is he
   assert.equal(fitness.isGone(hangUp.session), true);
   fitness.heard(hangUp.session, false);
   assert.equal(fitness.isGone(hangUp.session), false);
+});
+
+test("a worker that hangs up at another member is a last choice until it is heard again, and health says nothing", () => {
+  const { fitness, gates, sessions } = new Leader();
+  const session = sessions[3];
+  gates.set(session, "a");
+  fitness.review(0);
+  fitness.reported("d", { kind: "symptom", session, symptom: "hung_up", forMs: 0 }, 1, "b");
+  fitness.review(1);
+  assert.deepEqual([fitness.isLastChoice(session), fitness.takesNewJobs(session), fitness.unfit], [true, false, []]);
+  fitness.heard(session, false);
+  fitness.review(2);
+  assert.equal(fitness.isLastChoice(session), false);
 });
 
 test("a member that is late is a last choice for a while, as are its workers, and health names it", () => {

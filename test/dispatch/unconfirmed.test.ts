@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";
 import { limits } from "../../src/limits.ts";
+import { fitnessLimits } from "../../src/limits/fitness.ts";
 import { at, Machine, NOON, spec } from "../jobs/machine.ts";
 
 const offer = { types: ["noop"], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0 };
@@ -81,4 +82,19 @@ test("each silence is timed separately, and a new leader waits for a heartbeat",
   leader.run("third");
   leader.elect();
   assert.deepEqual(leader.silent(LOST_AFTER_MS - limits.heartbeatMs), []);
+});
+
+test("a worker is a last choice from a missed heartbeat to its next one", () => {
+  const leader = new Leader();
+  const { desk, session } = leader;
+  const isLastChoiceAfter = (ms: number): boolean => {
+    desk.fitness.review((leader.nowMs += ms));
+    return desk.fitness.isLastChoice(session);
+  };
+  leader.beat(0);
+  assert.equal(isLastChoiceAfter(fitnessLimits.workerOverdueMs - fitnessLimits.reviewMs), false);
+  assert.equal(isLastChoiceAfter(fitnessLimits.reviewMs), true);
+  assert.deepEqual([desk.usable(session, leader.nowMs), desk.fitness.unfit], [true, []]);
+  leader.beat(0);
+  assert.equal(isLastChoiceAfter(1), false);
 });

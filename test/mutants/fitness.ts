@@ -19,8 +19,18 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57b", "a hang-up counts from any member", unit, {
     file: "src/dispatch/fitness.ts",
-    find: " || this.leases.gateOf(session) !== gate) return;",
-    put: ") return;",
+    find: '[isCurrent ? "gone" : "missing"]',
+    put: ".gone",
+  }),
+  mutant("H57a", "a hang-up at another member is ignored", unit, {
+    file: "src/dispatch/fitness.ts",
+    find: "this.symptoms.missing.has(session) || ",
+    put: "",
+  }),
+  mutant("H57a", "a worker that has missed a heartbeat gets its usual share", "test/dispatch/unconfirmed.test.ts", {
+    file: "src/dispatch/fitness.ts",
+    find: " || this.leases.isOverdue(session, this.nowMs)",
+    put: "",
   }),
   mutant("H57c", "a new job starts on a sick node in its own entry", plays, {
     file: "src/dispatch/fitness.ts",

@@ -40,6 +40,16 @@ for (const [name, { knownInMs, strike }] of Object.entries(lastingFaults)) {
   });
 }
 
+test("H57a: the leader knows of a killed worker before it misses a heartbeat", async () => {
+  const cluster = new SickCluster(1);
+  const { simulation } = cluster;
+  await cluster.begin();
+  const worker = cluster.worker();
+  worker.kill();
+  await simulation.until(simulation.world.nowMs + 500);
+  assert.deepEqual(simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit, [{ id: worker.id, reason: "gone" }]);
+});
+
 test("H57: if every member is slow, they still share the work", async () => {
   const cluster = new SickCluster(1);
   const { simulation, oracle } = cluster;
