@@ -17,6 +17,8 @@ const SHORT_TEXT_CHARS = 80;
 /** Of a text up to here the largest room that its UTF-8 form may need is kept free, so that it is encoded in its place. */
 const PLACED_TEXT_CHARS = 4_096;
 const UTF8_MAX_BYTES = 3;
+/** V8 keeps an array of this size in its heap. The encoder always allocates a buffer, which costs a microsecond. */
+const HEAP_ARRAY_MAX_BYTES = 64;
 /** Up to here `copy()` keeps the buffer, unless told otherwise. */
 const KEPT_BYTES = 64 * 1024;
 
@@ -169,13 +171,14 @@ export class ByteWriter {
     this.view.setUint32(at, value, true);
   }
 
-  /** The bytes written so far; the writer starts anew on another buffer, so the result is the caller's own and holds little more memory. */
+  /** The bytes written so far, which are the caller's own and hold little more memory. A first buffer that was only copied is kept. */
   take(): Uint8Array<ArrayBuffer> {
     const tight = this.buffer.length <= this.length * 1.25;
     const out = tight ? this.buffer.subarray(0, this.length) : this.buffer.slice(0, this.length);
+    this.length = 0;
+    if (!tight && this.buffer.length <= Math.min(this.initialBytes, this.keptBytes)) return out;
     this.buffer = NOTHING;
     this.view = NO_VIEW;
-    this.length = 0;
     return out;
   }
 
@@ -305,7 +308,14 @@ export function shortAscii(bytes: Uint8Array, at: number, length: number): strin
 }
 
 export function utf8Bytes(value: string): Uint8Array {
-  return utf8.encode(value);
+  if (value.length > HEAP_ARRAY_MAX_BYTES) return utf8.encode(value);
+  const bytes = new Uint8Array(value.length);
+  for (let i = 0; i < value.length; i++) {
+    const unit = value.charCodeAt(i);
+    if (unit > 0x7f) return utf8.encode(value);
+    bytes[i] = unit;
+  }
+  return bytes;
 }
 
 export function utf8Text(value: Uint8Array): string {
@@ -327,5 +337,5 @@ export function hasText({ buffer, byteOffset, length }: Uint8Array, part: string
 
 /** As utf8Text, with U+FFFD for what is no UTF-8: for texts that another node wrote. */
 export function lenientText(value: Uint8Array): string {
-  return lenient.decode(value);
+  return shortAscii(value, 0, value.length) ?? lenient.decode(value);
 }

@@ -34,11 +34,14 @@ type Assignment = {
   reportedAtMs: number;
   /** This is set for one-off jobs, because their results are cheaper to apply when they include the job id. */
   jobId: string | undefined;
-  /** Kept from the start, so that reports needn't read the definition again. */
-  settings: SpecSettings | undefined;
+  /** Kept from the start, so that reports needn't read the definition again. A failure needs no settings, so they may still be JSON. */
+  settings: SpecSettings | Uint8Array | undefined;
   /** Set once the attempt has timed out. It ends with its worker's report, or at `endAtMs`. */
   overrun?: { readonly error: string; readonly endAtMs: number };
 };
+
+/** A view holds its whole buffer for as long as the attempt runs. */
+const UNPARSED_MAX_BYTES = 64 * 1024;
 
 export class Assignments {
   readonly session: number;
@@ -47,7 +50,7 @@ export class Assignments {
   private readonly state: State;
   /** The attempts, ordered by fencing token. A finished attempt stays here until prune() is called. */
   private readonly byToken = new Map<number, Assignment>();
-  private reports: ResultWriter | undefined;
+  private readonly reports = new ResultWriter();
 
   constructor(state: State, session: number) {
     this.state = state;
@@ -119,8 +122,8 @@ export class Assignments {
   }
 
   private settingsOf(assigned: Assignment): SpecSettings | undefined {
-    const definition = assigned.settings ? undefined : pinned(this.state, assigned.slot);
-    return (assigned.settings ??= definition && settingsFrom(definition.specJson));
+    const kept = assigned.settings ?? pinned(this.state, assigned.slot)?.specJson;
+    return (assigned.settings = kept instanceof Uint8Array ? settingsFrom(kept) : kept);
   }
 
   describe(token: number): OwnAttempt[] {
@@ -165,12 +168,13 @@ export class Assignments {
         continue;
       }
       assigned.sinceMs ??= clocks.nowMs;
-      assigned.settings = settingsFrom(definition.specJson);
+      const { specJson } = definition;
+      assigned.settings = specJson.buffer.byteLength > UNPARSED_MAX_BYTES ? settingsFrom(specJson) : specJson;
       if (supports(state, "archiving") && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot))
         assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
-      bytes += definition.specJson.length + aboutBytes;
+      bytes += specJson.length + aboutBytes;
     }
     return abouts === undefined || slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, abouts);
   }
@@ -234,7 +238,7 @@ export class Assignments {
   }
 
   private writeSuccess(assigned: Assignment, { result, omission, warning: own }: CallResult, startAtMs: number, clocks: CallClocks): void {
-    const keepsResult = (result ?? omission) !== undefined && this.describe(assigned.token)[0]?.keepsResult === true;
+    const keepsResult = (result ?? omission) !== undefined && this.settingsOf(assigned)?.keepsResult === true;
     const kept = keepsResult ? (result ?? "") : "";
     const warning = joinedWarnings(keepsResult ? omission : undefined, own);
     if (warning === undefined || this.mayHaveOlderLeader) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
@@ -261,15 +265,12 @@ export class Assignments {
     const { slot, token, jobId } = assigned;
     const { wallMs } = clocks;
     const sequence = this.state.live.sequence[slot] as number;
-    this.reports ??= new ResultWriter();
     if (outcome === resultOutcome.completed && text === "" && jobId) this.reports.addNamed(sequence, token, startAtMs, wallMs, jobId);
     else this.reports.add(sequence, token, outcome, startAtMs, wallMs, waitMs === 0 ? 0 : wallMs + waitMs, text);
   }
 
   takeReports(): Uint8Array | undefined {
-    const items = this.reports?.take();
-    this.reports = undefined;
-    return items;
+    return this.reports.count === 0 ? undefined : this.reports.take();
   }
 
   /** Marks all results to be sent again, because a newly elected leader hasn't seen them. */

@@ -2,7 +2,7 @@
 // (interning). Every member must produce identical bytes, so the field order and the omitted defaults must never change
 // (test/definition/released.test.ts).
 
-import { ByteWriter, utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { ByteWriter, shortAscii, utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { isCarried, payloadSpan, type PayloadSpan } from "./payload-span.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
 import type { AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec } from "./spec.ts";
@@ -119,11 +119,12 @@ export function payloadJsonIn(bytes: Uint8Array): Uint8Array {
   return span === undefined ? NULL_JSON : bytes.subarray(span.from, span.to);
 }
 
-const UNTIMED = [utf8Bytes('{"after"'), utf8Bytes('{"alert"')];
+const UNTIMED_BYTES = '{"after"'.length;
 
 /** Whether a stored spec belongs to a dependent job or an alert. Relies on the schedule being the first key. */
 export function isUntimed(bytes: Uint8Array): boolean {
-  return UNTIMED.some((prefix) => prefix.every((byte, at) => bytes[at] === byte));
+  const key = shortAscii(bytes, 0, UNTIMED_BYTES);
+  return key === '{"after"' || key === '{"alert"';
 }
 
 export function usualOverlap(schedule: Pick<WhenSpec, "kind">): ClassSpec["overlap"] {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ByteReader, ByteWriter, utf8Bytes } from "../../src/base/bytes.ts";
+import { ByteReader, ByteWriter, lenientText, utf8Bytes } from "../../src/base/bytes.ts";
 import { hashText, mix32 } from "../../src/base/checksum.ts";
 import { generator } from "../raft/cluster.ts";
 
@@ -25,7 +25,9 @@ test("any text comes back as it was, in the bytes that the encoder makes", () =>
     writer.string(text);
     writer.u8(8);
     const bytes = writer.copy();
-    const expected = utf8Bytes(text);
+    const expected = new TextEncoder().encode(text);
+    assert.deepEqual(utf8Bytes(text), expected);
+    assert.equal(lenientText(expected), text);
     assert.deepEqual(bytes.subarray(5, -1), expected);
     const reader = new ByteReader(bytes);
     assert.deepEqual([reader.u8(), reader.string(), reader.u8(), reader.left], [7, text, 8, 0]);
@@ -52,4 +54,17 @@ test("what was copied or taken does not change with what is written afterwards",
     }
     made.forEach((bytes, i) => assert.ok(new ByteReader(bytes).string().startsWith(`text ${i} `)));
   }
+});
+
+test("later writes don't change what was taken from a writer, whatever its size", () => {
+  const writer = new ByteWriter(64);
+  const lengths = [1, 51, 52, 64, 2, 65, 3, 200, 0, 4];
+  const taken = lengths.map((length) => {
+    writer.raw(new Uint8Array(length).fill(length));
+    return writer.take();
+  });
+  assert.deepEqual(
+    taken,
+    lengths.map((length) => new Uint8Array(length).fill(length)),
+  );
 });

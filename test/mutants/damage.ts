@@ -85,6 +85,11 @@ export const damage: readonly Mutant[] = [
     find: "!index.wasVerified(at)",
     put: "at < 0",
   }),
+  mutant("H60a", "lookups don't learn of new tables", tablesTest, {
+    file: "src/storage/disk/manifest.ts",
+    find: "      queueMicrotask(() => (this.isCurrent = false));\n",
+    put: "",
+  }),
   mutant("H60b", "a page doesn't verify the blocks that it came from", tablesTest, {
     file: tableChecks,
     find: "this.verifyAll(this.covering(span), span)",

@@ -25,7 +25,7 @@ const isNamed = isQuarantine(/\d\.ldb is damaged/);
 /** LevelDB or the row's seal may notice first. */
 const isRefused = (error: unknown): boolean => error instanceof PawlError && /is damaged|cannot be read|checksum/.test(error.message);
 
-type Database = { readonly kv: Kv; readonly paths: readonly string[]; readonly open: () => Promise<Kv> };
+type Database = { readonly kv: Kv; readonly folder: string; readonly paths: readonly string[]; readonly open: () => Promise<Kv> };
 
 /** Each batch becomes a table. `paths` has the newest first. */
 async function databaseOf(t: TestContext, ...batches: KvOp[][]): Promise<Database> {
@@ -35,7 +35,7 @@ async function databaseOf(t: TestContext, ...batches: KvOp[][]): Promise<Databas
   const open = (): Promise<Kv> => disk.open("state", options);
   const kv = await open();
   for (const batch of batches) await write(kv, batch).then(() => kv.writeOut());
-  return { kv, paths: pathsOf(kv), open };
+  return { kv, folder: kv.tables?.().folder ?? "", paths: pathsOf(kv), open };
 }
 
 function pathsOf(kv: Kv): string[] {
@@ -67,6 +67,16 @@ function zeroFilter(path: string): void {
   const bytes = readFileSync(path).map((byte, at) => (at >= start && at < (start + end) / 2 && byte !== 6 ? 0 : byte));
   writeFileSync(path, bytes, { flag: "r+" });
 }
+
+test("H60a: a lookup verifies a table that was written since the last lookup", async (t) => {
+  const { kv, folder } = await databaseOf(t);
+  assert.equal(textAt(kv, "order-0"), undefined);
+  await write(kv, rows("only")).then(() => kv.writeOut());
+  // Asking the database for its tables would make it notice the new one.
+  const [name = ""] = readdirSync(folder).filter((each) => each.endsWith(".ldb"));
+  zeroFilter(join(folder, name));
+  assert.throws(() => textAt(kv, "order-0"), isNamed);
+});
 
 test("the checksum has the published values", () => {
   assert.deepEqual([Buffer.from("123456789"), Buffer.alloc(32), Buffer.alloc(32, 255)].map(crc32c), [0xe3069283, 0x8a9136aa, 0x62a8ab43]);

@@ -24,7 +24,12 @@ export type BodyParts = {
   note(message: string): void;
 };
 
-export function membersOf({ raft }: Pick<BodyParts, "raft">): string[] {
-  const { voters, learners } = raft.membership().membership;
-  return [...new Set([...voters.flat(), ...learners])].sort();
+const memberLists = new WeakMap<object, readonly string[]>();
+
+/** The leader asks in every turn. */
+export function membersOf({ raft }: Pick<BodyParts, "raft">): readonly string[] {
+  const { membership } = raft.membership();
+  const members = memberLists.get(membership) ?? [...new Set([...membership.voters.flat(), ...membership.learners])].sort();
+  memberLists.set(membership, members);
+  return members;
 }

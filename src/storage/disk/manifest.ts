@@ -18,6 +18,7 @@ export class Manifest {
   private readonly folder: string;
   private readonly file: number;
   private offset = 0;
+  private isCurrent = false;
   /** Each is in the order of its keys, except for level 0, whose tables overlap. */
   private readonly levels: Table[][] = Array.from({ length: LEVELS }, () => []);
   /** Tables that a compaction has replaced. LevelDB may still read them until it removes their files. */
@@ -46,8 +47,22 @@ export class Manifest {
   }
 
   /** The tables from which LevelDB may read these keys. `perLevel` takes only each level's first ones, or its last ones if negative. */
-  covering({ from, to }: KeySpan, perLevel: number = Number.POSITIVE_INFINITY): Table[] {
+  covering(span: KeySpan, perLevel: number = Number.POSITIVE_INFINITY): Table[] {
     this.follow();
+    return this.knownCovering(span, perLevel);
+  }
+
+  /** Like `covering`, but lookups in a row share one system call. A table that they overlook was written while they ran. */
+  coveringKey(span: KeySpan): Table[] {
+    if (!this.isCurrent) {
+      this.follow();
+      this.isCurrent = true;
+      queueMicrotask(() => (this.isCurrent = false));
+    }
+    return this.knownCovering(span, Number.POSITIVE_INFINITY);
+  }
+
+  private knownCovering({ from, to }: KeySpan, perLevel: number): Table[] {
     const found: Table[] = [];
     for (const table of this.levels[0] as Table[]) if (table.to >= from && table.from <= to) found.push(table);
     for (const table of this.replaced) if (table.to >= from && table.from <= to) found.push(table);

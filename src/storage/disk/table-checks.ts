@@ -62,7 +62,7 @@ export class TableChecks {
   /** Verifies the key's block in each table that may have a version of it. */
   verifyKey(key: string, reverify: boolean): void {
     const span = spanOf(key);
-    const tables = this.covering(span);
+    const tables = this.manifest?.coveringKey(span) ?? [];
     const hash = tables.length === 0 ? 0 : bloomHash(span.from);
     for (const table of tables) {
       const index = this.indexOf(table, this.lookupIndexes);
