@@ -34,14 +34,11 @@ type Assignment = {
   reportedAtMs: number;
   /** This is set for one-off jobs, because their results are cheaper to apply when they include the job id. */
   jobId: string | undefined;
-  /** Kept from the start, so that reports needn't read the definition again. A failure needs no settings, so they may still be JSON. */
-  settings: SpecSettings | Uint8Array | undefined;
+  /** Kept from a first attempt's start, so that its report needn't read the definition again. A retry often fails, and needs none. */
+  settings: SpecSettings | undefined;
   /** Set once the attempt has timed out. It ends with its worker's report, or at `endAtMs`. */
   overrun?: { readonly error: string; readonly endAtMs: number };
 };
-
-/** A view holds its whole buffer for as long as the attempt runs. */
-const UNPARSED_MAX_BYTES = 64 * 1024;
 
 export class Assignments {
   readonly session: number;
@@ -122,8 +119,8 @@ export class Assignments {
   }
 
   private settingsOf(assigned: Assignment): SpecSettings | undefined {
-    const kept = assigned.settings ?? pinned(this.state, assigned.slot)?.specJson;
-    return (assigned.settings = kept instanceof Uint8Array ? settingsFrom(kept) : kept);
+    const definition = assigned.settings ? undefined : pinned(this.state, assigned.slot);
+    return (assigned.settings ??= definition && settingsFrom(definition.specJson));
   }
 
   describe(token: number): OwnAttempt[] {
@@ -168,13 +165,12 @@ export class Assignments {
         continue;
       }
       assigned.sinceMs ??= clocks.nowMs;
-      const { specJson } = definition;
-      assigned.settings = specJson.buffer.byteLength > UNPARSED_MAX_BYTES ? settingsFrom(specJson) : specJson;
+      if (state.live.attempt[assigned.slot] === 1) assigned.settings = settingsFrom(definition.specJson);
       if (supports(state, "archiving") && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot))
         assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
-      bytes += specJson.length + aboutBytes;
+      bytes += definition.specJson.length + aboutBytes;
     }
     return abouts === undefined || slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, abouts);
   }

@@ -77,7 +77,7 @@ export class NodeFitness {
   reported(from: string, { session, symptom, forMs }: SymptomMessage, nowMs: number, gate: string | undefined): void {
     if (this.state.nodes.withSession(session)?.id !== from) return;
     const isCurrent = this.leases.gateOf(session) === gate;
-    if (symptom === "hung_up") this.symptoms[isCurrent ? "gone" : "missing"].add(session);
+    if (symptom === "hung_up") this.symptoms.hungUp(session, isCurrent);
     else if (isCurrent) this.symptoms.delayed(session, { kind: symptom, forMs }, nowMs);
     this.reviewAtMs = nowMs;
   }
@@ -89,9 +89,7 @@ export class NodeFitness {
   }
 
   heard(session: number, hasMoved: boolean): void {
-    this.symptoms.missing.delete(session);
-    const wasAbsent = this.symptoms.gone.delete(session) || this.absent.has(session);
-    if (wasAbsent || (hasMoved && this.lastChoices.has(session))) this.reviewAtMs = Number.NEGATIVE_INFINITY;
+    if (this.symptoms.heard(session) || (hasMoved && this.lastChoices.has(session))) this.reviewAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** The attempt in `slot` has this result. */

@@ -26,9 +26,22 @@ export class Symptoms {
   readonly gone = new Set<number>();
   /** Workers that hung up at one member after another had heard them. They have exited or moved, and a heartbeat will tell which. */
   readonly missing = new Set<number>();
+  /** Workers that were heard again after that. They replace their open calls, so their hang-ups elsewhere mean nothing. */
+  private readonly movers = new Set<number>();
   private readonly delays = new Map<number, Delay & { readonly seenAtMs: number }>();
   /** The commit index that each member has to reach next, and since when. */
   private goals = new Map<number, { readonly index: number; readonly sinceMs: number }>();
+
+  hungUp(session: number, isAtCurrentMember: boolean): void {
+    if (isAtCurrentMember) this.gone.add(session);
+    else if (!this.movers.has(session)) this.missing.add(session);
+  }
+
+  /** Returns whether the node was thought to be gone. */
+  heard(session: number): boolean {
+    if (this.missing.delete(session)) this.movers.add(session);
+    return this.gone.delete(session);
+  }
 
   delayed(session: number, delay: Delay, nowMs: number): void {
     const known = this.delayOf(session, nowMs);
@@ -60,6 +73,7 @@ export class Symptoms {
   forget(session: number): void {
     this.gone.delete(session);
     this.missing.delete(session);
+    this.movers.delete(session);
     this.delays.delete(session);
   }
 }

@@ -185,16 +185,19 @@ test("a worker is gone only if it hangs up at its current member, and until it i
   assert.equal(fitness.isGone(hangUp.session), false);
 });
 
-test("a worker that hangs up at another member is a last choice until it is heard again, and health says nothing", () => {
+test("a worker that hangs up at another member is a last choice, unless it has been heard again after doing so", () => {
   const { fitness, gates, sessions } = new Leader();
   const session = sessions[3];
   gates.set(session, "a");
   fitness.review(0);
-  fitness.reported("d", { kind: "symptom", session, symptom: "hung_up", forMs: 0 }, 1, "b");
-  fitness.review(1);
+  const hangUp = (nowMs: number): void => {
+    fitness.reported("d", { kind: "symptom", session, symptom: "hung_up", forMs: 0 }, nowMs, "b");
+    fitness.review(nowMs);
+  };
+  hangUp(1);
   assert.deepEqual([fitness.isLastChoice(session), fitness.takesNewJobs(session), fitness.unfit], [true, false, []]);
   fitness.heard(session, false);
-  fitness.review(2);
+  hangUp(2);
   assert.equal(fitness.isLastChoice(session), false);
 });
 

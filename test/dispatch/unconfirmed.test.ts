@@ -96,5 +96,5 @@ test("a worker is a last choice from a missed heartbeat to its next one", () => 
   assert.equal(isLastChoiceAfter(fitnessLimits.reviewMs), true);
   assert.deepEqual([desk.usable(session, leader.nowMs), desk.fitness.unfit], [true, []]);
   leader.beat(0);
-  assert.equal(isLastChoiceAfter(1), false);
+  assert.equal(isLastChoiceAfter(fitnessLimits.reviewMs), false);
 });

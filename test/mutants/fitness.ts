@@ -19,8 +19,13 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57b", "a hang-up counts from any member", unit, {
     file: "src/dispatch/fitness.ts",
-    find: '[isCurrent ? "gone" : "missing"]',
-    put: ".gone",
+    find: "hungUp(session, isCurrent)",
+    put: "hungUp(session, true)",
+  }),
+  mutant("H57b", "a worker that replaces its calls is a last choice after each", unit, {
+    file: "src/dispatch/symptoms.ts",
+    find: "if (!this.movers.has(session)) ",
+    put: "",
   }),
   mutant("H57a", "a hang-up at another member is ignored", unit, {
     file: "src/dispatch/fitness.ts",
