@@ -89,7 +89,7 @@ function timeRows(): string[][] {
     ],
     [
       "It starts within ten seconds during a fault",
-      `at most ${laterS} s, from three seconds after the fault. A run that had already gone to that node took up to ${anyS} s`,
+      `at most ${laterS} s, after 0.5 to 3 s for noticing the fault. A run that had already gone to that node took up to ${anyS} s`,
       verdict(laterS <= 10, anyS <= 10),
     ],
     ["99.99 % availability", `no enqueue took more than ${worstSeconds("Longest `enqueue`")} s during those faults`, "**not measured**"],
