@@ -72,14 +72,14 @@ function worstSeconds(column: string): number {
 
 function timeRows(): string[][] {
   const idleMs = recorded(APPLICATION, IDLE_WAIT, THREE_NODES);
-  const busyMs = recorded("submit-3", "p50", "1,280/s");
+  const [busyRate, busyMs] = [shown(recorded("submit-3", "sent")), recorded("submit-3", "p50")];
   const lateMs = recorded("sustained", "lateness p95");
   const burstS = recorded("burst", "time to complete all");
   const [laterS, anyS] = [worstSeconds("Latest start of later jobs"), worstSeconds("Latest start")];
   return [
     [
       "A job is scheduled within 10 ms",
-      `when idle, it starts after a median of ${shown(idleMs)} ms. At 1,280 jobs a second, confirming it takes ${shown(busyMs)} ms`,
+      `when idle, it starts after a median of ${shown(idleMs)} ms. At ${busyRate} jobs a second, confirming it takes ${shown(busyMs)} ms`,
       verdict(idleMs <= 10, busyMs <= 10),
     ],
     [
