@@ -110,6 +110,11 @@ export const hashes: readonly Mutant[] = [
     find: "      this.recent.forget(key);\n",
     put: "",
   }),
+  mutant("H8f", "a checkpoint caches a row that has changed since the freeze", "test/storage/coldrowreads.test.ts", {
+    file: "src/storage/state/coldrows.ts",
+    find: " || this.active.of(key) !== undefined) return;",
+    put: ") return;",
+  }),
   mutant("H10b", "newly added rows aren't found", "test/storage/coldrowreads.test.ts", {
     file: "src/storage/state/addedrows.ts",
     find: "    if (list === undefined) return this.map;\n",

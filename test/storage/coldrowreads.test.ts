@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { HashSum } from "../../src/jobs/tables/hashsum.ts";
+import { limits } from "../../src/limits.ts";
 import { ColdRows } from "../../src/storage/state/coldrows.ts";
 import type { Kv, KvOp } from "../../src/storage/disk.ts";
 import { sealIn } from "../../src/storage/quarantine.ts";
@@ -141,7 +143,7 @@ test("whatever is read, added, changed and removed around checkpoints, rows and 
     const model = new Map<string, Uint8Array>();
     let ops: readonly KvOp[] | undefined;
     for (let step = 0; step < 200; step++) {
-      const key = `${random(2) === 0 ? "a" : "b"}${random(2)}`;
+      const key = `${random(2) === 0 ? "a" : coldKeys.notes}${random(2)}`;
       const value = bytes(3, step);
       const dice = random(8);
       if (dice < 2) assert.deepEqual(cold.get(key), model.get(key), `seed ${seed}, step ${step}`);
@@ -163,6 +165,44 @@ test("whatever is read, added, changed and removed around checkpoints, rows and 
       }
     }
   }
+});
+
+test("a job that is under way during a checkpoint needs no lookup for its definition or its note", () => {
+  const kv = new CountingKv();
+  const cold = new ColdRows(kv);
+  const [definition, note] = [coldKeys.definition(1, 1), coldKeys.note(1)];
+  cold.add(definition, bytes(2_000, 1));
+  cold.add(note, bytes(3, 2));
+  checkpoint(kv, cold);
+  assert.deepEqual(cold.get(definition), bytes(2_000, 1));
+  cold.del(definition);
+  cold.put(note, bytes(3, 3));
+  checkpoint(kv, cold);
+  assert.deepEqual([cold.get(note), kv.gets, cold.sum.text()], [bytes(3, 3), 0, sumOf(kv)]);
+});
+
+test("a row that changes between the freeze and its turn in the checkpoint isn't cached", () => {
+  const kv = new CountingKv();
+  const cold = new ColdRows(kv);
+  const note = coldKeys.note(1);
+  cold.add(note, bytes(3, 1));
+  cold.freeze();
+  cold.del(note);
+  kv.write([...cold.frozenOps()], () => undefined);
+  cold.thaw();
+  checkpoint(kv, cold);
+  assert.deepEqual([cold.get(note), cold.sum.text()], [undefined, sumOf(kv)]);
+});
+
+test("a checkpoint of many new jobs leaves the rows that were just read in the cache", () => {
+  const kv = new CountingKv();
+  const cold = new ColdRows(kv);
+  cold.add("a", bytes(3, 1));
+  checkpoint(kv, cold);
+  cold.get("a");
+  for (let job = 0; job < limits.recentRowsMaxBytes / 500; job++) cold.add(coldKeys.definition(job, 1), bytes(1_000));
+  checkpoint(kv, cold);
+  assert.deepEqual([cold.get("a"), kv.gets], [bytes(3, 1), 1]);
 });
 
 test("a checkpoint holds every row that was added, once, whatever is read while it is put together", () => {

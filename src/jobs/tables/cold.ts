@@ -41,6 +41,7 @@ export function lastNumberIn(key: string): number {
 }
 
 export const coldKeys = {
+  definitions: "def/",
   definition: (job: number, revision: number): string => `def/${hex(job, 8)}/${hex(revision, 8)}`,
   definitionBlocks: "together/",
   definitionBlock: (block: number): string => `together/${hex(block, 8)}`,
@@ -86,6 +87,7 @@ export const coldKeys = {
   generations: "gen/",
   generation: (generation: number, scope: string): string => `gen/${hex(generation, 8)}/${scope}`,
   /** Last error of an execution that is live. */
+  notes: "note/",
   note: (sequence: number): string => `note/${hex(sequence, 12)}`,
   /** How far a live execution has got (checkpoints.ts). */
   checkpoint: (sequence: number): string => `save/${hex(sequence, 12)}`,

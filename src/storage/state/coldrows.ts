@@ -41,6 +41,8 @@ class Changes {
   readonly changed = new Map<string, Change>();
   /** Seals of the stored rows that these changes replace, as far as they are known (X4). */
   readonly replaces = new Map<string, number>();
+  /** How much of this set has asked for room in the cache. */
+  wantedBytes = 0;
 
   /** Stored rows that these changes remove. */
   readonly dead = new DeadRanges();
@@ -74,8 +76,8 @@ export class ColdRows {
   private active = new Changes();
   private frozen = new Changes();
   private readonly lent = new WeakSet<ArrayBufferLike>();
-  /** Read lately and not changed since: a one-shot's definition is read when it starts and when it ends, in one row with others. */
-  private readonly recent = new Kept<string, StoredRow>(limits.recentRowsMaxBytes, ({ row }) => Math.max(row.length, RECENT_ROW_BYTES));
+  /** Read or stored lately, and not changed since: a one-shot's definition is read when it starts and when it ends. */
+  private readonly recent = new Kept<string, StoredRow>(limits.recentRowsMaxBytes, ({ row }) => weightOf(row));
   /** A new job's id is looked up twice in a row, and LevelDB answers misses by compacting. */
   private lastMiss: string | undefined;
   /** Bytes of keys and values put since the last freeze; at least 1 for each change. */
@@ -271,7 +273,16 @@ export class ColdRows {
     const storedKey = PREFIX + key;
     const value = sealed(storedKey, row);
     this.nextSum.add(sealIn(value));
+    this.keepIfWantedSoon(key, row, sealIn(value));
     return { put: storedKey, value, isNew };
+  }
+
+  /** A job that is under way during a checkpoint soon needs its definition and its note again. It is copied, as the row may be released. */
+  private keepIfWantedSoon(key: string, row: Uint8Array, seal: number): void {
+    if (!key.startsWith(coldKeys.definitions) && !key.startsWith(coldKeys.notes)) return;
+    this.frozen.wantedBytes += weightOf(row);
+    if (this.frozen.wantedBytes > limits.recentRowsMaxBytes / 2 || this.active.of(key) !== undefined) return;
+    this.recent.add(key, { row: new Uint8Array(row), seal });
   }
 
   /** Of the stored row that the frozen set replaces; undefined when there is none. */
@@ -334,6 +345,10 @@ export class ColdRows {
     cut();
     return first;
   }
+}
+
+function weightOf(row: Uint8Array): number {
+  return Math.max(row.length, RECENT_ROW_BYTES);
 }
 
 function keyOf(storedKey: string): string {
