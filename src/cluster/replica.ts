@@ -36,6 +36,7 @@ import type { ReplicaEvents, ReplicaParts } from "./parts.ts";
 import { Reads } from "./answers/reads.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import { RidingResults } from "./leading/riding.ts";
+import { isRoutine } from "./routine-frames.ts";
 import { StateHashes } from "./upkeep/statehashes.ts";
 import { Steward } from "./leading/steward.ts";
 import { timed } from "./figures/timings.ts";
@@ -136,13 +137,17 @@ export class Replica {
     if (this.stopped) return;
     const frame = readableFrame(message);
     if (frame === undefined) return void this.stats.framesRefused++;
-    this.take(from, frame);
-    // An answer to a heartbeat mostly changes nothing, and a leader that rests hears little else.
-    if (frame.kind !== "raft" || frame.message.kind !== "heartbeat_reply" || this.raft.hasReady()) this.wake();
+    this.takeAndWake(from, frame);
   }
 
-  private take(from: string, frame: Frame): void {
+  private takeAndWake(from: string, frame: Frame): void {
     const nowMs = this.parts.system.monotonicMs();
+    const isNews = !isRoutine(frame, this, this.parts.wheel, nowMs);
+    this.take(from, frame, nowMs);
+    if (isNews || this.raft.hasReady()) this.wake();
+  }
+
+  private take(from: string, frame: Frame, nowMs: number): void {
     switch (frame.kind) {
       case "raft":
         this.contact.heard(from, nowMs);
@@ -392,10 +397,7 @@ export class Replica {
 
   private toWorker(to: string, message: Extract<Frame, { kind: "leader" }>["message"]): void {
     if (to !== this.id) return void this.send(to, { kind: "leader", message });
-    this.parts.system.soon(() => {
-      if (!this.stopped) this.take(this.id, { kind: "leader", message });
-      this.wake();
-    });
+    this.parts.system.soon(() => void (this.stopped || this.takeAndWake(this.id, { kind: "leader", message })));
   }
 
   /** (R5) */

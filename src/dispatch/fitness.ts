@@ -113,6 +113,9 @@ export class NodeFitness {
     if (!isDue && !this.failures.hasNews) return;
     this.failures.hasNews = false;
     const { lastChoices, verdicts } = this;
+    const { rows } = this.state.nodes;
+    // A sole member has nobody to compare itself with.
+    if (rows.length === 1 && rows[0]?.worker === undefined && this.failures.types.size + lastChoices.size + verdicts.size === 0) return;
     if (isDue) this.reviewSigns(logs?.());
     this.verdicts = this.judgeFailures();
     if (lastChoices.size + verdicts.size + this.lastChoices.size + this.verdicts.size === 0) return;

@@ -134,6 +134,7 @@ export class HealthExchange implements HealthSources {
   /** Also asks for missing vitals, since the two directions of a link don't come up together. */
   private share(): void {
     const { disk, parts } = this;
+    if (this.peers.size === 0) return;
     // Ignore small changes, so that idle members don't wake each other.
     const digest = JSON.stringify([disk?.bytes.toPrecision(3), disk?.inodes.toPrecision(3), this.links, disk?.forecast, this.strain]);
     for (const [id, peer] of this.peers) {
