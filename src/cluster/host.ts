@@ -379,6 +379,7 @@ export class Host {
         this.eventsWanted = message.wanted;
         return message.wanted ? this.parts.post({ kind: "events" }) : undefined;
       case "ask_alive":
+        this.mainThread.heard(this.parts.system.monotonicMs());
         return this.parts.post({ kind: "alive" });
       case "alive":
         return this.mainThread.answered();

@@ -2,13 +2,20 @@
 
 import type { Frame } from "./frames.ts";
 import type { Leadership } from "./leading/leadership.ts";
+import type { TrustedClock } from "./time/clock.ts";
 
-type Receiver = { readonly leadership: Leadership | undefined; readonly proposals: { readonly waiting: number } };
+type Receiver = {
+  readonly leadership: Leadership | undefined;
+  readonly proposals: { readonly waiting: number };
+  readonly clock: Pick<TrustedClock, "read">;
+};
 
-/** Call it before the frame is taken in. A run or a change that waits may need just this beat, for its node or for its clock. */
-export function isRoutine(frame: Frame, { leadership, proposals }: Receiver, wheel: { readonly hasDue: boolean }, nowMs: number): boolean {
+/** Call it before the frame is taken in. */
+export function isRoutine(frame: Frame, receiver: Receiver, wheel: { readonly hasDue: boolean }, nowMs: number): boolean {
   if (frame.kind === "raft") return frame.message.kind === "heartbeat_reply";
   if (frame.kind === "leader") return frame.message.kind === "beat_reply" && frame.message.alive;
   if (frame.kind !== "worker" || frame.message.kind !== "beat" || frame.message.leaving) return false;
-  return !wheel.hasDue && proposals.waiting === 0 && leadership?.desk.usable(frame.message.session, nowMs) === true;
+  // Work may be waiting for just this beat: for its node, or for its clock.
+  if (wheel.hasDue || receiver.proposals.waiting > 0 || !receiver.clock.read().trusted) return false;
+  return receiver.leadership?.desk.usable(frame.message.session, nowMs) === true;
 }

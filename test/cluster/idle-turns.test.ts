@@ -31,6 +31,9 @@ test("a beat, or its reply, asks for a turn only if there may be something to do
   assert.equal(reply(false), true, "the session is lost");
   assert.equal(beat(true), true, "the member leaves");
   assert.deepEqual([beat(false), beat(false)], [true, false], "the member can take runs again");
+  const { mock } = t.mock.method(leader.clock, "read", () => ({ nowMs: wallMs, trusted: false }));
+  assert.equal(beat(false), true, "the leader doubts its clock");
+  mock.restore();
   leader.submit({ kind: "create", jobId: "later", spec: spec(at(wallMs + 86_400_000)) }, undefined, 100, () => undefined);
-  assert.equal(beat(false), true, "a change may be waiting for the member's clock");
+  assert.equal(beat(false), true, "a change is waiting");
 });

@@ -239,6 +239,14 @@ test("the main thread is asked about once a second, and a pause of the whole pro
   assert.ok(probe.blockedMs(60_000) < fitnessLimits.symptomMinMs);
 });
 
+test("a main thread that has just spoken isn't asked", () => {
+  let asks = 0;
+  const probe = new MainThreadProbe(() => asks++);
+  probe.heard(0);
+  assert.deepEqual([probe.blockedMs(500), asks], [0, 0]);
+  assert.deepEqual([probe.blockedMs(1_000), asks], [0, 1]);
+});
+
 test("workflows that give up or retry a step count against their node, which then gets none as a trial", () => {
   for (const [outcome, retriesStep, shunned] of [
     ["gaveUp", false, "a"],

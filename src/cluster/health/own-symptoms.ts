@@ -42,6 +42,11 @@ export class MainThreadProbe {
     return this.waitedMs ?? 0;
   }
 
+  /** A message that the main thread sent on its own is as good as an answer, and spares it the next question. */
+  heard(nowMs: number): void {
+    this.askedAtMs = nowMs;
+  }
+
   answered(): void {
     this.waitedMs = undefined;
   }
