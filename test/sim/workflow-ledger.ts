@@ -66,6 +66,7 @@ export class WorkflowLedger {
   };
   readonly signals: SignalLedger;
   private readonly state: State;
+  private readonly losses = new Map<number, number>();
   private readonly attempts = new Map<number, FlowAttempt>();
   private readonly bySequence = new Map<number, Run>();
   private readonly byKey = new Map<string, Run>();
@@ -302,6 +303,9 @@ export class WorkflowLedger {
   private suspended(sequence: number, token: number): void {
     const { live, clockMs } = this.state;
     const [slot, seen] = [live.find(sequence), this.attempts.get(token)?.seen];
+    // An attempt that was lost or given back never asked to sleep, and its run waits a moment whatever it saw.
+    const losses = slot === 0 ? 0 : live.lossesOf(slot);
+    if (losses > (this.losses.get(sequence) ?? 0)) return void this.losses.set(sequence, losses);
     const log = slot === 0 || !live.isSuspended(slot) ? undefined : logOf(this.state, slot);
     if (log === undefined || seen === undefined || seen === stepCount(log)) return;
     this.counts.missedOutcomes++;
