@@ -216,6 +216,8 @@ async function voting({ disk, votes }: AssembleOptions, voter: Voter, found: Fou
     const stored = await found.load((marks) => HistoryStore.open(disk.files, 0, marks));
     stored.history.bodies.attach(stored.state.segments);
     stored.state.useBodies(stored.history.bodies);
+    // A power cut can bring back a file with erased values (H35).
+    stored.store.kv.tidyValues?.();
     return stored;
   } catch (error) {
     voter.stop();

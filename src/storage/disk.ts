@@ -55,6 +55,8 @@ export interface Kv {
    * function tells whether those files are gone.
    */
   purgeValues?(): () => boolean;
+  /** Of such a database: removes what a crash left of its files. The first write does so too. */
+  tidyValues?(): void;
   /** Of such a database: returns whether a file is worth shrinking. If so, the next write does a part of that. */
   shrinkValues?(bounds: ShrinkBounds): boolean;
   /** The files in which old versions of rows can be, if the disk keeps any. */

@@ -32,6 +32,11 @@ export const erasure: readonly Mutant[] = [
     find: 'rowsSearchedFor("erasure")',
     put: "[coldKeys.abouts]",
   }),
+  mutant("H35g", "a file of values that a power cut brought back outlasts the start", "test/cluster/returned-files.test.ts", {
+    file: "src/cluster/assemble.ts",
+    find: "    stored.store.kv.tidyValues?.();\n",
+    put: "",
+  }),
   mutant("H35f", "a member confirms while a file has the body", plays, {
     file: "src/cluster/bodies/wiper.ts",
     find: "    await this.wipeBodies(erasures);\n",

@@ -162,6 +162,10 @@ export class ApartKv implements Kv {
     return () => !this.isPurgeDue && !this.values.hasCondemned;
   }
 
+  tidyValues(): void {
+    this.values.tidy();
+  }
+
   shrinkValues(bounds: ShrinkBounds): boolean {
     this.shrinking = this.values.emptiest(bounds) === undefined ? undefined : bounds;
     return this.shrinking !== undefined;

@@ -75,7 +75,7 @@ export class ValueFiles {
     this.newest = Math.max(this.newest, file);
   }
 
-  /** Before the first write, and not at the start: until the state was read, nobody knows that the rows are whole. */
+  /** Before the first write, but not when it opens: until the state was read, nobody knows that the rows are whole. */
   tidy(): void {
     if (this.isTidy) return;
     this.isTidy = true;
