@@ -54,6 +54,10 @@ export type Job = {
   wasSet?: boolean;
   /** Its revisions went with an erasure, and with them the record of a deletion. */
   wasErased?: boolean;
+  /** How its latest run ended, even a triggered one. */
+  lastEnding?: Ending;
+  /** A finished job's deletion leaves no record. */
+  wasDeletedLate?: boolean;
   /** It is in a set of schedules, or has been removed from one. */
   inSet?: "declared" | "removed" | undefined;
   /** Counted once a failing run has been replaced. */
@@ -132,6 +136,7 @@ export function endRun(model: Model, run: Run, ending: Ending): void {
   }
   if (job?.generation !== run.generation) return;
   if (!run.isExtra && run.lastBecause !== "replaced") job.outcome = { ending, payload: run.payload };
+  job.lastEnding = ending;
   if (!run.isExtra || ending !== "cancelled") job.ending = ending;
   if (ending === "cancelled" && runsOnce(model) && !run.isExtra && run.lastBecause !== "replaced") job.deadLetter = undefined;
   // The summary has already run for the failure, and may or may not wait for a redrive.

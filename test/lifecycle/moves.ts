@@ -91,6 +91,7 @@ function stop(model: Model, run: Run): void {
 }
 
 function cancel(job: Job, model: Model): string {
+  job.wasDeletedLate = isFinished(model);
   Object.assign(job, { isDeleted: true, nextMs: Infinity, isDue: false, deadLetter: undefined, failuresInRow: undefined });
   retire(model, "deleted");
   return "cancelled";
