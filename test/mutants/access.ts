@@ -1,12 +1,12 @@
 // Mutants for authorization and the audit log.
 
-import { mutant, SEEDS, type Mutant } from "./mutant.ts";
+import { mutant, type Mutant } from "./mutant.ts";
 
 const authorization = "test/planner/authorization.test.ts";
 const sessions = "test/api/sessions.test.ts";
 
 export const access: readonly Mutant[] = [
-  mutant("H19a", "a change is applied after its permission was revoked", SEEDS, {
+  mutant("H19a", "a change is applied after its permission was revoked", authorization, {
     file: "src/jobs/apply/applyaccess.ts",
     find: "  if (!isCurrent && !isRepeated(state, inner)) return stale;\n",
     put: "",
