@@ -1,6 +1,7 @@
 // Tests that durable steps survive killed processes, a restore from backup and a deployment of new worker code.
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "../../src/library/index.ts";
@@ -55,6 +56,7 @@ test("sleeping orders keep their steps and keys through a restore and a deployme
 
   const file = join(old.folder, "backup.pawl");
   assert.equal((await ran(["backup", file, "--server", a.api, "--token-file", join(old.folder, "admin.token")])).code, 0);
+  await until("the node has drawn its key", 10_000, () => existsSync(join(a.dataDir, "cluster.key")));
   await a.kill("SIGKILL");
   assert.equal((await ran(["restore", file, "--cluster-key", join(a.dataDir, "cluster.key"), "--config", b.configFile])).code, 0);
   b.start();

@@ -1,9 +1,10 @@
-// Lays out a folder in which a release's tests run, unedited, against other builds. It looks like the release's checkout, but the launcher
+// Lays out a folder in which a release's tests run against other builds. It looks like the release's checkout, but the launcher
 // and the packages are those of the builds under test. Each module of src/ is a stand-in: public names lead to the packages, and internal
 // names throw, so a test can't pass by exercising the release's own code.
 
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { addWaits } from "./races.ts";
 
 /** Folders of built checkouts. `packages` means both libraries, the client, embedded nodes and a command line in the test's process. */
 export type Builds = { readonly release: string; readonly server: string; readonly packages: string };
@@ -57,6 +58,7 @@ export function layOutStage(stage: string, { release, server, packages }: Builds
   };
   const link = (from: string, path: string): void => symlinkSync(join(from, path), join(stage, path));
   copy(release, "test", "bench", "docs", "README.md", "cluster.example.toml", "clients/node", "clients/python/tests");
+  addWaits(stage);
   copy(packages, "dist", "package.json", "LICENSE", "bin/package.json", "bin/process.json");
   copy(packages, ...["src", "backend", "pyproject.toml", "README.md", "LICENSE"].map((name) => `clients/python/${name}`));
   link(packages, "node_modules");
