@@ -1,13 +1,11 @@
 // Recognizes frames that only confirm what is known. An idle cluster hears little else, and the next timed turn is soon enough for them.
 
 import type { Frame } from "./frames.ts";
-import type { Leadership } from "./leading/leadership.ts";
-import type { TrustedClock } from "./time/clock.ts";
 
 type Receiver = {
-  readonly leadership: Leadership | undefined;
+  readonly leadership: { readonly desk: { usable(session: number, nowMs: number): boolean } } | undefined;
   readonly proposals: { readonly waiting: number };
-  readonly clock: Pick<TrustedClock, "read">;
+  readonly clock: { read(): { readonly trusted: boolean } };
 };
 
 /** Call it before the frame is taken in. */

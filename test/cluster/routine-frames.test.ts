@@ -14,7 +14,7 @@ const beatReply = (alive: boolean): Frame => ({ kind: "leader", message: { kind:
 function judged(frame: Frame, { hasDue = false, waiting = 0, trusted = true, usable = true, leads = true }: Situation): boolean {
   const leadership = leads ? { desk: { usable: () => usable } } : undefined;
   const receiver = { leadership, proposals: { waiting }, clock: { read: () => ({ trusted }) } };
-  return isRoutine(frame, receiver as unknown as Parameters<typeof isRoutine>[1], { hasDue }, 0);
+  return isRoutine(frame, receiver, { hasDue }, 0);
 }
 
 const cases: readonly (readonly [string, Frame, Situation, boolean])[] = [

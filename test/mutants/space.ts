@@ -123,4 +123,9 @@ export const space: readonly Mutant[] = [
     find: "diskPace?.mayFile === false",
     put: "Number.isFinite(diskPace?.stepBytes)",
   }),
+  mutant("H49h", "tables that a page was reading stay after their compaction", "test/storage/disk.test.ts", {
+    file: "src/storage/disk/leveldisk.ts",
+    find: "!this.isClosing && this.retired === undefined",
+    put: "false",
+  }),
 ];

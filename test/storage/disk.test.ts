@@ -110,6 +110,24 @@ test("leveldisk: the room of deleted rows is taken back, but not where that mean
     await disk.close();
   }));
 
+test("leveldisk: the room of deleted rows comes back although pages are read meanwhile (L7)", () =>
+  inFolder(async (path) => {
+    const disk = new LevelDisk(path, atOnce);
+    const kv = await disk.open("state", options);
+    const keys = Array.from({ length: 400 }, (_, i) => `k${i + 100}`);
+    for (const key of keys) await write(kv, [{ put: key, value: randomBytes(20_000) }]);
+    await kv.writeOut();
+    await write(kv, keys.slice(0, 300).map((del) => ({ del })));
+    let isDone = false;
+    const reclaimed = kv.reclaim("k100", "k399", Infinity).finally(() => (isDone = true));
+    while (!isDone) await kv.page({ limit: 999 });
+    await reclaimed;
+    const tables = readdirSync(join(path, "state")).filter((each) => each.endsWith(".ldb"));
+    const bytes = tables.reduce((sum, each) => sum + statSync(join(path, "state", each)).size, 0);
+    await disk.close();
+    assert.ok(bytes < 3_000_000, `${bytes} bytes are left of two million`);
+  }));
+
 test("leveldisk: room that is asked for while the database closes is left to the next start", () =>
   inFolder(async (path) => {
     const disk = new LevelDisk(path, atOnce);

@@ -11,7 +11,8 @@
 // (L5) A database is renamed, durably, before its files are removed: no crash leaves a part of it under its name. LevelDB would open
 //      what is left and say nothing.
 // (L6) LevelDB has no call to write out what is in memory. It does so before any compaction, be there anything to compact or not.
-// (L7) LevelDB merges files of its own accord beside reads and writes; so it does when it is asked to.
+// (L7) LevelDB merges files of its own accord beside reads and writes; so it does when it is asked to. Files that a page was reading
+//      stay until it next merges or writes out, which can take long on a quiet node. So a reclaim waits for those pages, and writes out.
 // (L8) An iterator keeps what it read last, closed or not, until V8 collects it, of which a thread that rests does little: so a page
 //      is followed by an empty read.
 // (L9) A chained batch also keeps its copy of the values until V8 collects it, so a single value is written without one.
@@ -236,6 +237,8 @@ class LevelKv implements Kv {
       if (this.isClosing || this.retired !== undefined) return;
       if ((await this.level.approximateSize(from, to)) > bytes * limits.deadRewriteMax) return;
       await this.level.compactRange(from, to);
+      await this.last;
+      if (!this.isClosing && this.retired === undefined) await this.level.compactRange(BEHIND_ALL_KEYS, BEHIND_ALL_KEYS);
     };
     this.reclaimed = this.reclaimed.then(task);
     return this.reclaimed;

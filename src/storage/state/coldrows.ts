@@ -1,7 +1,7 @@
 // Owns: cold rows: what is stored but not needed to fire a job, by text keys. What changed since the last finished checkpoint is in
 // memory here; state.ts writes it. Which rows there are is the business of src/jobs.
-// (X1) Reads go through the active set, then the frozen one, then what was read lately and was not changed since, then the database;
-//      deletions are kept in the sets (H10b, c).
+// (X1) Reads go through the active set, then the frozen one, then what was read or stored lately and was not changed since, then the
+//      database; deletions are kept in the sets (H10b, c).
 // (X2) The frozen set is dropped only when its checkpoint is durable, so a row is never in neither place.
 // (X3) Stored values are sealed over key and value; every read checks it.
 // (X4) Each checkpoint tells the sum over the seals of all rows that are stored with it, so that one that is lost or stale is found by
