@@ -235,7 +235,7 @@ function startRuns(model: Model): void {
     model.calls.push(...model.hooks);
     model.hooks = [];
   }
-  const isBlocked = awaitsHook(model) || (isOneOff(model) && model.hooks.length > 0);
+  const isBlocked = awaitsHook(model) || (runsOnce(model) && model.hooks.length > 0);
   if (model.job !== undefined && !isBusy && !isBlocked) queueIfDue(model, model.job);
   for (const run of model.runs.filter((each) => each.untilMs === Infinity && !isHeld(model) && !mustWait(model, each))) {
     model.isUndecided ||= mustWait(model, run);
