@@ -52,6 +52,8 @@ export type Job = {
   /** The status that a one-off job has once it is finished. */
   ending?: Ending;
   wasSet?: boolean;
+  /** A summary that was asked to run again waits for its hook, as a one-off job does. */
+  isRepeated?: boolean;
   /** Its revisions went with an erasure, and with them the record of a deletion. */
   wasErased?: boolean;
   /** How its latest run ended, even a triggered one. */
@@ -235,7 +237,7 @@ function startRuns(model: Model): void {
     model.calls.push(...model.hooks);
     model.hooks = [];
   }
-  const isBlocked = awaitsHook(model) || (runsOnce(model) && model.hooks.length > 0);
+  const isBlocked = awaitsHook(model) || ((isOneOff(model) || model.job?.isRepeated === true) && model.hooks.length > 0);
   if (model.job !== undefined && !isBusy && !isBlocked) queueIfDue(model, model.job);
   for (const run of model.runs.filter((each) => each.untilMs === Infinity && !isHeld(model) && !mustWait(model, each))) {
     model.isUndecided ||= mustWait(model, run);

@@ -288,6 +288,7 @@ export const moves = {
       const { job } = model;
       if (job === undefined || isGone(model) || ownRuns(model).length > 0) return "refused";
       job.isDue = job.nextMs === Infinity;
+      job.isRepeated = job.isDue;
       return "summarizing";
     },
   },
