@@ -128,4 +128,9 @@ export const space: readonly Mutant[] = [
     find: "!this.isClosing && this.retired === undefined",
     put: "false",
   }),
+  mutant("H49h", "a page that failed fails the next reclaim too", "test/storage/disk.test.ts", {
+    file: "src/storage/disk/leveldisk.ts",
+    find: "Promise.allSettled([this.last])",
+    put: "this.last",
+  }),
 ];

@@ -128,6 +128,18 @@ test("leveldisk: the room of deleted rows comes back although pages are read mea
     assert.ok(bytes < 3_000_000, `${bytes} bytes are left of two million`);
   }));
 
+test("leveldisk: a page that fails beside a reclaim fails only its reader (L7)", () =>
+  inFolder(async (path) => {
+    const disk = new LevelDisk(path, atOnce);
+    const kv = await disk.open("state", options);
+    await write(kv, [{ put: "z", value: randomBytes(20_000) }]);
+    await kv.writeOut();
+    const table = join(path, "state", readdirSync(join(path, "state")).find((each) => each.endsWith(".ldb")) as string);
+    writeFileSync(table, readFileSync(table).fill(0, 5_000, 6_000), { flag: "r+" });
+    await Promise.all([assert.rejects(kv.page({ limit: 9 }), { code: "quarantined" }), kv.reclaim("a", "b", Infinity)]);
+    await disk.close();
+  }));
+
 test("leveldisk: room that is asked for while the database closes is left to the next start", () =>
   inFolder(async (path) => {
     const disk = new LevelDisk(path, atOnce);

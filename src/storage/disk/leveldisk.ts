@@ -237,7 +237,7 @@ class LevelKv implements Kv {
       if (this.isClosing || this.retired !== undefined) return;
       if ((await this.level.approximateSize(from, to)) > bytes * limits.deadRewriteMax) return;
       await this.level.compactRange(from, to);
-      await this.last;
+      await Promise.allSettled([this.last]);
       if (!this.isClosing && this.retired === undefined) await this.level.compactRange(BEHIND_ALL_KEYS, BEHIND_ALL_KEYS);
     };
     this.reclaimed = this.reclaimed.then(task);
