@@ -2,7 +2,7 @@
 // same context everywhere, and what it returns or throws means the same.
 
 import type { UpstreamRun } from "../jobs/about.ts";
-import { ADVISOR, type Advisor } from "./advice.ts";
+import { ADVISOR, Advisor, type HostAdvice } from "./advice.ts";
 import { IS_LAST_ATTEMPT, withSignalOf, type AttemptContext, type SignalSource } from "./context.ts";
 import { SUPERVISE, WORKFLOW } from "./errors.ts";
 import type { RunOutcome, StepHost } from "./host.ts";
@@ -28,9 +28,6 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
     readonly stepHost?: (() => StepHost | undefined) | undefined;
   };
 
-/** What a host knows beyond the attempt. `warn` writes to the worker's own log. */
-export type HostAdvice = Pick<Advisor, "chosenSettings"> & { warn(message: string): void };
-
 type Facts = { isLast: boolean; progress: string | undefined };
 
 /** Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. Never rejects. */
@@ -40,15 +37,13 @@ export async function runHandler(
   handler: (context: AttemptContext) => unknown,
   worker?: HostAdvice,
 ): Promise<RunOutcome> {
-  const advise = (message: string): void => {
-    host.output.write("log", `warn ${message}\n`);
-    worker?.warn(`job ${host.jobId}: ${message}`);
-  };
+  const advisor = new Advisor(host, worker);
+  const { advise } = advisor;
   const facts: Facts = { isLast: host.lastAttempt !== undefined, progress: undefined };
   const stepHost = (): StepHost | undefined =>
     host.lastAttempt === "unless_step" ? onStored(host.stepHost?.(), () => void (facts.isLast = false)) : host.stepHost?.();
   const steps = new AttemptSteps(() => ({ ...host, advise, signal: stop.signal, host: stepHost(), lastProgress: () => facts.progress }));
-  Object.assign(steps.supervise, { [ADVISOR]: { advise, chosenSettings: () => worker?.chosenSettings() } satisfies Advisor });
+  Object.assign(steps.supervise, { [ADVISOR]: advisor });
   try {
     const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps, facts, advise))));
     if (steps.suspension !== undefined) return steps.suspension;

@@ -16,7 +16,8 @@ import type { TemplateValues } from "./alerts/templates.ts";
 import { thrownText } from "../handler/thrown.ts";
 import type { AttemptContext } from "../handler/context.ts";
 import { chosenSettings } from "../definition/chosen-settings.ts";
-import { runHandler, type HostAdvice } from "../handler/run.ts";
+import type { HostAdvice } from "../handler/advice.ts";
+import { runHandler } from "../handler/run.ts";
 import { payloadWith } from "./inputs.ts";
 
 export type { HandlerLogger } from "../handler/context.ts";
