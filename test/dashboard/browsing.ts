@@ -10,8 +10,8 @@ import { root, until } from "../support/processes.ts";
 
 export const WITHIN_MS = 60_000;
 
-/** Selects the topmost layer: the open dialog, or else the page. */
-const FRONT = ":is(dialog[open], body:not(:has(dialog[open])))";
+/** Selects the topmost layer: the open dialog, or else the page. A dialog with a heading opens a frame late, so wait for that one. */
+const FRONT = ":is(dialog[open], body:not(:has(dialog[open], dialog[aria-labelledby])))";
 
 const escapeRegExp = (words: string): string => words.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
