@@ -19,7 +19,7 @@ const publicNames = ["PawlError", "createNode", "createWorker", "definePlugin"];
 /** Tests take expected values and tools from these modules, so they stay the release's. */
 const fixtures = [
   /^(?:limits|system$|definition\/backup-job$|cli\/(?:worker-check\/|dev\/ports$)|net\/certificates$)/,
-  /^base\/(?:errors|fallbacks|duration|freespace)$/,
+  /^base\/(?:errors|duration|freespace)$/,
 ];
 
 const INTERNAL_MODULE = `export function internal(name) {
@@ -43,7 +43,10 @@ export function exportedNames(file: string): readonly string[] {
 function standIn(module: string, release: string, stage: string): string {
   const from = (checkout: string, name: string): string => `from ${JSON.stringify(join(checkout, "dist", `${name}.js`))};\n`;
   if (entryPoints.includes(module)) return `export * ${from(stage, module)}`;
-  const names = exportedNames(join(release, "dist", `${module}.js`));
+  const compiled = join(release, "dist", `${module}.js`);
+  // This fixture recognizes errors by their class, so it must import the one that the packages throw.
+  if (module === "base/fallbacks") return readFileSync(compiled, "utf8").replace('"./errors.js"', '"./errors.ts"');
+  const names = exportedNames(compiled);
   const { open = [], hidden = [] } = Object.groupBy(names, (name) => (publicNames.includes(name) ? "open" : "hidden"));
   // The client's entry point loads much faster than the whole package.
   const redirected = open.map((name) => `export { ${name} } ${from(stage, name === "PawlError" ? "client/index" : "index")}`).join("");
