@@ -134,7 +134,9 @@ function licencesOf(inputs) {
     const textsOf = (pattern) =>
       readdirSync(folder).flatMap((file) => (pattern.test(file) ? readFileSync(join(folder, file), "utf8") : []));
     const [license = `License: ${JSON.parse(textsOf(/^package\.json$/)[0]).license}`] = textsOf(/^(licen[cs]e|copying)/i);
-    return [name, license, ...textsOf(/^(notice|third.party)/i)].join("\n\n");
+    // The MPL, which ical.js uses, requires us to say where the source code is.
+    const source = license.startsWith("Mozilla Public License") ? [`Source code: https://www.npmjs.com/package/${name}`] : [];
+    return [name, ...source, license, ...textsOf(/^(notice|third.party)/i)].join("\n\n");
   });
   const made = join(work, "licenses.txt");
   const dashboard = readFileSync(at("dist", "dashboard", "licenses.txt"), "utf8");
