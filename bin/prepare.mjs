@@ -69,6 +69,8 @@ function build() {
   mkdirSync(fresh);
   // Checking types takes four times as long as compiling, so `npm run check` and CI do that.
   run(compiler, ["-p", at("tsconfig.json"), "--noCheck", "--outDir", fresh], "the compiler");
+  const bom = [at("src", "base", "bom.ts"), "--bundle", "--format=esm", "--log-level=warning", `--outdir=${join(fresh, "base")}`];
+  run(at("node_modules", ".bin", "esbuild"), bom, "the bundle of base/bom.ts");
   run(process.execPath, [at("bin", "dashboard.mjs"), join(fresh, "dashboard")], "the build of the dashboard");
   run(process.execPath, [at("bin", "commonjs.mjs"), fresh], "the CommonJS build");
   cpSync(at("src", "base", "native"), join(fresh, "base", "native"), { recursive: true });

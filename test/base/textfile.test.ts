@@ -1,4 +1,4 @@
-// Texts of files as editors, shells and Windows save them: the same text, or a refusal that names what the file is.
+// Texts of files as editors, shells and Windows save them: the same text, or a refusal that says why.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -15,8 +15,7 @@ test("a mark, UTF-16 and the ends of lines make no difference", () => {
   const forms = {
     plain: Buffer.from(text), marked: Buffer.from(`\ufeff${text}`), crlf: Buffer.from(`\ufeff${crlf}`),
     cr: Buffer.from(text.replaceAll("\n", "\r")),
-    powershell: Buffer.from(`\ufeff${crlf}`, "utf16le"), "UTF-16 without a mark": Buffer.from(text, "utf16le"),
-    "big-endian": utf16be(`\ufeff${text}`), "big-endian without a mark": utf16be(text),
+    powershell: Buffer.from(`\ufeff${crlf}`, "utf16le"), "big-endian": utf16be(`\ufeff${text}`),
   };
   for (const [name, bytes] of Object.entries(forms)) assert.equal(textOfFile(bytes, "f"), text, name);
   assert.equal(textOfFile(Buffer.alloc(0), "f"), "");
@@ -38,20 +37,22 @@ test("a long text comes through piece by piece, wherever it is cut", async () =>
   for (let size = 1; size < 70; size++) {
     for (const [at, bytes] of forms.entries()) assert.equal(await inPieces(bytes, size), long, `form ${at}, ${size} bytes`);
     const wrong = Buffer.concat([Buffer.from(long), Buffer.from("größe\n", "latin1"), Buffer.from(long)]);
-    await assert.rejects(inPieces(wrong, size), /^PawlError: f: not UTF-8: line 41 would read ".*ö.*" in Windows-1252/);
-    await assert.rejects(inPieces(Buffer.from("€").subarray(0, 2), size), /not UTF-8: line 1/);
+    await assert.rejects(inPieces(wrong, size), /^PawlError: f: can't be decoded as UTF-8/);
+    await assert.rejects(inPieces(Buffer.from("€").subarray(0, 2), size), /can't be decoded as UTF-8/);
+    await assert.rejects(inPieces(Buffer.from('{"job_id": "a"}', "utf16le"), size), /UTF-16 without a byte-order mark/);
   }
-  assert.equal(await inPieces(Buffer.alloc(0), 1), "");
+  for (const short of ["", "a"]) assert.equal(await inPieces(Buffer.from(short), 1), short);
 });
 
-test("what is no such text is refused with what it is", () => {
+test("what is no such text is refused with the reason", () => {
   const cases: readonly (readonly [Buffer, RegExp])[] = [
-    [Buffer.from('one\n{"job_id": "größe"}', "latin1"), /^f: not UTF-8: line 2 .*größe.* in Windows-1252; save the file as UTF-8/],
-    [Buffer.from("größe", "utf16le").subarray(0, -1), /^f: UTF-16 text that is truncated/],
-    [Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), /^f: encoded as UTF-32/],
-    [Buffer.from([0x1f, 0x8b, 8, 0]), /gzip; unpack it first/],
-    [Buffer.from("PK\u0003\u0004rest", "latin1"), /spreadsheet/],
-    [Buffer.from("one\ntw\0o"), /^f: not a text file: line 2 has a NUL byte$/],
+    [Buffer.from('one\n{"job_id": "größe"}', "latin1"), /^f: can't be decoded as UTF-8; save it as UTF-8 text$/],
+    [Buffer.from("\ufeffgröße", "utf16le").subarray(0, -1), /^f: can't be decoded as UTF-16LE/],
+    [Buffer.from("one", "utf16le"), /^f: has a NUL byte, as in binary data or UTF-16 without a byte-order mark; save it as UTF-8 text$/],
+    [utf16be("one"), /^f: has a NUL byte/],
+    [Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), /^f: has a NUL byte/],
+    [Buffer.from([0x1f, 0x8b, 8, 0]), /^f: can't be decoded/],
+    [Buffer.from("one\ntw\0o"), /^f: has a NUL byte/],
   ];
   for (const [bytes, message] of cases) {
     assert.throws(() => textOfFile(bytes, "f"), (error: Error) => {
