@@ -6,6 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { isLoopback } from "../base/address.ts";
 import { messageOf, PawlError } from "../base/errors.ts";
+import { textOfFile } from "../base/textfile.ts";
 import { isObject, orElse } from "../base/values.ts";
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -38,11 +39,11 @@ export function inCluster(env: Readonly<Record<string, string | undefined>>, fol
 /** Uses the file's current context. */
 export function fromKubeconfig(file: string): Credentials {
   try {
-    const text = readFileSync(file, "utf8");
+    const text = textOfFile(readFileSync(file), "the file");
     // Discard the parser's errors, because they quote the file, which contains credentials.
     const config = orElse<unknown>(() => parse(text, { logLevel: "error" }), undefined);
     if (!isObject(config)) throw new Error("expected a kubeconfig in YAML or JSON");
-    const credentials = credentialsIn(config, (path) => readFileSync(resolve(dirname(file), path), "utf8").trim());
+    const credentials = credentialsIn(config, (path) => textOfFile(readFileSync(resolve(dirname(file), path)), path).trim());
     credentials.token();
     return credentials;
   } catch (error) {

@@ -121,6 +121,8 @@ test("a record that is missing, or was changed, is named", async (t) => {
   writeFileSync(file, JSON.stringify(intact.slice(0, 3), undefined, 2));
   const result = await ranWith(["audit", "verify", file, "--head", head]);
   assert.deepEqual([result.code, result.stdout], [0, `access: records 3 to 5 are intact, head ${head}\n`]);
+  writeFileSync(file, `\ufeff${JSON.stringify(intact)}\r\n`, "utf16le");
+  assert.equal((await ranWith(["audit", "verify", file])).code, 0, "as PowerShell saves it");
   writeFileSync(file, JSON.stringify(forged));
   assert.equal((await ranWith(["audit", "verify", file])).code, 1);
 });

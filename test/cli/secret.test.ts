@@ -25,6 +25,17 @@ test("a value is read from stdin without its final newline, never from the comma
   assert.equal(asked.length, 3);
 });
 
+test("a value is decoded like any file, but keeps its line endings", async (t) => {
+  const { env, asked } = await fakeServer(t, { [`PUT ${path}`]: { body: set } });
+  const argv = ["secret", "set", "stripe"];
+  for (const encoding of ["utf8", "utf16le"] as const) {
+    assert.equal((await ranWith(argv, { env, input: "\ufeffä\r\nb\r\n", encoding })).code, 0);
+    assert.deepEqual(asked.at(-1)?.body, { value: "ä\r\nb" });
+  }
+  assert.match((await ranWith(argv, { env, input: "pässword", encoding: "latin1" })).stderr, /standard input: can't be decoded as UTF-8/);
+  assert.equal(asked.length, 2);
+});
+
 test("a generated signing secret is printed alone on stdout", async (t) => {
   const { env, asked } = await fakeServer(t, { [`PUT ${path}`]: { body: set } });
   const { stdout } = await ranWith(["secret", "set", "stripe", "--generate"], { env });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -201,6 +201,12 @@ test("a kubeconfig is refused if Pawl can't follow all of it", (t) => {
   assert.throws(() => read({ exec: {}, as: "someone" }), /doesn't support exec, as/);
   assert.throws(() => read({ tokenFile: "missing" }), /no such file/);
   assert.throws(() => read({}, "http://kubernetes.invalid"), /expected a server like https/);
+});
+
+test("a kubeconfig may be in UTF-16, as PowerShell saves it", (t) => {
+  const file = writeKubeconfig(temporaryFolder(t), "https://localhost", { token: "abc" });
+  writeFileSync(file, `\ufeff${readFileSync(file, "utf8")}\r\n`, "utf16le");
+  assert.equal(fromKubeconfig(file).token(), "abc");
 });
 
 test("the worker refuses wrong Kubernetes flags", async () => {

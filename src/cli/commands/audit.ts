@@ -1,10 +1,10 @@
 // `pawl audit`: lists audit records and verifies their hash chain.
 
-import { createReadStream } from "node:fs";
-import { createInterface } from "node:readline";
+import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
+import { textOfFile } from "../../base/textfile.ts";
 import { auditLabels } from "../../protocol/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
 import { Rights } from "../../jobs/access.ts";
@@ -136,11 +136,10 @@ function partVerdict(newest: AuditRecord | undefined, lostHead: Head | undefined
 
 /** Reads the JSON array that `pawl audit ls --json` prints. */
 async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undefined> {
-  let text = "";
   try {
-    for await (const line of createInterface({ input: createReadStream(file) })) text += `${line}\n`;
-    yield* JSON.parse(text) as AuditRecord[];
+    yield* JSON.parse(textOfFile(readFileSync(file), file)) as AuditRecord[];
   } catch (error) {
+    if (error instanceof PawlError) throw error;
     throw new PawlError("config", `${file}: expected the output of \`pawl audit ls --json\``, { cause: error });
   }
 }

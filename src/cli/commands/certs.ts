@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { PawlError, assert, messageOf } from "../../base/errors.ts";
+import { textOfFile } from "../../base/textfile.ts";
 import { formatInstant } from "../../base/time.ts";
 import { parseAddress } from "../../config/address.ts";
 import { clusterOf } from "../../config/config.ts";
@@ -136,8 +137,9 @@ function newFolder(flag: string, folder: string | undefined): string {
 function readCaFile(file: string): string {
   let text = "";
   try {
-    text = readFileSync(file, "utf8");
+    text = textOfFile(readFileSync(file), file);
   } catch (error) {
+    if (error instanceof PawlError) throw error;
     throw new PawlError("config", `--trust: can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }
   if (!text.includes("-----BEGIN CERTIFICATE-----")) throw new PawlError("config", `--trust: ${file} has no certificate; use a ca.pem`);

@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { exactTextOf } from "../../base/textfile.ts";
 import type { Secret } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -79,7 +80,5 @@ async function readValue({ io }: Context, name: string): Promise<string> {
     if (bytes > limits.secretMaxBytes + 2) throw new PawlError("too_large", `a secret can be at most ${limits.secretMaxBytes} bytes`);
     pieces.push(piece);
   }
-  return Buffer.concat(pieces)
-    .toString()
-    .replace(/\r?\n$/, "");
+  return exactTextOf(Buffer.concat(pieces), "standard input").replace(/\r?\n$/, "");
 }
