@@ -6,10 +6,9 @@
 
 import { hash } from "node:crypto";
 import { utf8Text } from "../base/bytes.ts";
-import { PawlError } from "../base/errors.ts";
+import { PawlError, messageOf } from "../base/errors.ts";
 import { BUILT_IN_TYPES } from "../definition/job-types.ts";
 import { limits } from "../limits.ts";
-import { mistakeIn } from "./http/json-syntax-errors.ts";
 import { refuseRepeatedKeys } from "./http/json-duplicate-keys.ts";
 
 const BOM = 0xfeff;
@@ -78,8 +77,14 @@ function parse(text: string, what: string): unknown {
   try {
     return JSON.parse(withoutMark(text));
   } catch (error) {
-    throw new PawlError("invalid", `${what} is not valid JSON${mistakeIn(withoutMark(text))}`, { cause: error });
+    // The message quotes a few characters of the text, which can be invisible or control a terminal.
+    const why = messageOf(error).replace(/ is not valid JSON$/, "").replace(/(?! )[\p{C}\p{Z}]/gu, escaped);
+    throw new PawlError("invalid", `${what} is not valid JSON: ${why}`);
   }
+}
+
+function escaped(char: string): string {
+  return char === "\n" ? "\\n" : `\\u{${char.codePointAt(0)?.toString(16)}}`;
 }
 
 function withoutMark(text: string): string {

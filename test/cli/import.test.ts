@@ -73,7 +73,7 @@ test("refused lines are told by number, and say so by the exit code", async (t) 
   const { code, stdout, stderr } = await run([path]);
   assert.deepEqual([code, stdout], [1, "submitted 2, refused 3\n"]);
   assert.deepEqual(stderr.split("\n"), [
-    'line 2: the line is not valid JSON at character 1, "nonsense": names and strings need double quotes',
+    `line 2: the line is not valid JSON: Unexpected token 'o', "nonsense"`,
     "line 4: the line is longer than 1048576 bytes",
     "line 5: schedule_time: a job needs schedule_time, schedule, depends_on or alert",
     "",
