@@ -45,9 +45,9 @@ export class ContainerFiles {
     const upstreamFile = upstream === undefined ? [] : [{ name: UPSTREAM.slice(1), mode: 0o444, text: upstreamJson(upstream) }];
     // Podman creates / with mode 555, so even root can't write there without a capability. Change the mode to 755, as on Docker.
     const root = this.engine.isPodman ? [{ name: ".", mode: 0o755 }] : [];
-    const body = createTar([...root, { name: FOLDER, mode: 0o777 }, ...file, ...upstreamFile]); // writable by any user (P2)
+    const body = await createTar([...root, { name: FOLDER, mode: 0o777 }, ...file, ...upstreamFile]); // writable by any user (P2)
     await this.engine.ask(`/containers/${this.container}/archive`, { method: "PUT", query: { path: "/", copyUIDGID: "false" }, body });
-    if (text !== undefined) this.seen = stampOf(firstFileIn(createTar(file)));
+    if (text !== undefined) this.seen = stampOf(await firstFileIn(await createTar(file)));
   }
 
   /** Saves the checkpoint if it has changed. Read errors are ignored, since `end` tries again. */
@@ -83,7 +83,7 @@ export class ContainerFiles {
   private async read(path: string, fileMaxBytes: number = limits.responseMaxBytes): Promise<ArchivedFile | undefined> {
     try {
       const maxBytes = 2 * fileMaxBytes; // allows for tar overhead
-      return firstFileIn(
+      return await firstFileIn(
         await this.engine.beginningOf(`/containers/${this.container}/archive`, { query: { path } }, maxBytes),
         fileMaxBytes,
       );

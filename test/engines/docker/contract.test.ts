@@ -31,7 +31,7 @@ async function buildImages(t: TestContext, { socket, repository, privateReposito
   const remove = (image: string) => engine.ask(`/images/${image}`, { method: "DELETE", query: { force: "true" } });
   await engine.ask("/containers/create", { method, query: { name: container }, body: { Image: busyboxImage.value, Cmd: ["true"] } });
   const files = Object.entries(programs).map(([name, script]) => ({ name, mode: 0o755, text: `#!/bin/sh\n${script}\n` }));
-  await engine.ask(`/containers/${container}/archive`, { method: "PUT", query: { path: "/bin" }, body: createTar(files) });
+  await engine.ask(`/containers/${container}/archive`, { method: "PUT", query: { path: "/bin" }, body: await createTar(files) });
   const commit = async (repo: string, tag: string, signal?: string): Promise<void> => {
     // Podman accepts the stop signal only in the `changes` query parameter, while Docker accepts it only in the request body.
     const changes = engine.isPodman && signal !== undefined && { changes: `STOPSIGNAL ${signal}` };
