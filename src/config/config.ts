@@ -139,7 +139,7 @@ export function clusterOf(given: ConfigSources): { readonly name: string; readon
   const sources = sourcesOf(given);
   const name = requiredSetting(sources, keys.clusterName).value;
   const members = checkedMembers(memberRows(sources, keys.members)).map(memberOf);
-  const place = placeIn(sources.toml, keys.members.path);
+  const place = placeIn(sources.toml);
   if (members.length === 0) refuse(place, keys.members, "missing", "add [[cluster.members]] with id, peer and api for each machine");
   return { name, members };
 }
@@ -266,16 +266,16 @@ type MemberRow = Row<"id" | "peer" | "api">;
 function checkedMembers(rows: readonly MemberRow[]): readonly MemberRow[] {
   const key = keys.members;
   const excess = rows[limits.nodesMax];
-  if (excess) refuse(excess.placeOf("id"), key, "too many members", `use at most ${limits.nodesMax}`);
+  if (excess) refuse(excess.place, key, "too many members", `use at most ${limits.nodesMax}`);
   const seen = new Map<string, Place>();
   for (const row of rows) {
     if (!isName(row.fields.id)) {
-      refuse(row.placeOf("id"), key, `expected ${nameExpected}, got ${shown(row.fields.id)}`, 'set id = "node-a"', "id");
+      refuse(row.place, key, `expected ${nameExpected}, got ${shown(row.fields.id)}`, 'set id = "node-a"', "id");
     }
     for (const field of ["peer", "api"] as const) {
       if (!parseAddress(row.fields[field])) {
         const example = field === "peer" ? keys.peerListen.example : keys.apiListen.example;
-        refuse(row.placeOf(field), key, `expected host:port, got ${shown(row.fields[field])}`, `set ${field} = "${example}"`, field);
+        refuse(row.place, key, `expected host:port, got ${shown(row.fields[field])}`, `set ${field} = "${example}"`, field);
       }
     }
     for (const field of ["id", "peer", "api"] as const) refuseTwice(seen, row, field);
@@ -287,10 +287,10 @@ function refuseTwice(seen: Map<string, Place>, row: MemberRow, field: "id" | "pe
   const value = row.fields[field];
   const kind = field === "id" ? "id" : "address";
   const before = seen.get(`${kind} ${value}`);
-  seen.set(`${kind} ${value}`, row.placeOf(field));
+  seen.set(`${kind} ${value}`, row.place);
   if (!before) return;
-  const where = before.kind === "file" ? ` on line ${before.line}` : "";
-  refuse(row.placeOf(field), keys.members, `${shown(value)} is already used${where}`, `give each member its own ${field}`, field);
+  const where = before.kind === "file" ? ` in #${before.row}` : "";
+  refuse(row.place, keys.members, `${shown(value)} is already used${where}`, `give each member its own ${field}`, field);
 }
 
 /** Whether the node joins, or has joined with this data directory. To join, somebody else must be there to ask. */
@@ -298,7 +298,7 @@ function joinOf(sources: Sources, rows: readonly MemberRow[], nodeId: string, da
   if (hasJoined(dataDir)) return true;
   if (settingOf<boolean>(sources, keys.join)?.value !== true) return false;
   if (rows.some((row) => row.fields.id !== nodeId)) return true;
-  const place = placeIn(sources.toml, keys.members.path);
+  const place = placeIn(sources.toml);
   refuse(place, keys.members, "joining requires a member to contact", "add [[cluster.members]] with id, peer and api of a running one");
 }
 
@@ -316,8 +316,8 @@ function listenOf(
   setting: Setting<string> | undefined, own: MemberRow | undefined, field: "api" | "peer", sources: Sources, otherwise: Address,
 ): Setting<Address> {
   if (setting) return { value: parseAddress(setting.value, 0) ?? otherwise, place: setting.place };
-  if (own) return { value: parseAddress(own.fields[field]) ?? otherwise, place: own.placeOf(field) };
-  return { value: otherwise, place: placeIn(sources.toml, `${field}.listen`) };
+  if (own) return { value: parseAddress(own.fields[field]) ?? otherwise, place: own.place };
+  return { value: otherwise, place: placeIn(sources.toml) };
 }
 
 function memberOf({ fields }: MemberRow): MemberConfig {
@@ -354,7 +354,7 @@ function tlsOf(
 function adminToken(sources: Sources, dataDir: string, api: Address, isSelfSigned: boolean): Config["auth"] {
   const setting = settingOf<string>(sources, keys.adminTokenFile);
   const adminTokenFile = setting ? pathOf(setting) : join(dataDir, "admin.token");
-  const place = setting?.place ?? placeIn(sources.toml, keys.adminTokenFile.path);
+  const place = setting?.place ?? placeIn(sources.toml);
   const make = `create one with: (umask 077; openssl rand -hex 32 > ${adminTokenFile})`;
   refuseUnreadable(adminTokenFile);
   if (!existsSync(adminTokenFile)) {
@@ -420,7 +420,7 @@ function emailOf(sources: Sources): Pick<Config, "email" | "inbox"> {
   const from = parseMailAddress(settingOf<string>(sources, keys.emailFrom)?.value ?? "");
   const inbox = settingOf<string>(sources, keys.emailInbox);
   if (server === undefined) return inbox ? { inbox: { folder: pathOf(inbox), from: from ?? INBOX_SENDER } } : {};
-  if (from === undefined) refuse(placeIn(sources.toml, keys.emailFrom.path), keys.emailFrom, "required when email.url is set");
+  if (from === undefined) refuse(placeIn(sources.toml), keys.emailFrom, "required when email.url is set");
   return { email: { server: withOAuth(sources, server, from), from } };
 }
 
@@ -445,12 +445,12 @@ function checkedPlugins(rows: readonly Row<"type" | "module">[]): Config["plugin
   const types = new Set(builtInTypes);
   return rows.map((row) => {
     const { type, module } = row.fields;
-    if (!isName(type)) refuse(row.placeOf("type"), key, `expected ${nameExpected}, got ${shown(type)}`, 'set type = "report"', "type");
-    if (types.has(type)) refuse(row.placeOf("type"), key, `${shown(type)} is already a job type`, "give each plugin its own type", "type");
+    if (!isName(type)) refuse(row.place, key, `expected ${nameExpected}, got ${shown(type)}`, 'set type = "report"', "type");
+    if (types.has(type)) refuse(row.place, key, `${shown(type)} is already a job type`, "give each plugin its own type", "type");
     types.add(type);
     if (!isAbsolute(module) && !/^\.\.?\//.test(module)) return { type, module };
-    const path = pathOf({ value: module, place: row.placeOf("module") });
-    if (!isFile(path)) refuse(row.placeOf("module"), key, `${path} is not a file`, "use an existing JavaScript module", "module");
+    const path = pathOf({ value: module, place: row.place });
+    if (!isFile(path)) refuse(row.place, key, `${path} is not a file`, "use an existing JavaScript module", "module");
     return { type, module: path };
   });
 }

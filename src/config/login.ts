@@ -11,8 +11,7 @@ import { placeIn, settingOf, type Setting, type Sources } from "./settings.ts";
 
 export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => string): { readonly login?: CompanySettings } {
   const text = (key: KeySpec): string | undefined => settingOf<string>(sources, key)?.value;
-  const missing = (key: KeySpec, given: KeySpec): never =>
-    refuse(placeIn(sources.toml, key.path), key, `required when ${given.path} is set`);
+  const missing = (key: KeySpec, given: KeySpec): never => refuse(placeIn(sources.toml), key, `required when ${given.path} is set`);
   const issuer = text(keys.loginIssuer);
   if (issuer === undefined) return text(keys.loginClientId) === undefined ? {} : missing(keys.loginIssuer, keys.loginClientId);
   const clientId = text(keys.loginClientId) ?? missing(keys.loginClientId, keys.loginIssuer);

@@ -20,7 +20,7 @@ export function withOAuth(sources: Sources, server: MailServer, from: MailAddres
   const given = OAUTH_KEYS.find((key) => text(key) !== undefined);
   if (given === undefined) return server;
   const required = (key: KeySpec, when = `${given.path} is set`): string =>
-    text(key) ?? refuse(placeIn(sources.toml, key.path), key, `required when ${when}`);
+    text(key) ?? refuse(placeIn(sources.toml), key, `required when ${when}`);
   const [tokenUrl, clientId] = [required(keys.emailOauthTokenUrl), required(keys.emailOauthClientId)];
   const refreshToken = text(keys.emailOauthRefreshToken);
   const secretKey = keys.emailOauthClientSecret;

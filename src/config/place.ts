@@ -1,20 +1,21 @@
 // Owns: where a setting came from and how a refusal speaks of it. Reading the sources is config.ts, the keys are src/config/keys.ts.
-// (C1) A refusal is one line: the place (file and line, flag or variable), the key, what is wrong, and what to write instead.
+// (C1) A refusal is one line: the place (file, flag or variable), the key, what is wrong, and what to write instead.
 
 import { PawlError } from "../base/errors.ts";
 import type { KeySpec } from "./keys.ts";
 
+/** `row` counts the tables of an array like [[plugins]], from 1. */
 export type Place =
-  | { readonly kind: "file"; readonly file: string; readonly line: number }
+  | { readonly kind: "file"; readonly file: string; readonly row?: number }
   | { readonly kind: "flag" }
   | { readonly kind: "env" };
 
 const SHOWN_MAX_CHARS = 80;
 
-/** The key as the file shows it: "[api] listen", "[[cluster.members]] id". */
-function keyTitle({ path, kind }: KeySpec, field?: string): string {
+/** The key as the file shows it: "[api] listen", "[[cluster.members]] #2 id". */
+function keyTitle({ path, kind }: KeySpec, row?: number, field?: string): string {
   const at = path.lastIndexOf(".");
-  if (kind === "members" || kind === "plugins") return `[[${path}]]${field === undefined ? "" : ` ${field}`}`;
+  if (kind === "members" || kind === "plugins") return `[[${path}]]${row ? ` #${row}` : ""}${field === undefined ? "" : ` ${field}`}`;
   return `[${path.slice(0, at)}] ${path.slice(at + 1)}`;
 }
 
@@ -36,7 +37,7 @@ export function shown(value: unknown): string {
 function placed(place: Place, key: KeySpec, field?: string): string {
   if (place.kind === "flag") return flagOf(key.path);
   if (place.kind === "env") return variableOf(key.path);
-  return `${place.file}:${place.line}: ${keyTitle(key, field)}`;
+  return `${place.file}: ${keyTitle(key, place.row, field)}`;
 }
 
 /** What to write, in the notation of the place. */

@@ -21,7 +21,7 @@ export type Sources = {
 
 export type Setting<T> = { readonly value: T; readonly place: Place };
 /** One row of an array of tables; every field is a filled text. */
-export type Row<Field extends string> = { readonly fields: Readonly<Record<Field, string>>; placeOf(field: Field): Place };
+export type Row<Field extends string> = { readonly fields: Readonly<Record<Field, string>>; readonly place: Place };
 type Table = Readonly<Record<string, unknown>>;
 
 /** The setting of a text, integer, boolean or list key; undefined when no source has it (S1, S2). */
@@ -56,7 +56,7 @@ export function requiredSetting(sources: Sources, key: KeySpec): Setting<string>
   const setting = settingOf<string>(sources, key);
   if (setting) return setting;
   const otherwise = `${flagOf(key.path)} ${key.example} or ${variableOf(key.path)}=${key.example}`;
-  const place = placeIn(sources.toml, key.path);
+  const place = placeIn(sources.toml);
   if (place.kind === "file") refuse(place, key, "missing", `${written(place, key)}, ${otherwise}`);
   throw new PawlError("config", `${flagOf(key.path)}: missing; use ${otherwise}, or pass a file with --config`, { field: key.path });
 }
@@ -73,9 +73,9 @@ export function requireAll(sources: Sources, required: readonly KeySpec[]): void
   throw new PawlError("config", `${problem}; ${fix}`, { field: first.path });
 }
 
-/** The place in the file where a key stands or would stand; without a file, its flag. */
-export function placeIn(toml: TomlFile | undefined, path: string): Place {
-  return toml ? { kind: "file", file: toml.file, line: toml.lineOf(path) } : { kind: "flag" };
+/** The file in which a key stands or would stand; without a file, its flag. */
+export function placeIn(toml: TomlFile | undefined): Place {
+  return toml ? { kind: "file", file: toml.file } : { kind: "flag" };
 }
 
 export function findSetting(sources: Sources, key: KeySpec): Setting<unknown> | undefined {
@@ -92,7 +92,7 @@ function firstSetting(sources: Sources, key: KeySpec): Setting<unknown> | undefi
   const variable = sources.env[variableOf(key.path)];
   if (variable !== undefined && variable !== "") return { value: variable, place: { kind: "env" } };
   const value = key.path.split(".").reduce<unknown>((at, name) => (isTable(at) ? at[name] : undefined), sources.toml?.root);
-  return value === undefined ? undefined : { value, place: placeIn(sources.toml, key.path) };
+  return value === undefined ? undefined : { value, place: placeIn(sources.toml) };
 }
 
 /** What cannot be read as the key's kind stays a text, which its test then refuses. */
@@ -128,57 +128,55 @@ function rowsOf<Field extends string>(
   const parts = String(found.value).split(",").map((part) => part.trim()).filter((part) => part !== "");
   return parts.map((part) => {
     const table = parse(part) ?? refuse(found.place, key, `expected ${key.expected}, got ${shown(part)}`);
-    return row(table, fields, key, () => found.place);
+    return row(table, fields, key, found.place);
   });
 }
 
 function rowsOfFile<Field extends string>(value: unknown, toml: TomlFile, key: KeySpec, fields: readonly Field[]): Row<Field>[] {
-  const place = placeIn(toml, key.path);
+  const place = placeIn(toml);
   const fix = `use [[${key.path}]] with ${fields.join(", ")}`;
   if (!Array.isArray(value)) refuse(place, key, `expected an array of tables, got ${shown(value)}`, fix);
   return value.map((table: unknown, at) => {
     if (!isTable(table)) refuse(place, key, `expected tables, got ${shown(table)}`, fix);
-    refuseUnknown(toml, `${key.path}.${at}`, table, key.path);
-    return row(table, fields, key, (field) => placeIn(toml, `${key.path}.${at}.${field}`));
+    refuseUnknown(toml, table, key.path, at + 1);
+    return row(table, fields, key, { kind: "file", file: toml.file, row: at + 1 });
   });
 }
 
-function row<Field extends string>(table: Table, fields: readonly Field[], key: KeySpec, placeOf: (field: Field) => Place): Row<Field> {
+function row<Field extends string>(table: Table, fields: readonly Field[], key: KeySpec, place: Place): Row<Field> {
   const entries = fields.map((field) => {
     const value = table[field];
     const fix = `set ${field} = "..." in this table`;
-    if (value === undefined) refuse(placeOf(field), key, "missing", fix, field);
-    if (typeof value !== "string" || value === "") refuse(placeOf(field), key, `expected a string, got ${shown(value)}`, fix, field);
+    if (value === undefined) refuse(place, key, "missing", fix, field);
+    if (typeof value !== "string" || value === "") refuse(place, key, `expected a string, got ${shown(value)}`, fix, field);
     return [field, value] as const;
   });
-  return { fields: Object.fromEntries(entries) as Record<Field, string>, placeOf };
+  return { fields: Object.fromEntries(entries) as Record<Field, string>, place };
 }
 
 /** Refuses tables and keys that do not exist (K1). The arrays of tables check their own when they are read. */
 export function checkShape(toml: TomlFile): void {
-  refuseUnknown(toml, "", toml.root, "");
+  refuseUnknown(toml, toml.root, "");
   for (const name of keysOfTable("")) {
     const table = toml.root[name];
     if (table === undefined || isArrayOfTables(name)) continue;
     if (!isTable(table)) {
-      const where = `${toml.file}:${toml.lineOf(name)}`;
-      throw new PawlError("config", `${where}: ${name}: expected a table, got ${shown(table)}; use [${name}] with its keys below it`);
+      throw new PawlError("config", `${toml.file}: ${name}: expected a table, got ${shown(table)}; use [${name}] with its keys below it`);
     }
-    refuseUnknown(toml, name, table, name);
+    refuseUnknown(toml, table, name);
   }
 }
 
-function refuseUnknown(toml: TomlFile, at: string, table: Table, title: string): void {
+function refuseUnknown(toml: TomlFile, table: Table, title: string, rowNumber?: number): void {
   const known = keysOfTable(title);
   const unknown = Object.keys(table).find((name) => !known.includes(name));
   if (unknown === undefined) return;
-  const where = `${toml.file}:${toml.lineOf(at === "" ? unknown : `${at}.${unknown}`)}`;
-  if (at === "") {
+  if (title === "") {
     const list = known.map((name) => (isArrayOfTables(name) ? `[[${name}]]` : `[${name}]`)).join(", ");
-    throw new PawlError("config", `${where}: ${shown(unknown)}: unknown; the valid tables are ${list}`);
+    throw new PawlError("config", `${toml.file}: ${shown(unknown)}: unknown; the valid tables are ${list}`);
   }
-  const shownTitle = isArrayOfTables(title) ? `[[${title}]]` : `[${title}]`;
-  throw new PawlError("config", `${where}: ${shownTitle} ${shown(unknown)}: unknown key; the valid keys are ${known.join(", ")}`);
+  const shownTitle = rowNumber === undefined ? `[${title}]` : `[[${title}]] #${rowNumber}`;
+  throw new PawlError("config", `${toml.file}: ${shownTitle} ${shown(unknown)}: unknown key; the valid keys are ${known.join(", ")}`);
 }
 
 function isArrayOfTables(path: string): boolean {

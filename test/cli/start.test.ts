@@ -132,7 +132,7 @@ test("cluster certs makes what a node beyond loopback needs, and never writes ov
   assert.equal((await ranWith(["start", "--check", "--config", join(dir, "c.toml")])).code, 0);
   writeFileSync(join(dir, "single.toml"), alone);
   const single = await ranWith(["cluster", "certs", "--config", join(dir, "single.toml"), "--out", join(dir, "none")]);
-  assert.match(single.stderr, /single\.toml:4: \[\[cluster\.members\]\]: missing; add \[\[cluster\.members\]\] with id, peer and api/);
+  assert.match(single.stderr, /single\.toml: \[\[cluster\.members\]\]: missing; add \[\[cluster\.members\]\] with id, peer and api/);
   assert.equal(existsSync(join(dir, "none")), false);
 });
 

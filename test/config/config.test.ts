@@ -9,7 +9,7 @@ import { generate } from "selfsigned";
 import { dashboardUrlIn, memberUrl } from "../../src/config/alerts.ts";
 import { readAuthorities } from "../../src/config/authorities.ts";
 import { usualLogMemoryMib } from "../../src/config/config.ts";
-import { keyLines } from "../../src/config/toml.ts";
+import { readToml } from "../../src/config/toml.ts";
 import { allKeys, memberFields, pluginFields } from "../../src/config/keys.ts";
 import { formatAddress, isLoopback } from "../../src/base/address.ts";
 import { isCidr, parseAddress } from "../../src/config/address.ts";
@@ -151,7 +151,7 @@ test("http.ca_file: certificates as people have them, beside the settings; anyth
     [first.private, "ca.pem contains no certificate (-----BEGIN CERTIFICATE-----); it starts with a private key"],
     [`${first.cert}\n${second.cert.replace(/\n...../, "\n")}`, "ca.pem: certificate 2 of 2 is damaged"],
   ];
-  for (const [content, problem] of refused) assert.equal(withFile(content), `${line}:7: [http] ca_file: ${problem}; ${fix}`);
+  for (const [content, problem] of refused) assert.equal(withFile(content), `${line}: [http] ca_file: ${problem}; ${fix}`);
   const flags = { "node-id": "a", "cluster-name": "t", "data-dir": dir, "http-ca-file": "/none" };
   assert.equal(refusal(dir, () => load(undefined, { flags })), `--http-ca-file: /none cannot be read (ENOENT); ${fix}`);
 });
@@ -163,11 +163,15 @@ test("the example has every key, none besides, and is accepted on each of its ma
   const unset = /^# (?=\[\[plugins\]\]$|[a-z_]+ = )/gm;
   const shown = text.replaceAll(unset, "");
   assert.notEqual(shown, text);
-  const written = new Set([...keyLines(shown).keys()].map((path) => path.replaceAll(/\.\d+(?=\.|$)/g, "")));
+  const pathsIn = (value: unknown, path: string): string[] => {
+    const rows = [value].flat().filter((row) => typeof row === "object" && row !== null);
+    return rows.length === 0 ? [path] : rows.flatMap(Object.entries).flatMap(([name, inner]) => pathsIn(inner, `${path}.${name}`));
+  };
+  const written = new Set(pathsIn(readToml(put(join(dir, "all.toml"), shown)).root, "").map((path) => path.slice(1)));
   const fields: Partial<Record<KeyKind, readonly string[]>> = { members: memberFields, plugins: pluginFields };
   const inFile = allKeys.filter(({ isEnvOnly }) => !isEnvOnly);
   const wanted = inFile.flatMap(({ path, kind }) => fields[kind]?.map((field) => `${path}.${field}`) ?? [path]);
-  assert.deepEqual([...written].filter((path) => path.includes(".") && path !== "cluster.members").sort(), [...wanted].sort());
+  assert.deepEqual([...written].sort(), [...wanted].sort());
   const file = put(join(dir, "cluster.toml"), text);
   put(join(dir, "admin.token"), "0123456789abcdef");
   for (const id of ["node-a", "node-b", "node-c"]) {
@@ -179,17 +183,6 @@ test("the example has every key, none besides, and is accepted on each of its ma
     assert.deepEqual(config.http.allowAddresses, []);
     assert.deepEqual(config.plugins, []);
   }
-});
-
-test("lines of keys, in every way TOML has to write them", () => {
-  const text = [
-    "a = 1 # [no.table]", "", "[t]", 's = """', "x = 1", '[not] """"', "l = [", '  "]", # ]', "  1,", "]", "'q=.r' = 2", "",
-    "[[many.rows]]", "id = 1", "[[many.rows]]", "id = '''", "'''", "n = { a = 1, b = [2] }", "last.one = 3",
-  ].join("\n");
-  assert.deepEqual(Object.fromEntries(keyLines(text)), {
-    "a": 1, "t": 3, "t.s": 4, "t.l": 7, "t.q=.r": 11, "many.rows": 13, "many.rows.0": 13, "many.rows.0.id": 14,
-    "many.rows.1": 15, "many.rows.1.id": 16, "many.rows.1.n": 18, "many.rows.1.last.one": 19,
-  });
 });
 
 test("addresses and networks", () => {

@@ -33,7 +33,7 @@ test("the settings of another node or cluster are refused with the line of data_
   const said = refusal(dir, () => load(file)).replaceAll(dir, "");
   assert.equal(
     said,
-    'c.toml:3: [node] data_dir: data belongs to node "b" of cluster "prod", not node "a" of cluster "test"; '
+    'c.toml: [node] data_dir: data belongs to node "b" of cluster "prod", not node "a" of cluster "test"; '
     + "use another data_dir, or the node id and cluster name that it belongs to",
   );
   assert.equal(load(file, { flags: { "node-id": "b", "cluster-name": "prod" } }).node.id, "b");
@@ -82,7 +82,7 @@ test("a joining node needs no entry of its own among the members, nor the flag o
   const lonely = put(join(dir, "lonely.toml"), own);
   assert.equal(
     refusal(dir, () => load(lonely, { flags: { join: "true" } })),
-    "lonely.toml:6: [[cluster.members]]: joining requires a member to contact; "
+    "lonely.toml: [[cluster.members]]: joining requires a member to contact; "
       + "add [[cluster.members]] with id, peer and api of a running one",
   );
   claimIdentity(join(dir, "data"), "prod", "d", 1_700_000_000_000);

@@ -18,10 +18,10 @@ test("settings that cannot be are refused with code 2 and one line, and nothing 
   const sound = `[node]\nid = "a"\ndata_dir = "data"\n[cluster]\nname = "x"\n`;
   const wrong: readonly (readonly [string, RegExp])[] = [
     ["[node\n", /pawl\.toml:1: /],
-    [sound.replace('id = "a"', 'id = "a b"'), /pawl\.toml:2: \[node\] id: expected/],
-    [`${sound}[worker]\nslots = 0\n`, /pawl\.toml:7: .*slots/],
-    [`${sound}[extra]\nkey = 1\n`, /pawl\.toml:6: .*extra/],
-    [`${sound}[auth]\nadmin_token_file = "absent"\n`, /pawl\.toml:7: .*absent does not exist/],
+    [sound.replace('id = "a"', 'id = "a b"'), /pawl\.toml: \[node\] id: expected/],
+    [`${sound}[worker]\nslots = 0\n`, /pawl\.toml: .*slots/],
+    [`${sound}[extra]\nkey = 1\n`, /pawl\.toml: .*extra/],
+    [`${sound}[auth]\nadmin_token_file = "absent"\n`, /pawl\.toml: .*absent does not exist/],
     [`${sound}[api]\nlisten = "0.0.0.0:0"\n`, /not a loopback address, so it requires TLS/],
     [`${sound}[peer]\nlisten = "0.0.0.0:7600"\n`, /not a loopback address, so it requires TLS/],
   ];
