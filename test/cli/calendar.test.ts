@@ -72,6 +72,26 @@ test("a line may be folded inside a character, and --tz names the time zone", as
   assert.match((await ranWith([...argv, "Berlin"], { env, input })).stderr, /--tz: /);
 });
 
+test("the way a program saves the file makes no difference", () => {
+  const alarm = ["BEGIN:VALARM", "SUMMARY:alarm", "DURATION:P9D", "END:VALARM"];
+  const first = [...alarm, "DTSTART;VALUE=DATE:20261225", 'SUMMARY;ALTREP="cid:a;b":feast', " \\nday", "RRULE:FREQ=DAILY;COUNT=3"];
+  const events = [[...first, "EXDATE;VALUE=DATE:20261226,20261227"], ["DTSTART:20270101"]];
+  const clean = file(...events);
+  const forms = {
+    clean,
+    "lower case": clean.toLowerCase(),
+    "CR only": clean.replaceAll("\n", ""),
+    "blank lines": clean.replaceAll("\r\n", "\r\r\n"),
+    "trailing spaces": clean.replaceAll(/(VEVENT|VCALENDAR|\d)\r/g, "$1 \r"),
+    "two calendars": events.map((event) => file(event).slice(1)).join(""),
+    "a property after the end": `${clean}X-GENERATOR:cms`,
+    "an unknown rule that isn't needed": file(...events, ["DTSTART:20261201T090000Z", "RRULE:FREQ=FORTNIGHTLY"]),
+  };
+  for (const [name, text] of Object.entries(forms)) {
+    assert.deepEqual(daysOffIn(text, NOW).dates, [{ date: "2026-12-25", name: "feast day" }, { date: "2027-01-01" }], name);
+  }
+});
+
 test("yearly rules are expanded", () => {
   const rule = (text: string, ...more: string[]): string[] => holidays(["DTSTART;VALUE=DATE:20201126", `RRULE:${text}`, ...more]);
   assert.deepEqual(rule("FREQ=YEARLY;UNTIL=20271231"), ["2025-11-26", "2026-11-26", "2027-11-26"]);
@@ -88,20 +108,24 @@ test("yearly rules are expanded", () => {
   assert.deepEqual(moved, ["2025-06-01", "2026-06-02"]);
 });
 
-test("an invalid file is rejected with the line number", () => {
+test("an invalid file is rejected, and the event is named", () => {
   const refusals: readonly (readonly [string, RegExp])[] = [
-    ["<html>", /^line 1: expected an iCalendar line like/],
-    ["X:1", /^line 1: an iCalendar file must start with BEGIN:VCALENDAR/],
-    [file().replace("END:VCALENDAR", ""), /^line 2: the file is incomplete: it ends inside VCALENDAR/],
-    [file(["DTSTART;VALUE=DATE:20260230"]), /^line 4: invalid date 20260230/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^line 5: the rule has FREQ=HOURLY; expected DAILY, WEEKLY/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYWEEKNO=20"]), /^line 5: the rule has BYWEEKNO/],
-    [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^line 5: Pawl can't read EXRULE/],
-    [file(["DTSTART;VALUE=DATE:20250101", "RRULE:FREQ=DAILY"]), /^line 3: with this event, the calendar has more than 4096 days off/],
-    [file(["DTSTART;VALUE=DATE:2026-01-01"]), /^line 4: invalid date 2026-01-01; expected one like/],
-    [file(["SUMMARY:Some day"]), /^line 3: the event has no DTSTART/],
-    [file(["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"]), /^line 4: .* set the calendar's time zone with --tz$/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYDAY=9XX"]), /^line 5: BYDAY has 9XX/],
+    ["<html>", /^an iCalendar file must start with BEGIN:VCALENDAR/],
+    [file().replace("END:VCALENDAR", ""), /^the file is incomplete: it has 1 BEGIN and 0 END lines/],
+    [file(["DTSTART:20260101"]).replace("BEGIN:VEVENT", ""), /^the file is incomplete: it has 1 BEGIN and 2 END lines/],
+    [file(["DTSTART:20260101", "\u001b[2Jlost text"]), /^the file is not valid iCalendar: .*"\^\[\[2Jlost text"$/],
+    [file(["DTSTART:20260101", "DTEND :20260105"]), /^expected a property name like SUMMARY, got "dtend "/],
+    [file(["DTSTART:20260101"], ["SUMMARY:Christmas\\, the\u0007", "DTSTART:x"]), /^event 2 \(Christmas, the\^G\): invalid date x/],
+    [file(["DTSTART:20260101"], ["RECURRENCE-ID;RANGE=THISANDFUTURE:20260101", "DTSTART:20260102"]), /^event 1: .*THISANDFUTURE/],
+    [file(["DTSTART;VALUE=DATE:20260230"]), /^event 1: invalid date 20260230/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^event 1: the rule has FREQ=HOURLY; expected DAILY, WEEKLY/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYWEEKNO=20"]), /^event 1: the rule has BYWEEKNO/],
+    [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^event 1: Pawl can't read EXRULE/],
+    [file(["DTSTART;VALUE=DATE:20250101", "RRULE:FREQ=DAILY"]), /^event 1: with this event, the calendar has more than 4096 days off/],
+    [file(["DTSTART;VALUE=DATE:2026-01-01"]), /^event 1: invalid date 2026-01-01; expected one like/],
+    [file(["SUMMARY:Some day"]), /^event 1 \(Some day\): the event has no DTSTART/],
+    [file(["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"]), /^event 1: .* set the calendar's time zone with --tz$/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYDAY=9XX"]), /^event 1: BYDAY has 9XX/],
     [file(["DTSTART;VALUE=DATE:20260101", "DURATION:P5000D"]), /more than 4096 days off/],
   ];
   for (const [text, message] of refusals) assert.throws(() => daysOffIn(text, NOW), { name: "PawlError", message });
@@ -118,7 +142,7 @@ test("an import replaces the holidays and leaves the weekend as it is", async (t
     code: 0,
     stdout: "calendar de has 1 holiday, the last on 2999-12-25, and every SUN off\n",
     stderr:
-      "line 6: ignored, because it isn't an all-day event: Meeting\n" +
+      "event 2 (Meeting): ignored, because it isn't an all-day event\n" +
       "these jobs will never run, because all their scheduled times fall on days off: a, b and 1 more\n",
   });
   assert.deepEqual(asked.at(-1)?.body, { dates: [{ date: "2999-12-25" }], weekend: ["SUN"] });

@@ -15,6 +15,7 @@ const SETTINGS = `# What the jobs need.
   max_concurrent: 4
 - calendar: closed
   dates: [2040-12-25]
+  ics: closed.ics
 - namespace: shop
   jobs_max: 100
 `;
@@ -33,9 +34,14 @@ async function everyKind(project: Project): Promise<void> {
   const { client } = project;
   project.write("settings.yaml", SETTINGS);
   project.write("team/jobs.yml", JOBS);
+  const calendar = (day: string): string => `BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:${day}\nEND:VEVENT\nEND:VCALENDAR\n`;
+  project.write("closed.ics", calendar("20400230"));
+  assert.match(await project.apply(2), /settings\.yaml:4: closed\.ics: event 1: invalid date 20400230/);
+  project.write("closed.ics", calendar("20401224"));
   project.write("README.md", "Our jobs.");
   assert.match(await project.apply(1), /\+ queue etl\n {4}max_concurrent: 4\n[^]*Plan: 5 to create\.\n.*nothing was changed.*--yes/);
   assert.match(await project.apply(0, "--yes"), /Applied 5 changes/);
+  assert.deepEqual((await client.calendars.get("closed")).dates, [{ date: "2040-12-24" }, { date: "2040-12-25" }]);
   assert.match(await project.apply(0, "--check"), /Nothing to apply: 5 unchanged/);
   const digests = async (): Promise<number> => (await client.apply.get("kinds")).items.filter(({ digest }) => digest).length;
   assert.equal(await digests(), 2);

@@ -11,8 +11,6 @@ import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { RefusedFile, type ImportedFile } from "../import/imported-jobs.ts";
 import { listIn, recordIn, textIn, type Fields } from "../import/unknown-values.ts";
-import { daysOffIn } from "../import/icalendar/icalendar.ts";
-import { withWholeCharacters } from "../import/icalendar/lines.ts";
 import { matchedWithCluster } from "../import/match-ids.ts";
 import { readOptionsOf, zoneNotes } from "../import/options.ts";
 import { unguardedIn } from "../import/safeguards.ts";
@@ -66,6 +64,7 @@ export async function readFiles(path: string, flags: ReadingFlags, client: Clien
       if (error instanceof RefusedFile) reader.addAll(nameOf(file), error.readable);
     }
   }
+  for (const entry of reader.entries.values()) if (entry.kind === "calendar") await reader.expandCalendar(entry);
   return reader;
 }
 
@@ -177,26 +176,33 @@ class EntryReader implements ReadFiles {
     if (kind === undefined) throw new PawlError("invalid", "an entry needs one of the fields job_id, queue, calendar or namespace");
     const { [kind]: name, ...fields } = value;
     if (typeof name !== "string") throw new PawlError("invalid", `${kind}: expected its name as a string`);
-    const definition = kind === "calendar" ? this.calendarOf(fields, file) : fields;
-    return { kind, name, definition, text: JSON.stringify(definition), file, line };
+    return { kind, name, definition: fields, text: JSON.stringify(fields), file, line };
+  }
+
+  async expandCalendar(entry: FileEntry): Promise<void> {
+    try {
+      const definition = await this.calendarOf(entry.definition, entry.file);
+      this.entries.set(itemKey(entry), { ...entry, definition, text: JSON.stringify(definition) });
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      this.entries.delete(itemKey(entry));
+      this.problems.push(`${entry.file}:${entry.line}: ${error.message}`);
+    }
   }
 
   /** Expands bare date strings, and adds the holidays from the iCalendar file named by `ics`. */
-  private calendarOf({ ics, ...fields }: Fields, file: string): Fields {
+  private async calendarOf({ ics, ...fields }: Fields, file: string): Promise<Fields> {
     const { dates = [] } = fields;
     if (!Array.isArray(dates)) return fields;
     const own = dates.map((date: unknown) => (typeof date === "string" ? { date } : date));
     if (ics === undefined) return { ...fields, dates: own };
     if (typeof ics !== "string") throw new PawlError("invalid", "ics: expected the path of an iCalendar file");
+    const { daysOffIn, withWholeCharacters } = await import("../import/icalendar/icalendar.ts");
     const text = textOfFile(withWholeCharacters(readOrThrow(ics, () => readFileSync(resolve(dirname(file), ics)))), ics);
     const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz));
     if (timed.length > 0) {
-      const lines = timed
-        .slice(0, SKIPPED_SHOWN)
-        .map(({ line }) => line)
-        .join(", ");
       const more = timed.length > SKIPPED_SHOWN ? ` and ${timed.length - SKIPPED_SHOWN} more` : "";
-      this.notes.push(`${ics}: ignored events that aren't all-day: line ${lines}${more}`);
+      this.notes.push(`${ics}: ignored events that aren't all-day: ${timed.slice(0, SKIPPED_SHOWN).join(", ")}${more}`);
     }
     if (found.length === 0) throw new PawlError("invalid", `ics: ${ics} has no all-day events in the last calendar year or later`);
     return { ...fields, dates: [...found, ...own] };

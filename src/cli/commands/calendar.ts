@@ -8,8 +8,6 @@ import { limits } from "../../limits.ts";
 import { weekdayNames } from "../../schedule/holidays.ts";
 import { zoneOf } from "../../schedule/zone.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { daysOffIn } from "../import/icalendar/icalendar.ts";
-import { withWholeCharacters } from "../import/icalendar/lines.ts";
 import { readWholeText } from "../import/source.ts";
 import { counted, plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";
@@ -62,11 +60,12 @@ async function importDays(context: Context, name: string, file: string, options:
   const { io, out } = context;
   const typed = options.weekend === undefined ? undefined : parseWeekend(options.weekend);
   if (options.tz !== undefined) zoneOf(options.tz);
+  const { daysOffIn, withWholeCharacters } = await import("../import/icalendar/icalendar.ts");
   const text = await readWholeText(file, io, withWholeCharacters);
   const nowMs = io.system.wallMs();
   const { dates, timed, untilYear } = daysOffIn(text, nowMs, options.tz);
   const shown = timed.slice(0, limits.importErrorsShown);
-  for (const event of shown) io.stderr.write(`line ${event.line}: ignored, because it isn't an all-day event: ${plain(event.text)}\n`);
+  for (const event of shown) io.stderr.write(`${event}: ignored, because it isn't an all-day event\n`);
   if (timed.length > shown.length) io.stderr.write(`and ${timed.length - shown.length} more events were ignored\n`);
   if (dates.length === 0) {
     const why = `the file has no ${timed.length === 0 ? "" : "all-day "}events dated last year or later`;

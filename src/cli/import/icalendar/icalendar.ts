@@ -9,13 +9,13 @@ import { parseLocalTime } from "../../../base/time.ts";
 import type { Holiday } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import { localOf } from "../../../schedule/zone.ts";
-import type { SourceLine } from "../imported-jobs.ts";
-import { contentOf, refusedAt, type CalendarEvent, type CalendarProperty } from "./lines.ts";
+import { contentOf, type CalendarEvent, type CalendarProperty } from "./events.ts";
 import { recurringDays } from "./recurrence.ts";
 
 export type FoundDays = {
   readonly dates: readonly Holiday[];
-  readonly timed: readonly SourceLine[];
+  /** The labels of the events that aren't all-day. */
+  readonly timed: readonly string[];
   /** Recurrence rules were expanded through this year. Undefined if no rule continues past that point. */
   readonly untilYear: number | undefined;
 };
@@ -30,6 +30,12 @@ export const YEARS_AHEAD = 10;
 const MOMENT = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z?))?$/i;
 const DURATION = /^\+?P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
 
+/** Some programs fold long lines in the middle of a UTF-8 character. This moves the fold to after the character. */
+export function withWholeCharacters(bytes: Uint8Array): Uint8Array {
+  const text = Buffer.from(bytes).toString("latin1");
+  return Buffer.from(text.replace(/(?<=[\x80-\xf4])(\r?\n[ \t])([\x80-\xbf]{1,3})/g, "$2$1"), "latin1");
+}
+
 /** `timezone` applies to all-day events that are written in UTC. If it is omitted, the file must name its own zone. */
 export function daysOffIn(text: string, nowMs: number, timezone?: string): FoundDays {
   const thisYear = new Date(nowMs).getUTCFullYear();
@@ -37,21 +43,21 @@ export function daysOffIn(text: string, nowMs: number, timezone?: string): Found
   const { events, zones } = contentOf(text);
   const zone = timezone ?? zones.find((name) => IANAZone.isValidZone(name));
   const exceptions = Map.groupBy(
-    events.filter((event) => event.properties.has("RECURRENCE-ID")),
+    events.filter((event) => all(event, "RECURRENCE-ID").length > 0),
     (event) => valueIn(event, "UID"),
   );
   const names = new Map<number, Set<string>>();
-  const timed: SourceLine[] = [];
+  const timed: string[] = [];
   let untilYear: number | undefined;
   for (const event of events) {
     if (valueIn(event, "STATUS").toUpperCase() === "CANCELLED") continue;
-    const name = plainText(valueIn(event, "SUMMARY"));
+    const name = valueIn(event, "SUMMARY");
     const whole = wholeDaysOf(event, zone);
     if (whole === undefined) {
-      timed.push({ line: event.at, text: name });
+      timed.push(event.label);
       continue;
     }
-    const replaced = event.properties.has("RECURRENCE-ID") ? [] : (exceptions.get(valueIn(event, "UID")) ?? []);
+    const replaced = all(event, "RECURRENCE-ID").length > 0 ? [] : (exceptions.get(valueIn(event, "UID")) ?? []);
     const { firsts, isCut } = firstDaysOf(event, replaced, whole, horizon, zone);
     if (isCut) untilYear = thisYear + YEARS_AHEAD;
     for (const first of firsts) addDays(names, Math.max(first, horizon.from), first + whole.length, name, event);
@@ -61,31 +67,31 @@ export function daysOffIn(text: string, nowMs: number, timezone?: string): Found
 }
 
 function all(event: CalendarEvent, name: string): readonly CalendarProperty[] {
-  return event.properties.get(name) ?? [];
+  return event.properties.filter((property) => property.name === name);
 }
 
 function valueIn(event: CalendarEvent, name: string): string {
-  return all(event, name)[0]?.value.trim() ?? "";
+  return all(event, name)[0]?.value ?? "";
 }
 
-function parsedMoment(text: string, parameters = ""): Moment | undefined {
+function parsedMoment(text: string, tzid = ""): Moment | undefined {
   const [, year, month, date, hour, minute = "00", second = "00", mark] = MOMENT.exec(text.trim()) ?? [];
   const ms = parseLocalTime(`${year}-${month}-${date}T${hour ?? "00"}:${minute}:${second}`);
-  const isUtc = hour !== undefined && (mark !== "" || /;TZID="?(?:Etc\/)?(?:UTC|GMT)"?(?:;|$)/i.test(parameters));
+  const isUtc = hour !== undefined && (mark !== "" || /^(?:Etc\/)?(?:UTC|GMT)$/i.test(tzid));
   return ms === undefined ? undefined : { ms, isUtc, isDate: hour === undefined };
 }
 
-function momentOf({ at, parameters, value }: CalendarProperty): Moment {
-  const moment = parsedMoment(value, parameters);
-  if (moment === undefined) throw refusedAt(at, `invalid date ${value.slice(0, 40)}; expected one like 20271224 or 20271224T000000`);
+function momentOf({ tzid, value }: CalendarProperty, event: CalendarEvent): Moment {
+  const moment = parsedMoment(value, tzid);
+  if (moment === undefined) throw refused(event, `invalid date ${value.slice(0, 40)}; expected one like 20271224 or 20271224T000000`);
   return moment;
 }
 
 /** Returns undefined unless the event starts and ends at midnight. */
 function wholeDaysOf(event: CalendarEvent, zone: string | undefined): WholeDays | undefined {
   const [property] = all(event, "DTSTART");
-  if (property === undefined) throw refusedAt(event.at, "the event has no DTSTART");
-  const start = momentOf(property);
+  if (property === undefined) throw refused(event, "the event has no DTSTART");
+  const start = momentOf(property, event);
   const end = endOf(event, start);
   const first = start.ms / DAY_MS;
   if (start.isDate) return { start, first, length: Math.max(1, Math.ceil(end.ms / DAY_MS) - first), zone: undefined };
@@ -101,15 +107,15 @@ function wholeDaysOf(event: CalendarEvent, zone: string | undefined): WholeDays 
   // Allow an hour either way, because DST can make a day shorter or longer.
   const isDayLong = days > 0 && Math.abs(end.ms - start.ms - days * DAY_MS) <= HOUR_MS + 60_000;
   if (found !== undefined || zone !== undefined || !start.isUtc || !isDayLong) return found;
-  throw refusedAt(property.at, `the event lasts whole days from ${property.value.trim()}, in UTC; set the calendar's time zone with --tz`);
+  throw refused(event, `the event lasts whole days from ${property.value}, in UTC; set the calendar's time zone with --tz`);
 }
 
 function endOf(event: CalendarEvent, start: Moment): Moment {
   const [[end], [duration]] = [all(event, "DTEND"), all(event, "DURATION")];
-  if (end !== undefined) return momentOf(end);
+  if (end !== undefined) return momentOf(end, event);
   if (duration === undefined) return start;
-  const parts = DURATION.exec(duration.value.trim());
-  if (parts === null) throw refusedAt(duration.at, `expected a duration like P2D, got ${duration.value.slice(0, 40)}`);
+  const parts = DURATION.exec(duration.value);
+  if (parts === null) throw refused(event, `expected a duration like P2D, got ${duration.value.slice(0, 40)}`);
   const ms = [7 * DAY_MS, DAY_MS, HOUR_MS, 60_000, 1000].reduce((sum, unitMs, at) => sum + unitMs * Number(parts[at + 1] ?? 0), 0);
   if (ms > limits.calendarDaysMax * DAY_MS) throw tooManyDays(event);
   return { ...start, ms: start.ms + ms };
@@ -124,10 +130,10 @@ function firstDaysOf(
   fileZone: string | undefined,
 ): { readonly firsts: readonly number[]; readonly isCut: boolean } {
   const moved = replaced.flatMap((each) => all(each, "RECURRENCE-ID"));
-  const unread = all(event, "EXRULE")[0] ?? moved.find(({ parameters }) => /THISANDFUTURE/i.test(parameters));
-  if (unread !== undefined) throw refusedAt(unread.at, "Pawl can't read EXRULE or RANGE=THISANDFUTURE; list the days in EXDATE instead");
+  const isUnread = all(event, "EXRULE").length > 0 || moved.some(({ range }) => range?.toUpperCase() === "THISANDFUTURE");
+  if (isUnread) throw refused(event, "Pawl can't read EXRULE or RANGE=THISANDFUTURE; list the days in EXDATE instead");
   const { start, first, length } = whole;
-  const tzid = /;TZID="?([^";]+)/i.exec(all(event, "DTSTART")[0]?.parameters ?? "")?.[1] ?? "";
+  const tzid = all(event, "DTSTART")[0]?.tzid ?? "";
   const zone = start.isUtc ? whole.zone : IANAZone.isValidZone(tzid) ? tzid : fileZone;
   const dayOf = ({ ms, isUtc }: Moment): number => {
     const isLocal = !isUtc || zone === undefined || (start.isDate && ms % DAY_MS === 0);
@@ -135,8 +141,7 @@ function firstDaysOf(
     // an hour to land on the intended day.
     return Math.floor((isLocal ? ms : localOf(ms, zone) + (start.isUtc ? HOUR_MS : 0)) / DAY_MS);
   };
-  const daysOf = (properties: readonly CalendarProperty[]): number[] =>
-    properties.flatMap((property) => property.value.split(",").map((value) => dayOf(momentOf({ ...property, value }))));
+  const daysOf = (properties: readonly CalendarProperty[]): number[] => properties.map((property) => dayOf(momentOf(property, event)));
   // A recurrence rule applies to the date as written. If that date is in UTC, it can be one day before the local date.
   const written = Math.floor(start.ms / DAY_MS);
   const untilOf = (text: string): number | undefined => {
@@ -145,7 +150,7 @@ function firstDaysOf(
     return start.isUtc && until.isUtc ? written + Math.floor((until.ms - start.ms) / DAY_MS) : dayOf(until) - (first - written);
   };
   const bounds = { first: written, from: from - length - 1, to: to - (first - written), untilOf };
-  const rules = all(event, "RRULE").map(({ at, value }) => recurringDays(value, bounds, (why) => refusedAt(at, why)));
+  const rules = all(event, "RRULE").map(({ value }) => recurringDays(value, bounds, (why) => refused(event, why)));
   const repeated = rules.length === 0 ? [first] : rules.flatMap(({ days }) => days.map((day) => day + first - written));
   const skipped = new Set(daysOf([...all(event, "EXDATE"), ...moved]));
   const firsts = [...repeated, ...daysOf(all(event, "RDATE"))].filter((day) => !skipped.has(day));
@@ -161,15 +166,15 @@ function addDays(names: Map<number, Set<string>>, first: number, end: number, na
   }
 }
 
-function tooManyDays({ at }: CalendarEvent): PawlError {
-  return new PawlError("unprocessable", `line ${at}: with this event, the calendar has more than ${limits.calendarDaysMax} days off`);
+function refused({ label }: CalendarEvent, why: string): PawlError {
+  return new PawlError("invalid", `${label}: ${why}`);
+}
+
+function tooManyDays({ label }: CalendarEvent): PawlError {
+  return new PawlError("unprocessable", `${label}: with this event, the calendar has more than ${limits.calendarDaysMax} days off`);
 }
 
 function holidayOf(day: number, name: string): Holiday {
   const date = new Date(day * DAY_MS).toISOString().slice(0, 10);
   return name === "" ? { date } : { date, name: Array.from(name).slice(0, limits.holidayNameMaxChars).join("") };
-}
-
-function plainText(value: string): string {
-  return value.replace(/\\([nN;,\\])/g, (_, char: string) => (char.toLowerCase() === "n" ? " " : char)).trim();
 }

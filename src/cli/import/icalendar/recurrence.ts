@@ -1,4 +1,5 @@
 // Expands an iCalendar recurrence rule (RFC 5545, 3.3.10), like "the fourth Thursday in November", into days since 1970-01-01.
+// The iterator of ical.js can't replace this: it moves February 29 to March 1, misreads BYDAY=20MO, and never returns for February 30.
 
 import { DAY_MS } from "../../../base/duration.ts";
 import type { PawlError } from "../../../base/errors.ts";
