@@ -83,6 +83,8 @@ test("the way a program saves the file makes no difference", () => {
     "CR only": clean.replaceAll("\n", ""),
     "blank lines": clean.replaceAll("\r\n", "\r\r\n"),
     "trailing spaces": clean.replaceAll(/(VEVENT|VCALENDAR|\d)\r/g, "$1 \r"),
+    "folded early": clean.replaceAll("BEGIN", "BE\r\n\tGIN"),
+    "parameters without values": clean.replace("DTSTART:", "DTSTART;:").replace("RRULE:", "RRULE;X-OWN:"),
     "two calendars": events.map((event) => file(event).slice(1)).join(""),
     "a property after the end": `${clean}X-GENERATOR:cms`,
     "an unknown rule that isn't needed": file(...events, ["DTSTART:20261201T090000Z", "RRULE:FREQ=FORTNIGHTLY"]),

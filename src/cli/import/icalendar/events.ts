@@ -37,9 +37,11 @@ export function contentOf(text: string): CalendarContent {
 }
 
 function parse(text: string): Component {
-  if (!/^\s*BEGIN:\s*VCALENDAR/i.test(text)) throw new PawlError("invalid", "an iCalendar file must start with BEGIN:VCALENDAR");
-  // A blank line would break a folded one.
-  const lines = `\n${text.trim()}\n`.replaceAll(/[\r\n]+/g, "\n");
+  // ical.js can't read a blank line inside a folded one, or a parameter without a value, as in "DTSTART;:20271224".
+  const lines = `\n${text.trim()}\n`
+    .replaceAll(/[\r\n]+([ \t])?/g, (_, fold?: string) => (fold === undefined ? "\n" : ""))
+    .replaceAll(/(\n[\w-]+)(?:;[^=;:\n]*)+(?=[;:])/g, "$1");
+  if (!/^\nBEGIN: *VCALENDAR/i.test(lines)) throw new PawlError("invalid", "an iCalendar file must start with BEGIN:VCALENDAR");
   // ical.js accepts an END too many, and would lose the event that lacks its BEGIN.
   const [begins, ends] = [/\nBEGIN:/gi, /\nEND:/gi].map((pattern) => lines.match(pattern)?.length ?? 0);
   if (begins !== ends) throw new PawlError("invalid", `the file is incomplete: it has ${begins} BEGIN and ${ends} END lines`);
