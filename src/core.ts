@@ -63,7 +63,7 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
     },
     up: (peer, identity, address) => {
       host.linkUp(peer, identity, address);
-      terms.up(peer, identity.capabilities.stateVersion);
+      terms.up(peer);
     },
     down: (peer) => {
       host.linkDown(peer);
@@ -76,6 +76,7 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
     refused: (_peer, reason, isByPeer) => {
       if (isByPeer) host.peers.refused(reason);
     },
+    tooOld: (why) => host.oldData.metOlderMember(why),
     drained: (_peer, lane) => {
       if (lane === "snapshot") host.snapshotRoom();
     },
@@ -134,7 +135,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     knownIncarnation: (node) => host.knownIncarnation(node),
     leader: () => host.leader,
     revokedUntilMs: (node) => host.revokedUntilMs(node),
-    neighbours: { isStrict: () => host.stateVersion > 1, secrets: () => adminTokens(options.tokenFile) },
+    neighbours: { secrets: () => adminTokens(options.tokenFile) },
     listen: options.listen,
     tls: options.tlsDir === undefined ? undefined : loadTls(options.tlsDir),
     system: realSystem,

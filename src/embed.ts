@@ -4,6 +4,7 @@
 import { write } from "node:fs";
 import { resolve } from "node:path";
 import type { Door } from "./api/http/startup-server.ts";
+import { whyHoldIsTooLow } from "./base/state-versions.ts";
 import { PawlError, messageOf } from "./base/errors.ts";
 import type { Client, Cluster, Transport } from "./client/index.ts";
 import { loadConfig } from "./config/config.ts";
@@ -103,6 +104,8 @@ function configOf(options: EmbedOptions, dataDir: string): Config {
   if (options.maxStateVersion !== undefined && !keys.maxStateVersion.accepts(options.maxStateVersion)) {
     throw new PawlError("config", `maxStateVersion: expected ${keys.maxStateVersion.expected}, got ${shown(options.maxStateVersion)}`);
   }
+  const tooLow = whyHoldIsTooLow(options.maxStateVersion ?? Infinity);
+  if (tooLow !== undefined) throw new PawlError("config", `maxStateVersion: ${tooLow}`);
   // No other environment variable counts. This one lets you set a hold without code that the older package's types would reject.
   const hold = variableOf(keys.maxStateVersion.path);
   const config = loadConfig({ file: options.configFile, flags, env: { [hold]: options.maxStateVersion?.toString() ?? process.env[hold] } });

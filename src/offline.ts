@@ -271,5 +271,5 @@ function heirOf({ node, peer, api, cluster }: Config, { tokenFloor, catchUp, pau
   const self = { id: node.id, peer: formatAddress(own?.peer ?? peer), api: own?.api ?? formatAddress(api) };
   const letter = (): string => Math.floor(system.random() * 36).toString(36);
   const clusterId = RESTORED_PREFIX + Array.from({ length: CLUSTER_ID_CHARS - RESTORED_PREFIX.length }, letter).join("");
-  return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused, acceptDamage, heldVersion: cluster.heldVersion };
+  return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused, acceptDamage };
 }

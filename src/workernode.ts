@@ -31,7 +31,7 @@ import type { Handler, PluginRow } from "./worker/plugin.ts";
 import { isWritten } from "./worker/pod-link.ts";
 import { OutputUploader } from "./worker/remote/output-upload.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
-import { requests, type ReplyFields, type RequestFields, type RequestKind } from "./worker/remote/requests.ts";
+import { type ReplyFields, type RequestFields, type RequestKind } from "./worker/remote/requests.ts";
 import { handingBack } from "./worker/remote/hand-back.ts";
 import { startGuardian } from "./worker/remote/start-guardian.ts";
 import { Runner } from "./worker/runner.ts";
@@ -376,9 +376,9 @@ class RemoteWorker implements RunningWorker {
     if (reply.error !== undefined) throw new PawlError(reply.error.code, reply.error.message);
   }
 
-  /** Fails the requests whose connection is gone. One that needs no welcome may have been sent on the new connection already. */
+  /** Fails the requests whose connection is gone. A save needs no welcome, so it may have been sent on the new connection already. */
   private dropMemberQuestions(): void {
-    for (const question of this.questions.values()) if (requests[question.kind].needs !== undefined) question.settle();
+    for (const question of this.questions.values()) if (question.kind !== "save") question.settle();
   }
 
   /** Asks the connected member for the run details that an alert needs, because a worker stores neither state nor output. */

@@ -27,14 +27,13 @@ import { chunkHash, readChunk, resultsOf } from "./bulkchunk.ts";
 import type { ReadChunk } from "./bulkchunk.ts";
 import { FORWARDED_FOR } from "./http/proxies.ts";
 import { lineIds, timeOrderedIds } from "./jobid.ts";
-import { withoutNewest } from "./job-input/version-check.ts";
 import { NDJSON, PREFIX, listRoute } from "./registry.ts";
 import type { Result, Route } from "./registry.ts";
 import { bulkQuery, newJob } from "./schemas.ts";
 import type { BulkQuery } from "./schemas.ts";
 import { withKnownSecrets } from "./routes/secrets.ts";
 import type { CreateMode } from "../jobs/bulk.ts";
-import { isModeTooNew, modeOf, submitBatch } from "./job-input/if-exists.ts";
+import { modeOf, submitBatch } from "./job-input/if-exists.ts";
 import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/batch-stream.ts";
 import { mayReplace } from "../jobs/bulk.ts";
@@ -210,7 +209,8 @@ class ListOfJobs {
       return { read, reply: nothingRefused };
     }
     const sinceMs = system.monotonicMs();
-    const sent = await this.sendFitting(read, originOf);
+    const reply = await this.send(read, originOf(read));
+    const sent = "error" in reply ? reply : { read, reply };
     if ("error" in sent) {
       this.hasBroken = true;
       window?.failed();
@@ -221,15 +221,6 @@ class ListOfJobs {
   /** Half of what a chunk may be: the last one of a list may be done much sooner than others. */
   private isLarge({ places, batch }: ReadChunk): boolean {
     return 2 * places.length >= this.chunkLinesMax || 2 * (batch?.length ?? 0) >= limits.bulkChunkMaxBytes;
-  }
-
-  /** While some members are older, without the lines that only newer ones know. */
-  private async sendFitting(read: ReadChunk, originOf: OriginOf): Promise<Sent> {
-    const reply = await this.send(read, originOf(read));
-    if (!("error" in reply)) return { read, reply };
-    const isPending = reply.error instanceof PawlError && reply.error.code === "upgrade_pending" && !isModeTooNew(reply.error);
-    const fitting = isPending ? withoutNewest(read) : undefined;
-    return fitting === undefined ? reply : this.sendFitting(fitting, originOf);
   }
 
   /** Settles with the reply or with what went wrong. A core that has no room is asked again, for a while. */

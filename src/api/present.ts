@@ -17,7 +17,7 @@ import { presentFollowing } from "./job-input/dependencies.ts";
 import { limits } from "../limits.ts";
 import type { Mergeable } from "./job-input/merge-patch.ts";
 import type { ScheduleBody } from "./schemas.ts";
-import { changedWhenSaved } from "../schedule/resaved.ts";
+import { changedWhenSaved } from "../migrations/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { presentCurrentStep, presentDetails } from "./responses/details-json.ts";
 import { presentTimes } from "./job-input/schedule.ts";

@@ -6,9 +6,8 @@ import { statfs } from "node:fs/promises";
 export type FreeSpace = { readonly bytes: number; readonly inodes: number; readonly sizeBytes?: number | undefined };
 /** `isSoon` means soon enough for a warning. */
 export type DiskForecast = { readonly daysLeft: number; readonly isSoon: boolean };
-/** Members share their forecasts from state version 5. */
 export type DiskOutlook = FreeSpace & { readonly forecast?: DiskForecast | undefined };
-/** What a low disk reports from state version 7. It `isBehind` until it has given back the room of its last step. */
+/** What a low disk reports. It `isBehind` until it has given back the room of its last step. */
 export type DiskStep = readonly [bytes: number, isBehind: boolean, isExhausted: boolean];
 export type Reserve = { readonly minBytes: number; readonly minInodes: number };
 

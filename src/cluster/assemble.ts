@@ -24,12 +24,11 @@ import type { Wheel } from "../wheel/wheel.ts";
 import { Checkpointer } from "./upkeep/checkpointer.ts";
 import type { LogBounds } from "./upkeep/checkpointer.ts";
 import type { Reached } from "./members/members.ts";
-import { DiskSpace, outlookOf } from "./upkeep/diskspace.ts";
+import { DiskSpace } from "./upkeep/diskspace.ts";
 import { prefetchListed } from "./upkeep/list-prefetch.ts";
 import { buildFilters } from "./upkeep/filter-builder.ts";
 import { FirstSpaceReader } from "./answers/namespaces/legacyreader.ts";
 import { LogWriter, type SoleMember } from "./leading/logwriter.ts";
-import { VersionCheck } from "./leading/versioncheck.ts";
 import { encodePlace } from "./members/members.ts";
 import type { Pace } from "./time/pace.ts";
 import type { ReplicaEvents } from "./parts.ts";
@@ -43,7 +42,6 @@ import { Timings } from "./figures/timings.ts";
 import { Voter } from "./voter.ts";
 import { HealthMonitor, type HealthSources } from "./health/monitor.ts";
 import type { MainThreadProbe } from "./health/own-symptoms.ts";
-import { supports } from "../base/state-versions.ts";
 import { Wiper, type WiperParts } from "./bodies/wiper.ts";
 import { Dropper } from "./bodies/dropper.ts";
 import { Repair } from "./bodies/repair.ts";
@@ -136,15 +134,14 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   };
   const checkpointer = new Checkpointer(state, store, history, log, logBounds, system, consensus, events, timings);
   const tables = [state.jobs.rows, state.live.rows];
-  const compresses = (): boolean => supports(state, "bodyFiles");
-  const snapshots = { id, birth, raft, log, store, stage, history, tables, versions: state.versions, compresses, retention };
+  const snapshots = { id, birth, raft, log, store, stage, history, tables, versions: state.versions, retention };
   const space = new DiskSpace({
     self: id,
     system,
     freeSpace: () => disk.freeSpace(),
     membership: () => raft.membership().membership,
     alarm: (message) => events.alarm(message),
-    measured: (free, forecast) => options.healthSources?.measured(outlookOf(state, free, forecast, raft.circle().ids.size === 1)),
+    measured: (free, forecast) => options.healthSources?.measured({ ...free, forecast }),
   });
   await space.watch();
   const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;
@@ -152,10 +149,9 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const { wiper, dropper, repair, reclaimer, rewriter } = removersOf(options, wiped, () => replica);
   const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits(), diskPace: reclaimer };
   const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, heldVersion, capabilitiesOf, ...checks };
-  const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };
-  const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings, wiper, dropper, repair, reclaimer };
+  const parts = { ...own, checkpointer, snapshots, space, housekeeping, placeOf, timings, wiper, dropper, repair, reclaimer };
   const replica: Replica = new Replica({ ...parts, mainThread: options.mainThread }, events);
   const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
@@ -247,7 +243,7 @@ function raftOf(options: AssembleOptions, log: RaftLog, state: State, stored: St
   const isKnown = stored !== undefined && stored.bytes.length > 0;
   const membership = isKnown ? { index: stored.index, membership: decodeMembership(stored.bytes) } : founded(options);
   const restored = { hardState: log.hardState, log, appliedIndex: state.appliedIndex, membership, joining };
-  return new Raft({ id, ...timing, arePatient: () => state.version > 1, random: () => system.random() }, restored, system.monotonicMs());
+  return new Raft({ id, ...timing, random: () => system.random() }, restored, system.monotonicMs());
 }
 
 function founded({ founders, joining }: AssembleOptions): MembershipAt {

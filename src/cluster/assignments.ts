@@ -1,7 +1,6 @@
 // Tracks the attempts assigned to one HTTP worker session, and reports their results to the leader. The list of attempts is derived from
 // the replicated state, so any member can rebuild it at any time, in the same order.
 
-import { supports } from "../base/state-versions.ts";
 import { executionId } from "../base/token.ts";
 import type { SpecSettings } from "../definition/spec.ts";
 import { settingsFrom } from "../definition/stored.ts";
@@ -166,8 +165,7 @@ export class Assignments {
       }
       assigned.sinceMs ??= clocks.nowMs;
       if (state.live.attempt[assigned.slot] === 1) assigned.settings = settingsFrom(definition.specJson);
-      if (supports(state, "archiving") && state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot))
-        assigned.jobId = definition.jobId;
+      if (state.jobs.has(state.live.job[assigned.slot] as number, jobFlags.oneShot)) assigned.jobId = definition.jobId;
       slots.push(assigned.slot);
       definitions.push(definition);
       bytes += definition.specJson.length + aboutBytes;
@@ -218,11 +216,6 @@ export class Assignments {
     return true;
   }
 
-  /** Whether the leader may be an older version, which would drop any result batch that contains `warned` or `gaveUp`. */
-  private get mayHaveOlderLeader(): boolean {
-    return !supports(this.state, "warnedOutcomes");
-  }
-
   private startOf({ slot }: Assignment, durationMs: number | undefined, { wallMs }: CallClocks): number {
     const assignedAtMs = this.state.live.startedAtMs[slot] as number;
     return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
@@ -237,7 +230,7 @@ export class Assignments {
     const keepsResult = (result ?? omission) !== undefined && this.settingsOf(assigned)?.keepsResult === true;
     const kept = keepsResult ? (result ?? "") : "";
     const warning = joinedWarnings(keepsResult ? omission : undefined, own);
-    if (warning === undefined || this.mayHaveOlderLeader) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
+    if (warning === undefined) this.write(assigned, resultOutcome.completed, startAtMs, kept, clocks);
     else this.write(assigned, resultOutcome.warned, startAtMs, warnedText(warning, kept), clocks);
   }
 
@@ -245,7 +238,7 @@ export class Assignments {
     const { outcome, error = outcome, retryAfterMs = 0 } = result;
     if (this.isCancelling(assigned)) return this.write(assigned, resultOutcome.cancelled, startAtMs, error, clocks);
     if (outcome === "failed") {
-      const isFinal = result.isFinal === true && !this.mayHaveOlderLeader;
+      const isFinal = result.isFinal === true;
       return this.write(assigned, isFinal ? resultOutcome.gaveUp : resultOutcome.failed, startAtMs, error, clocks, retryAfterMs);
     }
     // An interrupted at-most-once job may have partly run. Report a timeout, which ends the run as unknown.

@@ -5,10 +5,8 @@
 // (G4) In each event loop turn, the workers' messages go to the leader as one batch. The replies are batched too.
 // (G5) Attempts that a worker ran for another cluster are ignored, since their tokens mean nothing here.
 
-import { supports } from "../base/state-versions.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { HistoryRow } from "../jobs/history.ts";
-import { PODS_PENDING } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -121,12 +119,6 @@ export class AttachedWorkers {
     const state = this.behind()?.replica.state;
     // If this node isn't ready, don't respond. The worker will then try another member.
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;
-    if (!supports(state, "pods")) {
-      if (told.offer.pool !== undefined) return this.post({ kind: "refused", connection, refusal: PODS_PENDING });
-      // Drop `withdrawn`, the list of job types that the worker can't run right now. Older members would ignore the list, so they would
-      // start runs that newer members refuse, and the replicas would diverge.
-      if (told.offer.withdrawn !== undefined) return this.attach(connection, { ...told, offer: { ...told.offer, withdrawn: undefined } });
-    }
     // Discard attempts that belong to another cluster (G5).
     const hello = told.cluster === undefined || told.cluster === state.clusterId ? told : { ...told, newest: 0, held: [] };
     const nowMs = this.system.monotonicMs();
@@ -167,13 +159,12 @@ export class AttachedWorkers {
     if (one.beats.size > BEATS_MAX) one.beats.delete(one.beats.keys().next().value as number);
     if (leaving) one.session.leave(nowMs, wallMs);
     else one.session.renew(nowMs, wallMs);
-    if (one.hello.offer.largeValues === true) this.declareLargeValues(one.session.number);
   }
 
-  /** A session may be older than the cluster's upgrade, and an HTTP worker declares a feature only once it has been offered (H47). */
+  /** An HTTP worker declares a feature only once it has been offered (H47). */
   private declareLargeValues(session: number): boolean {
     const replica = this.behind()?.replica;
-    if (replica === undefined || session === 0 || !supports(replica.state, "largeValues")) return false;
+    if (replica === undefined || session === 0) return false;
     const offer = replica.state.nodes.withSession(session)?.worker?.offer;
     if (offer?.largeValues === true) return true;
     if (offer === undefined || this.declaring.has(session)) return false;
@@ -193,9 +184,7 @@ export class AttachedWorkers {
     // End the worker's session even if a new session was about to replace it. Otherwise the old session would linger.
     const row = this.behind()?.replica.state.nodes.find(node);
     if (isOver && row?.worker?.birth === birth && row.session !== 0) this.say(node, { kind: "bye", session: row.session });
-    else if (number !== 0 && supports(this.behind()?.replica.state ?? 0, "symptoms")) {
-      this.say(node, { kind: "symptom", session: number, symptom: "hung_up", forMs: 0 });
-    }
+    else if (number !== 0) this.say(node, { kind: "symptom", session: number, symptom: "hung_up", forMs: 0 });
     this.attached.delete(connection);
     this.bySession.delete(number);
     this.withStarts.delete(one);
@@ -204,11 +193,10 @@ export class AttachedWorkers {
 
   private tell(one: AttachedWorker, message: SessionMessage): boolean {
     const { hello, connection, newest } = one;
-    const mayOverrun = hello.mayOverrun === true && supports(this.behind()?.replica.state ?? 0, "overrunningHandlers");
-    if (message.kind === "beat") this.say(hello.node, { ...message, newest: one.confirmed, ...(mayOverrun && { mayOverrun }) });
+    if (message.kind === "beat") this.say(hello.node, { ...message, newest: one.confirmed, mayOverrun: true });
     else if (message.kind !== "join") this.say(hello.node, message);
     else {
-      const { cluster: _, mayOverrun: __, ...about } = hello;
+      const { cluster: _, ...about } = hello;
       this.say(hello.node, { ...about, kind: "attach", connection, newest, known: message.known, held: message.held });
     }
     return true;
@@ -216,9 +204,6 @@ export class AttachedWorkers {
 
   /** Queues a message for the leader. All messages from one event loop turn are sent as a single batch (G4). */
   private say(worker: string, message: WorkerMessage): void {
-    if (message.kind === "attach" && message.offer.largeValues && !supports(this.behind()?.replica.state ?? 0, "largeValues")) {
-      return this.say(worker, { ...message, offer: { ...message.offer, largeValues: undefined } });
-    }
     this.toLeader.push([worker, message]);
     if (this.toLeader.length > 1) return;
     this.system.soon(() => {

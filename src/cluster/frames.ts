@@ -31,8 +31,8 @@ export type Frame =
       readonly change: Change | Order;
       readonly key: KeyUse | undefined;
       readonly bytes: number;
-      /** In which the receiver leads, as the sender knows; undefined from an older Pawl. */
-      readonly term?: number | undefined;
+      /** In which the receiver leads, as the sender knows. */
+      readonly term: number;
     }
   | { readonly kind: "answer"; readonly id: ForwardId; readonly outcome: ChangeReply | PawlError }
   | { readonly kind: "worker"; readonly message: WorkerMessage }
@@ -103,11 +103,11 @@ export function decodeFrame(value: readonly unknown[]): Frame {
     case "r":
       return { kind: "raft", message: decodeMessage(rest) };
     case "c": {
-      const { change, key, term } = parsed(rest[2]) as { change: Change | Order; key?: KeyUse; term?: number };
+      const { change, key, term } = parsed(rest[2]) as { change: Change | Order; key?: KeyUse; term: number };
       return { kind: "change", id: forwardId(rest), change, key, bytes: (rest[2] as string).length, term };
     }
     case "b": {
-      const { key, term, by } = parsed(rest[3]) as { key?: KeyUse; term?: number; by?: Actor };
+      const { key, term, by } = parsed(rest[3]) as { key?: KeyUse; term: number; by?: Actor };
       const batch = bytesIn(rest[2]);
       return { kind: "change", id: forwardId(rest), change: { kind: "create_many", batch, by }, key, bytes: batch.length, term };
     }
@@ -144,9 +144,7 @@ function outcomeOf(value: unknown): ChangeReply | PawlError {
   const { reply, failed } = value as { reply?: ChangeReply; failed?: Failed };
   if (reply) return reply;
   if (!failed) throw new PawlError("invalid", "expected an answer with an outcome");
-  // Leaders of version 2 name these fields only in the message.
-  const field = failed.field ?? /^(depends_on|schedule\.(?:calendar|max_executions)): /.exec(failed.message)?.[1];
-  return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field });
+  return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field: failed.field });
 }
 
 function parsed(value: unknown): unknown {

@@ -3,8 +3,8 @@
 
 import { assert, BugError, messageOf, PawlError } from "../base/errors.ts";
 import type { Answer, CertificateEnd, Change, MembershipRequest, Query, Waits } from "../jobs/views.ts";
-import { haltText } from "../jobs/views/waiting.ts";
 import { limits } from "../limits.ts";
+import { isOutdated, outdatedText } from "../migrations/outdated-state.ts";
 import type { State } from "../jobs/state.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
 import type { System } from "../system.ts";
@@ -26,6 +26,8 @@ import { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import { passBeat, reaching, RemoteLogs, takeBeat, sendToOthers } from "./answers/remotework.ts";
 import { clusterView } from "./members/clusterview.ts";
 import { stayWhileNeeded } from "./members/departure.ts";
+import { OldDataGuard } from "./members/old-data-guard.ts";
+import { standingOf } from "./members/standing.ts";
 import { FaceFeed } from "./members/facefeed.ts";
 import { peersOf, Whereabouts } from "./members/addressbook.ts";
 import { keepSweepingKeys } from "./upkeep/keysweep.ts";
@@ -79,6 +81,7 @@ export class Host {
   private voter: Voter | undefined;
   private state: State | undefined;
   private linked = false;
+  readonly oldData: OldDataGuard;
   private session: WorkerSession | undefined;
   private readonly attached: AttachedWorkers;
   private outgoing = { outcomes: [] as ChangeOutcome[], replies: [] as CallReply[] };
@@ -109,6 +112,7 @@ export class Host {
     const self = members.find(({ id }) => id === node) ?? { ...parts.options.listen, api: "" };
     this.peers = new Whereabouts({ id: node, peer: formatAddress(self), api: self.api });
     this.system = parts.system;
+    this.oldData = new OldDataGuard(parts.system, (error) => (this.assembled?.replica ?? this).fail(error));
     const send = (to: string, message: readonly unknown[]): boolean => parts.transport.send(to, "control", message);
     const own = (): Waits | undefined => this.assembled?.replica.leadership?.waits();
     this.waits = new LeaderWaits({ system: parts.system, leader: () => this.leader, own, send });
@@ -186,11 +190,14 @@ export class Host {
   }
 
   /** Elections need not wait for the state to be loaded. */
-  private async votes(voter: Voter, { state }: FoundStored): Promise<void> {
-    this.voter = voter;
+  private async votes(voter: Voter, { state, log }: FoundStored): Promise<void> {
     this.state = state;
+    const mustAsk = this.oldData.opened(state, log) && !this.linked;
+    this.voter = mustAsk ? undefined : voter;
     if (!this.linked) await this.parts.openLinks();
     this.linked = true;
+    if (mustAsk) await this.oldData.awaitMembers(() => this.peers.unlinked(voter.raft.circle().ids));
+    this.voter = voter;
     this.log("info", `ready to vote; loading the state at index ${state.appliedIndex}`);
   }
 
@@ -265,17 +272,12 @@ export class Host {
     if (ids.size > 0) this.parts.setPeers(peersOf(places, this.parts.options.members, index), index);
   }
 
-  /** Ready: a leader is known, and what it said to be committed is applied here. Before it has said so, who was away does not know. */
   private noteStanding(): void {
     if (!this.assembled) return;
     const { replica } = this.assembled;
     this.time.look(replica.clock, replica.state.appliedIndex);
-    const { halt } = replica.state.settings;
-    const { leader, commit, applied, role, term } = replica.raft.status();
-    const ready = leader !== undefined && this.clusterId !== "" && applied >= commit && replica.hasCaughtUp && !replica.writer.isWaiting;
-    const note = halt === undefined ? "" : `the cluster is ${haltText("paused", halt)}`;
-    const wait = replica.writer.isWaiting ? "waiting for the disk" : "catching up with the log";
-    const reason = leader === undefined ? "no leader is known" : ready ? note : wait;
+    const { leader, role, term } = replica.raft.status();
+    const { ready, reason } = standingOf(replica, this.clusterId);
     const now = `${ready}/${leader}/${role}/${term}/${reason}`;
     if (now === this.standing) return;
     this.standing = now;
@@ -300,11 +302,6 @@ export class Host {
   revokedUntilMs(node: string): number | undefined {
     const text = this.state?.settings.get(settingNames.revoked(node)) ?? "";
     return text === "" ? undefined : (JSON.parse(text) as { readonly atMs: number }).atMs;
-  }
-
-  /** Of the state; 1 while nothing is known of it. */
-  get stateVersion(): number {
-    return this.state?.version ?? 1;
   }
 
   /** Whom this node follows, itself if it leads. */
@@ -424,6 +421,7 @@ export class Host {
       if (assembled === undefined) throw replaced();
       const { replica, replica: { state } } = assembled;
       if (consistency === "linearizable" && query.kind !== "events") await this.readPoint();
+      if (isOutdated(state) && query.kind !== "cluster") throw new PawlError("unavailable", outdatedText(state));
       const ageMs = replica.ageMs();
       const answer = await this.answerTo(query, assembled, caller);
       this.parts.post({ kind: "answered", id, answered: { answer, appliedIndex: state.appliedIndex, ageMs, clockMs: state.clockMs } });

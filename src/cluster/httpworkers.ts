@@ -4,7 +4,6 @@
 // - Anything that this member keeps between calls is only a cache.
 
 import { PawlError } from "../base/errors.ts";
-import { supports } from "../base/state-versions.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { State } from "../jobs/state.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
@@ -13,18 +12,11 @@ import type { RecordOf } from "../jobs/views/abouts.ts";
 import { limits } from "../limits.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
 import type { System } from "../system.ts";
-import {
-  callFeatures,
-  type CallingWorker,
-  type CallMessage,
-  type CallReply,
-  type CallVerdict,
-  type TakeCall,
-} from "../worker/remote/calls.ts";
+import { type CallingWorker, type CallMessage, type CallReply, type CallVerdict, type TakeCall } from "../worker/remote/calls.ts";
 import { Assignments, type CallClocks } from "./assignments.ts";
 import { scopeRefusal } from "../dispatch/attaching.ts";
 import type { Answering } from "./leading/proposals.ts";
-import { cover, endsWithStep, hasWrites, noteLaterCall, stepVerdicts, usesSteps, type OpenCall } from "./open-calls.ts";
+import { cover, endsWithStep, hasWrites, noteLaterCall, stepVerdicts, type OpenCall } from "./open-calls.ts";
 import { splitResults } from "../jobs/items.ts";
 
 export type CallingHost = { readonly system: Pick<System, "monotonicMs" | "wallMs">; readonly reply: (reply: CallReply) => void };
@@ -152,8 +144,8 @@ export class HttpWorkers {
     if (call.isLeaving !== (caller.leavingSinceMs !== undefined)) caller.sentAtMs = NEVER;
     caller.leavingSinceMs = call.isLeaving ? (caller.leavingSinceMs ?? nowMs) : undefined;
     const state = this.io.state();
-    if (call.overrunTypes !== undefined && supports(state ?? 0, "overrunningHandlers")) caller.overrunTypes = call.overrunTypes;
-    if (supports(state ?? 0, "lightTypes")) caller.lightTypes = call.lightTypes;
+    if (call.overrunTypes !== undefined) caller.overrunTypes = call.overrunTypes;
+    caller.lightTypes = call.lightTypes;
     if (state !== undefined && call.alive.length > 0) {
       const assignments = this.assignmentsOf(caller, state);
       for (const token of call.alive) assignments?.alive(token, nowMs);
@@ -165,7 +157,7 @@ export class HttpWorkers {
   private hangUp(id: number): void {
     const [caller] = this.open.get(id) ?? [];
     this.close(id);
-    if (caller?.assignments === undefined || caller.calls.size > 0 || !supports(this.io.state() ?? 0, "symptoms")) return;
+    if (caller?.assignments === undefined || caller.calls.size > 0) return;
     caller.sentAtMs = NEVER;
     this.io.toLeader(caller.about.node, { kind: "symptom", session: caller.assignments.session, symptom: "hung_up", forMs: 0 });
   }
@@ -178,9 +170,7 @@ export class HttpWorkers {
 
   private answer({ id }: OpenCall, verdict: CallVerdict): void {
     this.close(id);
-    const state = this.io.state() ?? 0;
-    if (verdict.kind !== "taken" || !supports(state, "progress")) return this.io.reply({ id, ...verdict });
-    this.io.reply({ id, ...verdict, features: callFeatures.filter(([, needed]) => supports(state, needed)).map(([name]) => name) });
+    this.io.reply({ id, ...verdict });
   }
 
   private assignmentsOf(caller: Caller, state: State): Assignments | undefined {
@@ -247,7 +237,7 @@ export class HttpWorkers {
     // A worker announces its support for steps only after a member has offered the feature. Its session is already open by then, so we
     // record that support with a separate, empty write.
     const declares = caller.about.offer.steps === true && !caller.isDeclaring;
-    if (declares && supports(state, "steps") && state.nodes.withSession(session)?.worker?.offer.steps !== true) {
+    if (declares && state.nodes.withSession(session)?.worker?.offer.steps !== true) {
       caller.isDeclaring = true;
       this.io.submit({ kind: "store_steps", writes: [], session }, 0, (reply) => {
         if (reply instanceof PawlError) caller.isDeclaring = false;
@@ -284,9 +274,6 @@ export class HttpWorkers {
     const forbidden = rejectIfOutOfScope(state, call.worker);
     if (forbidden !== undefined) return forbidden;
     if (call.highest > state.tokenCounter) return nowMs - call.arrivedAtMs < limits.takeBehindMs ? undefined : { kind: "ahead" };
-    // Refuse steps and snoozes until the cluster is upgraded, since an older leader would drop a snooze and any results sent with it. The
-    // error is retryable, because this member may simply not have applied the upgrade yet.
-    if (!supports(state, "steps") && usesSteps(call)) return rejection("unavailable", "steps and snoozes need every member upgraded");
     if (call.stepsReply instanceof PawlError) return rejection("unavailable", "the steps may not be stored yet; repeat the call");
     const { assignments } = caller;
     // If this call's session has ended, don't open a new one. The worker may have said in another call that it is leaving.

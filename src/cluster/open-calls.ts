@@ -43,10 +43,6 @@ export function hasWrites({ results, steps }: OpenCall): boolean {
   return results.length > 0 || steps !== undefined;
 }
 
-export function usesSteps({ results, steps }: OpenCall): boolean {
-  return steps !== undefined || results.some(({ snooze }) => snooze !== undefined);
-}
-
 export function endsWithStep({ results, steps = [] }: OpenCall): boolean {
   const ending = new Set(results.map(({ token }) => token));
   return steps.some(({ token }) => ending.has(token));

@@ -1,7 +1,6 @@
 // Cluster and queue statistics. Totals come from live counters. Per-namespace counts come from the leader and from the kept counts.
 
 import { isAvoidedBy, unfitText, type UnfitNode } from "../jobs/views/unfit-nodes.ts";
-import { supports } from "../base/state-versions.ts";
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, JobView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
 import { queuesIn, waitsInNamespaces } from "../jobs/views/queues.ts";
@@ -57,7 +56,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
     dueWaiting: Math.max(queued, Math.round(due)),
     jobs,
     failing,
-    ...(supports(state, "deadLetters") && { deadLetters }),
+    deadLetters,
     started: spaces.reduce((sum, { counts }) => sum + (counts[eventCode["execution.started"]] as number), 0),
     lateMs: startDelayP99Ms(state, new Set(spaces.map(({ number }) => number))),
   };

@@ -10,7 +10,6 @@ import type { Reclaimer } from "./upkeep/reclaimer.ts";
 import type { DiskSpace } from "./upkeep/diskspace.ts";
 import type { HousekeepingParts } from "./upkeep/housekeeping.ts";
 import type { LogWriter } from "./leading/logwriter.ts";
-import type { VersionCheck } from "./leading/versioncheck.ts";
 import type { Reached } from "./members/members.ts";
 import type { SnapshotParts } from "./snapshots/snapshots.ts";
 import type { Timings } from "./figures/timings.ts";
@@ -33,7 +32,6 @@ export type ReplicaParts = {
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotParts;
   readonly space: DiskSpace;
-  readonly versionCheck: VersionCheck;
   readonly housekeeping: HousekeepingParts;
   /** Where a member is reached, as this node found it. */
   placeOf(id: string, isAlone: boolean): Reached | undefined;

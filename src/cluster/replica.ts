@@ -6,6 +6,7 @@
 // (R3) Leader memory lives in `leadership` and dies with the leadership; it begins when the leader's own first entry is applied.
 // (R4) After a gap of the loop longer than an election timeout a leader proposes nothing before a quorum round confirmed it.
 // (R5) Members are those of the newest membership in the log, committed or not, for clocks as for consensus; links know a few more.
+// (R6) While its state is outdated it only votes, copies and applies; a leader proposes the raise, and nothing else (H14).
 
 import { assert, PawlError } from "../base/errors.ts";
 import type { WorkerMessage } from "../dispatch/messages.ts";
@@ -17,6 +18,7 @@ import { changedMembers } from "../jobs/reply.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
+import { isOutdated, raisingEntry } from "../migrations/outdated-state.ts";
 import type { Raft } from "../raft/raft.ts";
 import type { Circle, Entry, LogWrite } from "../raft/types.ts";
 import type { WorkerSession } from "../worker/session.ts";
@@ -29,13 +31,14 @@ import { encodeFrame, laneOf, readableFrame } from "./frames.ts";
 import type { Frame } from "./frames.ts";
 import { Leadership } from "./leading/leadership.ts";
 import type { LogWriter } from "./leading/logwriter.ts";
-import { Proposals } from "./leading/proposals.ts";
+import { pendingUpgradeOf, Proposals } from "./leading/proposals.ts";
 import type { Answering, Order } from "./leading/proposals.ts";
 import { HistoryFetch } from "./snapshots/historyfetch.ts";
 import type { ReplicaEvents, ReplicaParts } from "./parts.ts";
 import { Reads } from "./answers/reads.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import { RidingResults } from "./leading/riding.ts";
+import { keepUp } from "./keep-up.ts";
 import { isRoutine } from "./routine-frames.ts";
 import { StateHashes } from "./upkeep/statehashes.ts";
 import { Steward } from "./leading/steward.ts";
@@ -83,7 +86,7 @@ export class Replica {
     this.raft = parts.raft;
     this.clock = new TrustedClock(parts.system, parts.id, (message) => events.alarm(message));
     this.clock.applied(parts.state.clockMs, parts.system.monotonicMs());
-    this.proposals = new Proposals(parts.birth, parts.space, parts.versionCheck);
+    this.proposals = new Proposals(parts.birth, parts.space);
     this.reads = new Reads(parts.raft);
     this.committed = new Committed(parts.raft);
     this.writer = parts.writer;
@@ -188,7 +191,7 @@ export class Replica {
     if (!this.proposals.isNew(from, id)) return;
     const answer: Answering = (outcome) => void this.send(from, { kind: "answer", id, outcome });
     const { role, term: own } = this.raft.status();
-    if (role !== "leader" || (term ?? own) !== own) return answer(new PawlError("not_leader", "this node is not the leader"));
+    if (role !== "leader" || term !== own) return answer(new PawlError("not_leader", "this node is not the leader"));
     this.proposals.submit(change, key, bytes, this.parts.system.monotonicMs(), answer);
   }
 
@@ -208,8 +211,8 @@ export class Replica {
   /** A message of this node's own session for whoever leads. */
   toLeader(message: WorkerMessage, mayRide = true): boolean {
     const { leader } = this.raft.status();
-    if (leader === undefined) return false;
-    const told = message.kind === "beat" ? { ...message, diskLow: this.parts.space.report(this.state, this.parts.reclaimer) } : message;
+    if (leader === undefined || isOutdated(this.state)) return false;
+    const told = message.kind === "beat" ? { ...message, diskLow: this.parts.space.report(this.parts.reclaimer) } : message;
     const nowMs = this.parts.system.monotonicMs();
     const symptom = message.kind === "beat" && ownSymptom(this, this.parts.mainThread, message.session, nowMs);
     if (symptom) this.toLeader(symptom, false);
@@ -286,13 +289,7 @@ export class Replica {
     this.hashes.tick();
     this.historyFetch.tick(nowMs);
     this.drain(nowMs);
-    this.bodies.tick(nowMs);
-    this.parts.wiper?.look();
-    this.parts.repair?.look();
-    this.parts.dropper?.look(nowMs);
-    this.parts.reclaimer?.look(nowMs, this.leadership?.desk);
-    if (this.leadership) this.bodies.erasing.tick(nowMs, this.leadership.desk);
-    this.parts.logAge?.tick(nowMs, this.leadership?.desk);
+    if (!isOutdated(this.state)) keepUp(this.parts, this.bodies, this.leadership?.desk, nowMs);
     this.advanceWheel();
     if (this.committed.leavesPlanning(this.stats.turns)) this.wake();
     else this.proposeAndForward(nowMs);
@@ -354,6 +351,7 @@ export class Replica {
     const fromMs = system.monotonicMs();
     // What a membership entry means is the consensus core's; the state only counts it.
     const command = entry.kind === "command" ? entry.data : new Uint8Array(0);
+    const wasOutdated = isOutdated(this.state);
     const applied = applyEntry(this.state, entry.index, command);
     const replies = entry.kind === "command" ? applied : [changedMembers(entry.index)];
     if (command.length > 0) this.clock.applied(readHeader(command).clockMs, nowMs, this.state.clockMs);
@@ -363,11 +361,11 @@ export class Replica {
     const endMs = system.monotonicMs();
     timings.apply.add(endMs - fromMs);
     this.proposals.applied(entry.index, entry.term, replies, this.state.idSpace, endMs - fromMs);
-    if (entry.kind === "command" && entry.data.length === 0) this.termBegun(entry.term);
+    if ((wasOutdated || (entry.kind === "command" && entry.data.length === 0)) && !isOutdated(this.state)) this.termBegun(entry.term);
     return endMs;
   }
 
-  /** A leader's first entry of its term is applied: it listens from now on, and if it is this node, it may lead (R3). */
+  /** A leader's first entry of its term, or its raise (R6), is applied: it listens from now on, and if it is this node, it may lead (R3). */
   private termBegun(term: number): void {
     const status = this.raft.status();
     if (status.term !== term) return;
@@ -452,14 +450,14 @@ export class Replica {
   }
 
   private proposeAndForward(nowMs: number): void {
-    const { raft, proposals, parts: { versionCheck } } = this;
+    const { raft, proposals, state } = this;
     const status = raft.status();
     const { leader } = status;
     if (nowMs >= this.expiryDueMs) {
       this.expiryDueMs = nowMs + limits.heartbeatMs;
       const lost = this.contact.isLost(raft, nowMs);
       if (this.leadership && !this.confirming && leader === this.id) this.freshness.led(nowMs - this.contact.silentMs(status, nowMs));
-      proposals.expire(nowMs, lost, leader === this.id && !this.leadership ? undefined : leader);
+      proposals.expire(nowMs, lost, isOutdated(state) || (leader === this.id && !this.leadership) ? undefined : leader);
     }
     if (this.leadership) {
       this.leadership.tick(nowMs);
@@ -467,9 +465,12 @@ export class Replica {
       raft.commitMayWait(this.leadership.nextExpectedMs);
       return;
     }
-    if (leader !== undefined && leader !== this.id && proposals.waiting > 0) {
+    if (isOutdated(state)) {
+      const isRaising = leader === this.id && state.appliedIndex === status.lastIndex && this.offer(raisingEntry(state), nowMs);
+      if (isRaising) this.events.alarm(`raising the data from state version ${state.version}, whose release can't read it afterward`);
+    } else if (leader !== undefined && leader !== this.id && proposals.waiting > 0) {
       proposals.forward(leader, (id, change, key) =>
-        versionCheck.refusalFor(leader, change) ?? this.send(leader, { kind: "change", id, change, key, bytes: 0, term: status.term }));
+        pendingUpgradeOf(state, change) ?? this.send(leader, { kind: "change", id, change, key, bytes: 0, term: status.term }));
     }
   }
 
@@ -482,7 +483,8 @@ export class Replica {
     const { wheel, checkpointer, system } = this.parts;
     let atMs = Math.min(this.raft.nextDeadlineMs(), this.session?.nextWakeMs() ?? Number.POSITIVE_INFINITY, checkpointer.nextWakeMs());
     atMs = Math.min(atMs, this.writer.nextWakeMs(this.raft.status().role === "leader"), this.snapshots.sender.nextWakeMs());
-    atMs = Math.min(atMs, this.historyFetch.nextWakeMs(), this.bodies.nextWakeMs(), this.riding.nextWakeMs);
+    atMs = Math.min(atMs, this.historyFetch.nextWakeMs(), this.riding.nextWakeMs);
+    if (!isOutdated(this.state)) atMs = Math.min(atMs, this.bodies.nextWakeMs());
     if (this.proposals.unanswered > 0) atMs = Math.min(atMs, system.monotonicMs() + limits.heartbeatMs);
     if (!this.leadership) return atMs;
     const waiting = this.leadership.desk.waiting + this.proposals.waiting > 0 || this.parts.wheel.hasDue;

@@ -7,6 +7,7 @@
 import { existsSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
+import { whyHoldIsTooLow } from "../base/state-versions.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { formatAddress, isLoopback, isUnspecified } from "../base/address.ts";
@@ -405,8 +406,10 @@ function containerOf(sources: Sources): Pick<Config, "container"> {
 }
 
 function holdOf(sources: Sources): Pick<Config["cluster"], "heldVersion"> {
-  const heldVersion = settingOf<number>(sources, keys.maxStateVersion)?.value;
-  return heldVersion === undefined ? {} : { heldVersion };
+  const hold = settingOf<number>(sources, keys.maxStateVersion);
+  if (hold === undefined) return {};
+  const tooLow = whyHoldIsTooLow(hold.value);
+  return tooLow === undefined ? { heldVersion: hold.value } : refuse(hold.place, keys.maxStateVersion, tooLow);
 }
 
 function backupOf(sources: Sources): Pick<Config, "backup"> {

@@ -4,7 +4,7 @@
 
 import { isAbsolute } from "node:path";
 import { parseMailAddress } from "../base/mailaddress.ts";
-import { NEWEST_STATE_VERSION, OLDEST_HELD_STATE_VERSION } from "../base/state-versions.ts";
+import { NEWEST_STATE_VERSION, OLDEST_SERVED_STATE_VERSION } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 import { isCidr, parseAddress } from "./address.ts";
 import { dashboardUrlIn, isTimeZone } from "./alerts.ts";
@@ -76,9 +76,10 @@ export const keys = {
   ),
   maxStateVersion: {
     ...key(
-      "cluster.max_state_version", "integer", `a state version from ${OLDEST_HELD_STATE_VERSION} to ${NEWEST_STATE_VERSION}`, "6",
+      "cluster.max_state_version", "integer", `a state version from ${OLDEST_SERVED_STATE_VERSION} to ${NEWEST_STATE_VERSION}`, "7",
       "holds the data format at this state version, so that you can roll back an upgrade; default: no hold",
-      between(OLDEST_HELD_STATE_VERSION, NEWEST_STATE_VERSION),
+      // A lower hold gets a refusal of its own.
+      between(1, NEWEST_STATE_VERSION),
     ),
     isEnvOnly: true,
   },

@@ -25,14 +25,12 @@ export const policyRows = {
   overlap: {
     key: "overlap", kind: "word", words: ["allow", "skip", "queue", "cancel_running"], omitted: "skip",
     otherwise: "`skip`; `allow` for a one-off job; `queue` with `depends_on` or `alert`",
-    since: 2, isNew: (word: unknown) => word === "queue" || word === "cancel_running",
     flag: "--overlap <policy>", help: "what to do if a run is due while the previous one is still waiting or running",
     see: "schedules.md#overlapping-runs",
   },
   /** What to do about missed runs. */
   misfire: {
     key: "misfire", kind: "group",
-    since: 5, isNew: (misfire: unknown) => (misfire as { policy?: string }).policy === "fire_once_within",
     parts: {
       policy: {
         key: "policy", kind: "word", words: ["fire_once", "fire_all", "skip", "fire_once_within"], omitted: "fire_once",
@@ -93,14 +91,14 @@ export const policyRows = {
   },
   /** The concurrency limit of this job, or of all jobs with its concurrency key. */
   max_concurrent: {
-    key: "maxConcurrent", kind: "integer", optional: true, otherwise: "1; no limit with overlap `allow`", since: 2,
+    key: "maxConcurrent", kind: "integer", optional: true, otherwise: "1; no limit with overlap `allow`",
     schema: { minimum: 1, maximum: limits.liveExecutionsMax, description: "The most executions that can run at once" },
     flag: "--max-concurrent <n>", help: "the concurrency limit of this job, or of all jobs with its concurrency key",
     see: "sharing.md#one-run-at-a-time",
   },
   /** Jobs with the same namespace and key share one concurrency limit. The stored key is prefixed with the namespace. */
   concurrency_key: {
-    key: "concurrencyKey", kind: "text", optional: true, since: 2,
+    key: "concurrencyKey", kind: "text", optional: true,
     schema: { pattern: "^[^\\u0000-\\u001f\\u007f]{1,128}$", description: "1 to 128 characters, like customer-7" },
     flag: "--concurrency-key <key>", help: "share the concurrency limit with jobs in the namespace that have this key",
   },
@@ -108,12 +106,11 @@ export const policyRows = {
   queue: {
     key: "queue", kind: "text", optional: true, otherwise: "its namespace's queue",
     schema: { pattern: QUEUE, description: "1 to 63 letters, digits, . _ or -, optionally after its namespace and a colon" },
-    since: 2, isNew: (name: unknown, namespace: string) => name !== namespace && name !== "default",
     flag: "--queue <name>", help: "the queue to wait in, instead of its namespace's queue", see: "sharing.md#queue-weights-and-priorities",
   },
   /** The CPUs and memory that a node must have free for a run. */
   resources: {
-    key: "resources", kind: "group", optional: true, since: 2,
+    key: "resources", kind: "group", optional: true,
     parts: {
       cpu: {
         key: "cpuMilli", kind: "processors",
@@ -129,42 +126,42 @@ export const policyRows = {
   },
   /** Fails an attempt that shows no sign of life for this long. */
   heartbeat_timeout: {
-    key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
+    key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true,
     flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "retries.md#resume-long-work",
   },
   /** Runs the job on every member, or on every node with the placement tags. */
   every_node: {
-    key: "everyNode", kind: "boolean", optional: true, since: 3,
+    key: "everyNode", kind: "boolean", optional: true,
     schema: { description: "Each member gets a copy of the job; with placement tags, each member or worker that has them" },
     flag: "--every-node", help: "run on every member, or on every node with the tags", see: "placement.md#on-every-node",
   },
   /** The rate limit that jobs with this concurrency key and this rate share, such as "100/1m". */
   rate: {
-    key: "rate", kind: "text", optional: true, since: 5,
+    key: "rate", kind: "text", optional: true,
     schema: { pattern: RATE, description: "a number of starts per period, like 100/1m or 5/1d" },
     flag: "--rate <count/time>", help: "the rate limit of its concurrency key, like 100/1m", see: "sharing.md#one-limit-per-customer",
   },
   /** How many extra runs `rate` allows after a quiet period. */
   burst: {
-    key: "burst", kind: "integer", optional: true, since: 5,
+    key: "burst", kind: "integer", optional: true,
     schema: { minimum: 0, maximum: limits.liveExecutionsMax, description: "Extra starts that the rate allows after a quiet period" },
     flag: "--burst <n>", help: "how many extra runs its rate allows after a quiet period",
   },
   /** Fails the run when an attempt times out, even if it has attempts left. */
   give_up_on_timeout: {
-    key: "givesUpOnTimeout", kind: "boolean", optional: true, since: 5,
+    key: "givesUpOnTimeout", kind: "boolean", optional: true,
     schema: { description: "Don't retry an attempt that timed out" },
     flag: "--give-up-on-timeout", help: "don't retry an attempt that timed out",
   },
   /** Allows results, steps and signals of up to 256 KiB each. Only workers that support this run the job. */
   large_values: {
-    key: "hasLargeValues", kind: "boolean", optional: true, since: 6,
+    key: "hasLargeValues", kind: "boolean", optional: true,
     schema: { description: "Allow results, steps and signals of up to 256 KiB each. Only workers that support this run the job" },
     flag: "--large-values", help: "allow results, steps and signals of up to 256 KiB each", see: "steps.md#large-values",
   },
   /** How long a run of an HTTP job waits for an unreachable target without using attempts, such as "7d". */
   wait_for_target: {
-    key: "targetWaitMs", kind: "duration", minMs: targetLimits.waitMinMs, maxMs: targetLimits.waitMaxMs, optional: true, since: 7,
+    key: "targetWaitMs", kind: "duration", minMs: targetLimits.waitMinMs, maxMs: targetLimits.waitMaxMs, optional: true,
     flag: "--wait-for-target <duration>", help: "how long a request waits for an unreachable target without using attempts",
     see: "http.md#wait-for-a-target",
   },
@@ -190,54 +187,54 @@ export const propertyRows = {
   paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create the job paused" },
   /** Keeps each run's result, up to 4 KiB of JSON. */
   keep_result: {
-    key: "keepsResult", kind: "boolean", optional: true, since: 2,
+    key: "keepsResult", kind: "boolean", optional: true,
     schema: { description: "Keep each execution's result for the jobs that run after it" },
     flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it",
     see: "chains.md#pass-results-to-the-next-job",
   },
   /** Who to contact about the job; shown in lists and alerts. */
   owner: {
-    key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true, since: 3,
+    key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true,
     flag: "--owner <text>", help: "who to contact about the job; shown in lists and alerts",
   },
   /** The encoding of the command's output, such as "latin1". */
   output_encoding: {
-    key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8", since: 3,
+    key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8",
     schema: { maxLength: 32, description: "The encoding of the command's output, like latin1 or shift_jis" },
     flag: "--output-encoding <name>", help: "the encoding of its command's output, like latin1", see: "output.md",
   },
   /** What exit codes mean, such as "100=ok 1=warn 3=give-up". */
   exit_codes: {
-    key: "exitCodes", kind: "text", optional: true, otherwise: "`0=ok other=retry`", since: 3,
+    key: "exitCodes", kind: "text", optional: true, otherwise: "`0=ok other=retry`",
     schema: { maxLength: 256, description: "What the exit codes of a command or container mean, like 75=retry 100=ok 3=give-up 1=warn" },
     flag: "--exit-codes <rules>", help: 'what exit codes mean, like "100=ok 1=warn 3=give-up"', see: "retries.md#exit-codes-and-statuses",
   },
   /** Rules that map HTTP status codes to outcomes, such as "404=ok 4xx=give-up". */
   status_codes: {
-    key: "statusCodes", kind: "text", optional: true, otherwise: "`200-299=ok other=retry`", since: 3,
+    key: "statusCodes", kind: "text", optional: true, otherwise: "`200-299=ok other=retry`",
     schema: { maxLength: 256, description: "What the statuses of an http job mean, like 404=ok 400-499=give-up 429=retry" },
     flag: "--status-codes <rules>", help: 'what HTTP statuses mean, like "404=ok 4xx=give-up"', see: "retries.md#exit-codes-and-statuses",
   },
   /** How long to keep each run's output. */
   keep_output: {
-    key: "keepOutputMs", kind: "duration", minMs: limits.keepOutputMinMs, maxMs: limits.keepOutputMaxMs, optional: true, since: 3,
+    key: "keepOutputMs", kind: "duration", minMs: limits.keepOutputMinMs, maxMs: limits.keepOutputMaxMs, optional: true,
     otherwise: "as long as there is space",
     flag: "--keep-output <duration>", help: "how long to keep each run's output", see: "output.md#how-long-output-is-kept",
   },
   /** Values that you can set when you trigger the job. */
   inputs: {
-    key: "inputs", kind: "inputs", optional: true, since: 3,
+    key: "inputs", kind: "inputs", optional: true,
     flag: "--input <name[=default]>", help: "a value that you can set when you trigger the job", see: "running.md#inputs",
   },
   /** The W3C trace context that the job's runs continue. Only one-off jobs and jobs with `depends_on` keep it. */
   traceparent: {
-    key: "traceparent", kind: "text", optional: true, fixed: true, since: 4,
+    key: "traceparent", kind: "text", optional: true, fixed: true,
     schema: { pattern: TRACEPARENT, description: "a W3C traceparent, like 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01" },
     flag: "--traceparent <value>", help: "the W3C trace that a one-off or dependent job continues", see: "http.md#traces",
   },
   /** How long the job's payload, result and output are kept once it has finished. */
   keep: {
-    key: "keep", kind: "group", optional: true, since: 5,
+    key: "keep", kind: "group", optional: true,
     parts: {
       completed: {
         key: "completedMs", kind: "duration", minMs: limits.keepMinMs, maxMs: limits.keepMaxMs, otherwise: "the namespace's",
@@ -252,7 +249,7 @@ export const propertyRows = {
   },
   /** Counts an attempt as lost if its Kubernetes pod is evicted or deleted, even if the program then exits with 0. */
   lost_if_evicted: {
-    key: "isLostIfEvicted", kind: "boolean", optional: true, since: 5,
+    key: "isLostIfEvicted", kind: "boolean", optional: true,
     schema: { description: "An attempt whose pod is evicted or deleted is lost, even if its program then exits with 0" },
     flag: "--lost-if-evicted", help: "count an evicted or deleted pod as lost, even if it exits with 0", see: "pods.md#evictions",
   },

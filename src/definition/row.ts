@@ -42,9 +42,6 @@ export type FieldRow = {
   readonly optional?: true;
   /** The field can only be set when the job is created. */
   readonly fixed?: true;
-  /** The state version that the field requires. If `isNew` is set, only values for which it returns true require that version. */
-  readonly since?: number;
-  readonly isNew?: (value: unknown, namespace: string) => boolean;
   readonly flag?: string;
   /** For a flag that takes no argument, the value that it gives the field. */
   readonly sets?: string;

@@ -3,9 +3,6 @@
 import { PawlError } from "../base/errors.ts";
 import { targetLimits } from "../limits/targets.ts";
 
-/** In a node's report, this means that the node can't run jobs with `wait_for_target` at all. */
-export const EVERY_TARGET = "*";
-
 /** URL parsers ignore tabs and line breaks, and take a backslash for a slash. */
 const ORIGIN = /^[^:]*:[\\/\t\r\n]*[^\\/?#]*/;
 

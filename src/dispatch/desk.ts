@@ -12,15 +12,12 @@
 // (D6) Workers that are no members are spoken to through the member that they are attached to, their gate: where that is, is known from
 //      their last beat.
 
-import { supports } from "../base/state-versions.ts";
 import type { Command, HeldAttempt } from "../jobs/command.ts";
 import { ResultCursor, ResultWriter, resultOutcome, withoutText } from "../jobs/items.ts";
-import { retryBeyondLast } from "../jobs/alertretry.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { sparseColumn } from "../base/sparse.ts";
 import { orphansOf } from "../jobs/views/pods.ts";
-import { splitWarned } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
 import { planAdoptions, strandedPods } from "./adoptions.ts";
@@ -351,20 +348,18 @@ export class LeaderDesk {
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout || isUnsent;
       // A distance: both instants are of the node's clock, which may be another time than the leader's.
       const waitMs = item.retryAtMs === 0 ? 0 : item.retryAtMs - item.endAtMs;
-      const isGivenBack = item.outcome === resultOutcome.notStarted && waitMs > 0 && this.state.version > 1;
+      const isGivenBack = item.outcome === resultOutcome.notStarted && waitMs > 0;
       if (runs && isGivenBack) this.counts.givenBack++;
       const laterMs = isGivenBack ? this.io.later(waitMs) : 0;
       const retryAtMs = runs && failed ? this.io.retryAt(slot, nowMs, waitMs) : laterMs;
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
       this.shortestRunMs = Math.min(this.shortestRunMs, startAtMs === 0 ? 0 : endAtMs - startAtMs);
-      if (runs && item.isNamed && this.state.version > 2) {
+      if (runs && item.isNamed) {
         this.results.copy(item, startAtMs, endAtMs);
         this.packIfFull();
         continue;
       }
-      const isKeptAlive = runs && failed && retryAtMs > 0 && retryBeyondLast(this.state, slot) !== undefined;
-      if (item.outcome > resultOutcome.notStarted) logAs(item, this.state.version);
-      const outcome = isKeptAlive ? resultOutcome.notStarted : item.outcome;
+      const outcome = item.outcome === resultOutcome.gaveUp ? resultOutcome.failed : item.outcome;
       this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.text);
     }
     if (early.count > 0) this.keepEarly(from, early);
@@ -495,15 +490,6 @@ export class LeaderDesk {
     this.packed.unshift({ items: results, count });
     this.packedCount += count;
   }
-}
-
-/** Only a worker that strayed from another cluster warns before version 3. Older members couldn't apply that. */
-function logAs(item: ResultCursor, version: number): void {
-  if (item.outcome === resultOutcome.gaveUp) item.outcome = resultOutcome.failed;
-  else if (item.outcome === resultOutcome.lost && !supports(version, "pods")) item.outcome = resultOutcome.failed;
-  else if (item.outcome === resultOutcome.unsent && !supports(version, "targetWaits")) item.outcome = resultOutcome.failed;
-  else if (item.outcome === resultOutcome.snoozed && !supports(version, "steps")) item.outcome = resultOutcome.notStarted;
-  else if (version < 3) [item.outcome, item.text] = [resultOutcome.completed, splitWarned(item.text).result];
 }
 
 function joined(lots: readonly Lot[], bytes: number): Uint8Array {

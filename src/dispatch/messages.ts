@@ -71,7 +71,7 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
     case "beat":
       return {
         kind, node: text(a), session: number(b), sentAtMs: number(c), wallMs: number(d), leaving: e === true,
-        diskLow: Array.isArray(f) ? [number(f[0]), f[1] === true, f[2] === true] : f === true,
+        diskLow: Array.isArray(f) ? [number(f[0]), f[1] === true, f[2] === true] : false,
         ...(g === undefined ? {} : { newest: number(g) }),
         ...(h === true && { mayOverrun: h }),
         ...(i !== undefined && { lightTypes: list(i).map(text) }),

@@ -56,7 +56,7 @@ export class Symptoms {
     return undefined;
   }
 
-  /** Times how long each member takes to acknowledge what is committed. A member can't see a slow link, and older ones report nothing. */
+  /** Times how long each member takes to acknowledge what is committed. A member can't see a slow link. */
   compareLogs(members: readonly MemberLog[], commit: number, nowMs: number): void {
     const before = this.goals;
     if (before.size === 0 && members.every(({ match }) => match >= commit)) return;

@@ -6,7 +6,7 @@ import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 import { decodeAbout, type News } from "./about.ts";
 import { origins } from "./history.ts";
-import type { ClassSpec, RetrySpec } from "../definition/spec.ts";
+import type { ClassSpec } from "../definition/spec.ts";
 import type { Alerts } from "./tables/alerts.ts";
 import { coldKeys, type ColdRows } from "./tables/cold.ts";
 import { jobFlags, type JobTable } from "./tables/jobtable.ts";
@@ -57,16 +57,4 @@ export function withPatience(state: State, slot: number, spec: ClassSpec): Class
   const capsTimeout = spec.jobType === "http" && spec.timeoutMs === limits.timeoutDefaultMs;
   const retry = { ...spec.retry, maxAttempts: limits.attemptsMax };
   return { ...spec, retry, timeoutMs: capsTimeout ? limits.alertRequestTimeoutMs : spec.timeoutMs };
-}
-
-/**
- * Returns the policy for retrying an alert message beyond its attempt limit, or undefined if none applies. This is a workaround for state
- * version 2, which gives up after three failures. The leader logs each failure as a requeue instead. Members don't count a requeue as an
- * attempt, so the retries continue.
- */
-export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
-  if (!supports(state, "alerts") || supports(state, "alertRedelivery") || !hasLongRetry(state, slot)) return undefined;
-  const { retry } = state.classOf(state.live.job[slot] as number).spec;
-  const attempts = (state.live.attempt[slot] as number) - state.live.lossesOf(slot);
-  return attempts < retry.maxAttempts ? undefined : { ...retry, maxAttempts: limits.requeuesMax };
 }

@@ -26,7 +26,7 @@ export type WorkerOffer = {
   readonly version: string;
   /** Whether the worker exits after being idle for a while. If so, long-lived workers are given work first. */
   readonly leavesIdle?: boolean | undefined;
-  /** The machine's boot id. The worker sends it in an HTTP header, which older members ignore. */
+  /** The machine's boot id. The worker sends it in an HTTP header. */
   readonly bootId?: string | undefined;
   /** Whether the worker can resume a run by skipping the steps that are already stored. Runs with stored steps go only to such workers. */
   readonly steps?: boolean | undefined;

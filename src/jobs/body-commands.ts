@@ -7,7 +7,7 @@ import type { EarlyRemoval } from "./space.ts";
 type Keyed = { readonly key: { readonly scope: string; readonly bodyHash: string } | undefined };
 
 export type BodyCommand =
-  /** Counts some more finished jobs (apply/recount.ts). */
+  /** Counts some more finished jobs (migrations/recount.ts). */
   | { readonly kind: "recount" }
   /** Drops these segments, if they have expired. */
   | { readonly kind: "dropBodies"; readonly segments: readonly number[] }

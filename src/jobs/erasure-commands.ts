@@ -53,7 +53,6 @@ export type ErasurePlans = {
   readonly traces?: readonly Trace[];
   readonly warnings?: readonly string[];
   readonly tracesFrom?: number | undefined;
-  readonly canWipeAlone?: boolean;
 };
 
 export type ErasureView = {

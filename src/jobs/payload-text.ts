@@ -5,16 +5,9 @@ import { BUILT_IN_TYPES } from "../definition/job-types.ts";
 import { payloadJson } from "../definition/stored.ts";
 import type { Change } from "./views.ts";
 
-type Creation = Extract<Change, { kind: "create" }>;
-
 /** A built-in type keeps its payload, since the state version that it needs depends on it. */
 export function withPayloadText(change: Change): Change {
   if (change.kind !== "create" || typeof change.spec.payload !== "object" || BUILT_IN_TYPES.has(change.spec.class.jobType)) return change;
   if (change.jobId === BACKUP_JOB) return change;
   return { ...change, spec: { ...change.spec, payload: null }, payloadJson: payloadJson(change.spec.payload) };
-}
-
-/** For a leader that would ignore the text. */
-export function withParsedPayload({ payloadJson: json, ...change }: Creation): Creation {
-  return json === undefined ? change : { ...change, spec: { ...change.spec, payload: JSON.parse(json) } };
 }

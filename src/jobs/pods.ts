@@ -1,10 +1,5 @@
 // Attempts that run as Kubernetes pods, and so outlive their worker (H31).
 
-export const PODS_PENDING = {
-  code: "upgrade_pending",
-  text: "Kubernetes workers can't connect until every member runs the same newer version of Pawl",
-} as const;
-
 /** `namespace` is the Kubernetes namespace. */
 export type PodRef = { readonly namespace: string; readonly name: string; readonly uid: string };
 

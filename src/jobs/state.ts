@@ -28,7 +28,7 @@ import { restoreGoneWorker } from "./tables/gone-workers.ts";
 import { Windows } from "./tables/windows.ts";
 import { Departed } from "./tables/departed.ts";
 import { RecentDeletions } from "./tables/recent-deletions.ts";
-import { FirstSpaces } from "./tables/legacynamespaces.ts";
+import { FirstSpaces } from "../migrations/first-namespaces.ts";
 import { FormerNodes } from "./tables/formernodes.ts";
 import type { ShardClass } from "./tables/classes.ts";
 import { Groups } from "./tables/groups.ts";

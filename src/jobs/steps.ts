@@ -68,7 +68,7 @@ export function stepsObstacle({ steps, capacity }: State, { name, stepQuota }: S
  */
 function mustAsk(state: State, slot: number): boolean {
   const { live, steps, capacity } = state;
-  if (!supports(state, "steps") || live.kindOf(slot) === runKind.durable) return false;
+  if (live.kindOf(slot) === runKind.durable) return false;
   // A child shares its parent's place. Otherwise parents could lock their children out.
   if (state.ties.has(live.job[slot] as number, "parent")) return false;
   return (
@@ -86,8 +86,7 @@ export function stepsAtStart(state: State, slot: number): StepsAtStart | undefin
   const all = log === undefined ? [] : state.steps.stepsOf(log);
   const stored = all.slice(0, told).map(({ name, kind, value }) => ({ name, kind, value }));
   const { retry, timeoutMs } = state.classOfLive(slot);
-  const features = supports(state, "stoppingWork") && { canStop: true };
-  const workflow = log && isWorkflow(state, slot) && { retry, timeoutMs, waits: waitsAtStart(state, log), ...features };
+  const workflow = log && isWorkflow(state, slot) && { retry, timeoutMs, waits: waitsAtStart(state, log), canStop: true };
   return {
     key: executionId(state.idSpace, log?.root ?? (state.live.sequence[slot] as number)),
     stored,

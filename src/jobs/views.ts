@@ -247,14 +247,13 @@ export type Blocker =
   | { readonly kind: "key_order"; readonly text: string; readonly jobId: string };
 
 export type WaitsByReason = Readonly<Partial<Record<WaitReason, number>>>;
-/** `reasons` is absent where a leader of an older version tells it. */
 export type QueueWaits = { readonly count: number; readonly oldestDueAtMs: number; readonly reasons?: WaitsByReason };
 
 /** How many are due and wait, as only the leader knows: by queue with the oldest due time, and by what they wait for. */
 export type Waits = {
   readonly queues: Readonly<Record<string, QueueWaits>>;
   readonly reasons: WaitsByReason;
-  /** The same queues by namespace; absent where a leader of an older version tells it, as all below. */
+  /** The same queues by namespace. */
   readonly spaces?: Readonly<Record<string, Readonly<Record<string, QueueWaits>>>> | undefined;
   /** What those that wait for a slot or a node ask of it, and how long runs took that asked for the same. */
   readonly needs?: readonly WorkerNeed[] | undefined;

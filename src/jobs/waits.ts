@@ -7,7 +7,6 @@ import type { CallOutcome, WaitAtStart } from "../definition/workflows.ts";
 import { abilityBit } from "./abilities.ts";
 import type { State } from "./state.ts";
 import type { LoggedStep, OpenWait, StepLog } from "./tables/steplogs.ts";
-import { supports } from "../base/state-versions.ts";
 
 export function isWorkflow({ live }: State, slot: number): boolean {
   return (live.abilitiesOf(slot) & abilityBit.workflow) !== 0;
@@ -46,12 +45,11 @@ export function childId({ idSpace }: State, root: number, name: string): string 
   return `${executionId(idSpace, root)}:${/^[\w.-]{1,96}$/.test(name) ? name : `:${digest(name).slice(0, 32)}`}`;
 }
 
-export function waitsAtStart({ clockMs, version }: State, log: StepLog): WaitAtStart[] {
+export function waitsAtStart({ clockMs }: State, log: StepLog): WaitAtStart[] {
   // The attempt repeats a call that is blocked.
   const open = waitsOf(log).filter(({ blocked }) => blocked === undefined);
   return open.map(({ kind, name, untilMs, tries, isUnknown, topics, stops }) => {
-    const details = supports(version, "stoppingWork") && { topics, stops };
-    return { kind, name, tries, isUnknown, ...details, inMs: untilMs === undefined ? undefined : Math.max(0, untilMs - clockMs) };
+    return { kind, name, tries, isUnknown, topics, stops, inMs: untilMs === undefined ? undefined : Math.max(0, untilMs - clockMs) };
   });
 }
 

@@ -13,6 +13,7 @@
 import type { IncomingHttpHeaders } from "node:http2";
 import { formatAddress } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
+import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../base/state-versions.ts";
 import { readAddress } from "./address.ts";
 
 /** A connection of its own for each lane, peer and direction, so that data never delay heartbeats, nor a snapshot the log. */
@@ -30,7 +31,7 @@ export type LinkIdentity = {
   readonly node: string;
   /** Raised at each start of the node's process. */
   readonly incarnation: number;
-  /** It would found a cluster, and no node has accepted its data directory yet. An older Pawl doesn't say. */
+  /** It would found a cluster, and no node has accepted its data directory yet. */
   readonly isNew?: true | undefined;
   /** Drawn by the process when it starts; 16 hex digits. */
   readonly birth: string;
@@ -38,7 +39,7 @@ export type LinkIdentity = {
   readonly capabilities: Capabilities;
   /** Index of the log entry whose membership it goes by: 0 for the one of its settings, noMembership while it joins. */
   readonly membership: number;
-  /** Where its own settings say that its links and its API are reached; undefined when they do not name it, or from an older Pawl. */
+  /** Where its own settings say that its links and its API are reached; undefined when they do not name it. */
   readonly place?: { readonly address: Address; readonly api: string } | undefined;
 };
 
@@ -186,7 +187,7 @@ export function readIdentity(headers: IncomingHttpHeaders): LinkIdentity | undef
   const membership = headers["pawl-membership"] === String(noMembership) ? noMembership : whole(headers["pawl-membership"]);
   if (incarnation === undefined || stateVersion === undefined || entryKinds === undefined || membership === undefined) return undefined;
   const place = readPlace(headers);
-  // An older Pawl doesn't say how many jobs it has room for.
+  // A member that is too old to say so must still be read, to be refused by name.
   const jobRoom = whole(headers["pawl-job-room"]);
   const capabilities = { stateVersion, entryKinds, ...(jobRoom !== undefined && { jobRoom }) };
   const told = { cluster, clusterId, node, incarnation, birth, version, capabilities, membership };
@@ -276,6 +277,14 @@ function whyRefuseProcess({ node, incarnation, birth, isNew }: LinkIdentity, kno
   if (incarnation < (known.newest(node) ?? 0) || (isNew && known.hasTakenPart(node))) return "stale_incarnation";
   const first = known.connected(node);
   return first !== undefined && first.birth !== birth ? "copied_directory" : undefined;
+}
+
+/** Asked last, once the other end is believed. A member under a hold passes for the release of that state version. */
+export function whyTooOld({ node, version, capabilities: { stateVersion } }: LinkIdentity): string | undefined {
+  if (stateVersion >= OLDEST_SERVED_STATE_VERSION) return undefined;
+  const needed = `${OLDEST_SERVED_RELEASE} or newer, without a hold below ${OLDEST_SERVED_STATE_VERSION}`;
+  const next = `Bring every member to ${OLDEST_SERVED_RELEASE} first, or stop them all before you upgrade (see docs/upgrades.md)`;
+  return `${node} runs Pawl ${version} at state version ${stateVersion}, but the new version works only with ${needed}. ${next}`;
 }
 
 /** Cluster ids are compared only once both sides know theirs. */

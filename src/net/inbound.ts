@@ -20,7 +20,7 @@ import type { TlsMaterial } from "./certificates.ts";
 import { boundConnections } from "./connections.ts";
 import type { Connections } from "./connections.ts";
 import { FrameReader } from "./frame.ts";
-import { certificateUri, identityHeaders, readHello, refusals, whyRefuseHello } from "./identity.ts";
+import { certificateUri, identityHeaders, readHello, refusals, whyRefuseHello, whyTooOld } from "./identity.ts";
 import type { Hello, Lane, LinkIdentity, RefusalReason } from "./identity.ts";
 import type { LinkContext } from "./outbound.ts";
 
@@ -44,8 +44,6 @@ export type InboundStats = {
 type Connection = {
   readonly session: Http2Session;
   hello: Hello | undefined;
-  /** Of another user of this machine who has proven nothing, which counts for little while a member of the first version may do so. */
-  isForeign: boolean;
   silentSweeps: number;
 };
 
@@ -113,7 +111,7 @@ export class Acceptor {
   }
 
   private open(session: Http2Session): void {
-    const connection: Connection = { session, hello: undefined, isForeign: false, silentSweeps: 0 };
+    const connection: Connection = { session, hello: undefined, silentSweeps: 0 };
     this.connections.set(session, connection);
     session.setLocalWindowSize(limits.linkWindowBytes);
     session.on("error", () => session.destroy());
@@ -138,9 +136,12 @@ export class Acceptor {
     const refusal = whyRefuseHello(identity, hello, known, uriOf(session));
     if (refusal !== undefined || hello === undefined) return this.refuse(stream, session, hello, refusal ?? "bad_request");
     if (this.isRevoked(session, hello)) return this.refuse(stream, session, hello, "revoked_certificate");
-    connection.isForeign = this.isForeign(session, hello, headers);
-    if (connection.isForeign && this.context.neighbours.isStrict) this.refuse(stream, session, hello, "foreign_user");
-    else this.accept(stream, connection, hello, headers);
+    if (this.isForeign(session, hello, headers)) return this.refuse(stream, session, hello, "foreign_user");
+    const tooOld = whyTooOld(hello.identity);
+    if (tooOld === undefined) return this.accept(stream, connection, hello, headers);
+    // Older releases log a reason that they don't know as it is.
+    this.turnAway(stream, session, { ":status": 409, "pawl-reason": tooOld });
+    this.context.tooOld(tooOld);
   }
 
   private isRevoked({ socket }: Http2Session, { identity: { node } }: Hello): boolean {
@@ -153,19 +154,23 @@ export class Acceptor {
     return !neighbours.hasProven(headers, { from: identity.node, to, lane, part: "hello" });
   }
 
-  /** What the other end wants to have signed: it may know of the second version before this node does. */
+  /** What the other end wants to have signed. */
   private proof({ identity, lane }: Hello, headers: IncomingHttpHeaders): Record<string, string> {
     const { neighbours, identity: { node: from } } = this.context;
     return neighbours.prove(neighbours.askedIn(headers), { from, to: identity.node, lane, part: "answer" });
   }
 
   private refuse(stream: ServerHttp2Stream, session: Http2Session, hello: Hello | undefined, reason: RefusalReason): void {
-    this.refusals++;
     this.noteRefusal(hello?.identity.node ?? "", session.socket.remoteAddress, reason);
     const first = reason === "copied_directory" ? this.connectionOf(hello?.identity.node)?.session.socket?.remoteAddress : undefined;
     const told = { ":status": refusals[reason].status, "pawl-reason": reason, ...(first === undefined ? {} : { "pawl-first-at": first }) };
     const asked = reason === "foreign_user" && hello !== undefined ? this.question(hello) : {};
-    stream.respond({ ...told, ...asked }, { endStream: true });
+    this.turnAway(stream, session, { ...told, ...asked });
+  }
+
+  private turnAway(stream: ServerHttp2Stream, session: Http2Session, headers: Record<string, string | number>): void {
+    this.refusals++;
+    stream.respond(headers, { endStream: true });
     stream.resume();
     session.close(); // whoever does not hang up then is cut off by the sweep (A4)
   }
@@ -236,8 +241,7 @@ export class Acceptor {
   /** Called every limits.linkSilenceMaxMs / 3. */
   sweep(): void {
     for (const connection of this.connections.values()) {
-      const mustProve = connection.isForeign && this.context.neighbours.isStrict;
-      if (mustProve || connection.silentSweeps >= SWEEPS_UNTIL_DEAD) connection.session.destroy();
+      if (connection.silentSweeps >= SWEEPS_UNTIL_DEAD) connection.session.destroy();
       connection.silentSweeps++;
     }
   }

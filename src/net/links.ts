@@ -45,6 +45,8 @@ export interface LinkEvents {
   reached(): void;
   /** The peer did not accept this node (`isByPeer`), or was not who it should be; tried again after a while. */
   refused(peer: string, reason: string, isByPeer: boolean): void;
+  /** A member runs a version that this one doesn't work with, and gets no link. */
+  tooOld?(why: string): void;
   /** After a `send` was refused: there is room on this lane again, or at last a connection. */
   drained(peer: string, lane: Lane): void;
 }
@@ -111,13 +113,14 @@ export class Links {
       system,
       leader,
       isMember: known.isMember,
-      askable: () => [...this.peers].filter(([id, peer]) => this.isMember(id) && canVouch(peer.lanes.control.identity)).map(([id]) => id),
+      askable: () => [...this.peers].filter(([id, peer]) => this.isMember(id) && peer.lanes.control.identity).map(([id]) => id),
       send: (to, message) => this.send(to, "control", message),
     });
     const address = peers.find(({ id }) => id === identity.node) ?? listen;
-    const neighbours = new Neighbours(more.neighbours ?? { isStrict: () => false, secrets: () => [], usersAt: () => undefined });
+    const neighbours = new Neighbours(more.neighbours ?? { secrets: () => [], usersAt: () => undefined });
     const { revokedUntilMs = () => undefined } = more;
-    this.context = { identity, address, known, tls, revokedUntilMs, neighbours, system, log };
+    const tooOld = (why: string): void => (this.closing === undefined ? events.tooOld?.(why) : undefined);
+    this.context = { identity, address, known, tls, revokedUntilMs, neighbours, system, log, tooOld };
     this.listenAt = listen;
     this.lacksAddress = isUnspecified(address.host);
     this.events = events;
@@ -370,11 +373,6 @@ export class Links {
 
 function authoritiesIn(ca: string): string[] {
   return ca.match(/-----BEGIN CERTIFICATE-----[^-]+/g) ?? [];
-}
-
-/** The first version did not know the question. */
-function canVouch(identity: LinkIdentity | undefined): boolean {
-  return identity !== undefined && identity.capabilities.stateVersion > 1;
 }
 
 function higher(a: number | undefined, b: number | undefined): number | undefined {

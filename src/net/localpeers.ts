@@ -1,6 +1,6 @@
 // Authenticates peers on the same machine when links have no TLS, since any local process can connect.
 // - A peer is trusted if it runs as the same user or as root. Any other peer must prove that it has the admin token by signing a nonce.
-// - Each end checks the other. Open links are rechecked, because state version 1 accepted links without authentication.
+// - Each end checks the other.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http2";
@@ -8,8 +8,6 @@ import { limits } from "../limits.ts";
 import { usersAt, type PortPair } from "./localusers.ts";
 
 export type NeighbourOptions = {
-  /** Whether all members support authentication by signed nonce. True from state version 2 on. */
-  readonly isStrict: () => boolean;
   /** This node's admin tokens, if any. The node signs its proofs with the first token. */
   readonly secrets: () => readonly string[];
   readonly usersAt?: ((ends: PortPair) => readonly number[] | undefined) | undefined;
@@ -29,10 +27,6 @@ export class Neighbours {
 
   constructor(options: NeighbourOptions) {
     this.options = options;
-  }
-
-  get isStrict(): boolean {
-    return this.options.isStrict();
   }
 
   /** Whether the peer runs as this user or root. Also true if the OS can't tell. */

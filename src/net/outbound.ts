@@ -27,7 +27,7 @@ import type { Address } from "../base/address.ts";
 import type { PeerAddress } from "./address.ts";
 import type { TlsMaterial } from "./certificates.ts";
 import { encodeFrame } from "./frame.ts";
-import { certificateUri, helloHeaders, knowsMore, readIdentity, refusals, serverUri, whyRefuseAnswer } from "./identity.ts";
+import { certificateUri, helloHeaders, knowsMore, readIdentity, refusals, serverUri, whyRefuseAnswer, whyTooOld } from "./identity.ts";
 import type { Neighbours } from "./localpeers.ts";
 import type { Acquaintances, Lane, LinkIdentity, RefusalReason } from "./identity.ts";
 import { wasIssuedUntil } from "./certificates.ts";
@@ -51,6 +51,8 @@ export type LinkContext = {
   readonly neighbours: Neighbours;
   readonly system: System;
   readonly log: LinkLog;
+  /** A member was refused for its version, in either direction. */
+  readonly tooOld: (why: string) => void;
 };
 
 export type OutboundHooks = {
@@ -222,12 +224,12 @@ export class Outbound {
     const { identity: { node }, neighbours } = this.context;
     const { lane, peer: { id } } = this;
     const proof = neighbours.prove(this.toSign, { from: node, to: id, lane, part: "hello" });
-    return neighbours.isStrict ? { ...neighbours.ask({ from: id, to: node, lane, part: "answer" }), ...proof } : proof;
+    return { ...neighbours.ask({ from: id, to: node, lane, part: "answer" }), ...proof };
   }
 
   private whyForeign(session: ClientHttp2Session, headers: IncomingHttpHeaders): RefusalReason | undefined {
     const { identity, neighbours, tls } = this.context;
-    if (tls !== undefined || !neighbours.isStrict || neighbours.isOwn(session.socket)) return undefined;
+    if (tls !== undefined || neighbours.isOwn(session.socket)) return undefined;
     const way = { from: this.peer.id, to: identity.node, lane: this.lane, part: "answer" } as const;
     return neighbours.hasProven(headers, way) ? undefined : "foreign_user";
   }
@@ -277,6 +279,11 @@ export class Outbound {
       else this.fail(session, `refused: ${reason}`, told);
       this.hooks.refused(this, reason, !isTaken);
       return;
+    }
+    const tooOld = whyTooOld(answer);
+    if (tooOld !== undefined) {
+      this.fail(session, "refused: too old", tooOld);
+      return this.context.tooOld(tooOld);
     }
     this.identity = answer;
     this.lastKnown = this.address;

@@ -2,7 +2,6 @@
 // (J1) A job in a namespace that the caller can't see gets the same response as a job that doesn't exist.
 
 import { PawlError } from "../base/errors.ts";
-import { supports } from "../base/state-versions.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";
 import { everything, parseGrant, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
@@ -360,11 +359,11 @@ class Authorizer {
 
   /**
    * Returns the grants for the audit record. An unrestricted personal token is stored with `admin@*`, but in effect it has only its owner's
-   * grants. From state version 3 on, the audit record shows the owner's grants instead.
+   * grants. The audit record shows the owner's grants instead.
    */
   private grantsOf(row: PrincipalFields | undefined): readonly string[] {
-    const { version, principals } = this.state;
-    const isUnlimited = supports(version, "ownerGrants") && row?.owner !== undefined && row.grants.join() === "admin@*";
+    const { principals } = this.state;
+    const isUnlimited = row?.owner !== undefined && row.grants.join() === "admin@*";
     return (isUnlimited ? principals.rows.get(row.owner) : row)?.grants ?? [];
   }
 

@@ -42,7 +42,6 @@ import { ByteWriter } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
 import { signalCommand, withCallsJudged } from "./workflow-changes.ts";
-import { supports } from "../base/state-versions.ts";
 import { eraseFields } from "../jobs/erasure-commands.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -92,9 +91,8 @@ export function planChange(
   }
   if (change.kind === "redrive" || change.kind === "put_aside") return { settle: undefined, command: decision(state, change, key) };
   if (change.kind === "save") {
-    const { executionId, token, text } = change;
+    const { executionId, token, text, serial } = change;
     const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
-    const serial = state.version > 2 ? change.serial : undefined;
     return { settle: undefined, command: { kind: "save", key, sequence, token, text, serial } };
   }
   if (change.kind === "operate" || change.kind === "backfill" || change.kind === "end_operation") {
@@ -144,15 +142,12 @@ function decision(state: State, change: Extract<Change, { kind: "redrive" | "put
   const { jobId, executionId } = change;
   const sequence = executionId === undefined ? 0 : (parseExecutionId(state.idSpace, executionId) ?? NO_SEQUENCE);
   if (change.kind === "redrive") {
-    const isBulk = supports(state, "families") ? change.isBulk : undefined;
-    const { steps, retry, force, hasLargeValues } = change;
+    const { steps, retry, force, isBulk, hasLargeValues } = change;
     return { kind: "redrive", key, jobId, sequence, steps, retry, force, isBulk, hasLargeValues };
   }
   return { kind: "aside", key, jobId, sequence, by: change.by?.principal ?? ADMIN, reason: change.reason };
 }
 
-/** What a class has from the second version on, whatever its maker asked for. */
-const unknownToFirst = { queue: undefined, namespace: undefined };
 const ADMIN = "admin";
 const NO_SEQUENCE = 2 ** 48 - 1;
 
@@ -284,8 +279,7 @@ function updateCommand(
       oneShot: false,
       paused: false,
     };
-  const changed = patched(spec, change.patch);
-  const merged = state.version === 1 ? { ...changed, class: { ...changed.class, ...unknownToFirst } } : changed;
+  const merged = patched(spec, change.patch);
   // Saving the same schedule again doesn't restart an interval that counts from the end.
   const isRunningOn = afterEndOf(spec.schedule) !== undefined && scheduleText(spec.schedule) === scheduleText(merged.schedule);
   const fields = fieldsOf(merged);

@@ -1,6 +1,5 @@
 // Plans changes to the copies of every-node jobs (H26). The leader only proposes them, and the state machine validates them again.
 
-import { supports } from "../base/state-versions.ts";
 import type { JobRef } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
 import { copyProblem, lacksCopy, refOfJob, selectsNode, type CopiesOrder, type MissedRuns } from "../jobs/everynode.ts";
@@ -32,7 +31,7 @@ export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGo
     }
   }
   const { added, waiting, ended } = findMissing(state, isGone, limits.copiesPerCommandMax - dated.length - dropped.length);
-  if (supports(state, "trackedCopies") && waiting.length + ended.length > 0) return { dated, dropped, added, waiting, ended };
+  if (waiting.length + ended.length > 0) return { dated, dropped, added, waiting, ended };
   return dated.length + dropped.length + added.length === 0 ? undefined : { dated, dropped, added };
 }
 
@@ -71,7 +70,7 @@ function findMissing(state: State, isGone: (node: NodeRow) => boolean, max: numb
     const without = candidates.filter((node) => lacksCopy(state, parent, node));
     const isOver = without.length === 0 && row.ended.length > 0 && state.everyNode.countOf(parent) === 0;
     if (isOver && row.isOver === undefined) found.ended.push(ref);
-    const keepsTime = supports(state, "trackedCopies") && !state.jobs.has(parent, jobFlags.paused);
+    const keepsTime = !state.jobs.has(parent, jobFlags.paused);
     let isFull = false;
     for (const { id: node } of without) {
       if (found.added.length + found.waiting.length >= max) return found;

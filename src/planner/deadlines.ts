@@ -1,6 +1,5 @@
 // Proposes a timeout when an attempt is past its deadline and grace period, and its node still hasn't ended it (H7).
 
-import { supports } from "../base/state-versions.ts";
 import { BUILT_IN_TYPES } from "../definition/job-types.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
@@ -76,7 +75,7 @@ export class Deadlines {
 
   private mayOverrun(slot: number, { jobType }: ClassSpec): boolean {
     const { state, items } = this;
-    return supports(state, "overrunningHandlers") && !BUILT_IN_TYPES.has(jobType) && items.mayOverrun(state.live.session[slot] as number);
+    return !BUILT_IN_TYPES.has(jobType) && items.mayOverrun(state.live.session[slot] as number);
   }
 
   private expire(slot: number, { retry }: ClassSpec, nowMs: number): void {

@@ -2,9 +2,8 @@
 // - A rate is forgotten once it can delay no start. A turn is forgotten once no key with an earlier turn is waiting (H36).
 // - After an upgrade, jobs get their own key and window, which frees the classes and schedules that held them.
 
-import { supports } from "../base/state-versions.ts";
 import type { UnusedKeyTimes } from "../jobs/apply/forget-keys.ts";
-import { hasInternedParts } from "../jobs/apply/reclass.ts";
+import { hasInternedParts } from "../migrations/old-rows.ts";
 import type { Command } from "../jobs/command.ts";
 import type { State } from "../jobs/state.ts";
 import type { KeyTimes } from "../jobs/tables/key-times.ts";
@@ -29,7 +28,7 @@ export class KeyUpkeep {
 
   /** Called on every leader tick. */
   look(monotonicMs: number, clock: { read(): { readonly nowMs: number; readonly trusted: boolean } }): Command[] {
-    if (monotonicMs < this.dueMs || !supports(this.state, "perCustomer")) return [];
+    if (monotonicMs < this.dueMs) return [];
     this.dueMs = monotonicMs + limits.keyUpkeepMs;
     const { rates, turns } = this.state.keys;
     const reading = rates.size + turns.size === 0 ? undefined : clock.read();

@@ -4,7 +4,6 @@
 //      Runs with steps or required abilities have their own lines too, because only some workers take them. So do alerts,
 //      which can start while the jobs before them find no slot (H58).
 
-import { supports } from "../base/state-versions.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { needsOf, requiredAbilities } from "../jobs/apply/admission.ts";
 import { mustNotSkip } from "../jobs/run-room.ts";
@@ -46,7 +45,7 @@ export class LineIndex {
     if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
     if (requiredAbilities(state, slot) !== 0) return this.pinnedLine(slot, shared, own);
     if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
-    const needsRunRoom = slot === 0 && supports(state, "lifeCycleRules") && mustNotSkip(state, job) && !state.alerts.rows.has(job);
+    const needsRunRoom = slot === 0 && mustNotSkip(state, job) && !state.alerts.rows.has(job);
     const place = 3 * (state.jobs.class[job] as number) + (slot === 0 ? Number(needsRunRoom) : 2);
     const known = this.byClass[place];
     if (known !== undefined && known.shared === shared) return known;

@@ -2,9 +2,7 @@
 // - A run can misfire only if it was due before scheduling last resumed. Later runs are merely waiting their turn.
 // - If any of a job's runs was more than `misfire.within` late when scheduling resumed, the misfire policy applies to all the runs that
 //   were due by then. Otherwise they all start in order (H9). "fire_once_within" applies however late they are.
-// - In state version 1, the policy applies only to runs more than `within` late, because the plan items for newer runs need version 2.
 
-import { supports } from "../base/state-versions.ts";
 import { ownMax, type ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import { pauseOf, type ShardClass } from "../jobs/tables/classes.ts";
@@ -51,7 +49,7 @@ export function misfireItems(
   const generation = jobs.generation[job] as number;
   const revision = jobs.revision[job] as number;
   const { policy, max, withinMs } = spec.misfire;
-  const coversAll = supports(state, "orderedCatchUp") && policy !== "skip";
+  const coversAll = policy !== "skip";
   const missed = book.missed(job, dueMs, coversAll ? judgedAtMs : judgedAtMs - withinMs - 1);
   const fireAll = policy === "fire_all" && missed.count <= max && !missed.more;
   const fireOnce = policy === "fire_once" || (policy === "fire_once_within" && judgedAtMs - missed.lastMs <= withinMs);
@@ -90,7 +88,7 @@ export function missedItem(
  */
 export function skipOverlapping(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number, nowMs: number): number {
   const { spec } = state.classOf(job);
-  const fromMs = spec.overlap === "skip" && supports(state, "skipsWhileWaiting") ? book.next(job, dueMs) : 0;
+  const fromMs = spec.overlap === "skip" ? book.next(job, dueMs) : 0;
   if (fromMs === 0 || fromMs > nowMs) return 0;
   const passed = book.between(job, fromMs, nowMs);
   const room = ownMax(spec) - 1;

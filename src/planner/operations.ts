@@ -1,6 +1,5 @@
 // Turns a bulk operation request into a command, and computes the due times of the jobs that it resumes.
 
-import { supports } from "../base/state-versions.ts";
 import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
@@ -24,14 +23,14 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants, final, steps, force, hasLargeValues, note } = change;
   const at = selectsDeadLetters(action) ? "" : "1";
-  const byWords = selectsByWords(state, change);
+  const byWords = selectsByWords(change);
   const choices = { running, dependants, final, steps, force, hasLargeValues, note };
   return begin({ action, select, byWords, rate, isDry, ...choices, by, end, at }, [], key);
 }
 
 /** A deletion matches one literal text. Words match more jobs, so a script written for an older release would delete too many. */
-export function selectsByWords(state: State, { action, select }: Pick<OperationFields, "action" | "select">): true | undefined {
-  return select.search !== undefined && action !== "cancel" && supports(state, "searchByWords") ? true : undefined;
+export function selectsByWords({ action, select }: Pick<OperationFields, "action" | "select">): true | undefined {
+  return select.search !== undefined && action !== "cancel" ? true : undefined;
 }
 
 function backfillCommand(

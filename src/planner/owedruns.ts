@@ -1,7 +1,6 @@
 // Handles the runs that are already due when a job is about to be changed (H1f). Each of these runs is either queued with the old
 // definition or recorded as not having run.
 
-import { supports } from "../base/state-versions.ts";
 import { runsOfParent, awaitsReplaced } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";
 import { ownMax } from "../definition/spec.ts";
@@ -30,8 +29,7 @@ export class Owing {
     const generation = state.jobs.generation[job] as number;
     const revision = state.jobs.revision[job] as number;
     this.made++;
-    if (supports(state, "orderedCatchUp")) writer.owed(job, generation, revision, dueMs, nextMs);
-    else writer.due(job, generation, revision, dueMs, nextMs, 0);
+    writer.owed(job, generation, revision, dueMs, nextMs);
   }
 
   /** Applies the overlap policy to a due time that passed during normal operation. */
@@ -39,7 +37,7 @@ export class Owing {
     const { state, book, job } = this;
     const { spec } = state.classOf(job);
     const isFull = (state.jobs.liveCount[job] as number) + runsOfParent(state, job, spec) + this.made >= ownMax(spec);
-    const runsAnyway = !supports(state, "orderedCatchUp") || spec.overlap === "allow" || (spec.overlap === "skip" && !isFull);
+    const runsAnyway = spec.overlap === "allow" || (spec.overlap === "skip" && !isFull);
     if (runsAnyway || (this.made === 0 && awaitsReplaced(state, job))) return this.fire(dueMs, book.next(job, dueMs));
     if (spec.overlap === "skip") return this.pass(dueMs, dueMs, 1, book.next(job, dueMs));
     const { count, lastMs, beforeLastMs } = book.missed(job, dueMs, this.nowMs);

@@ -376,7 +376,7 @@ export class Planner {
     if (slot !== 0) return runsMost(state, slot, line.shared) || (ahead !== 0 && this.inFlight[state.itemOfLive(ahead)] === 0);
     const { spec } = line.shared;
     if (isOnHold(state, item) || awaitsReplaced(state, item)) return true;
-    if (state.version === 1 || !isFull(state, item, spec)) return false;
+    if (!isFull(state, item, spec)) return false;
     return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.servedSinceMs(line.shared, item);
   }
 
@@ -445,7 +445,7 @@ export class Planner {
     }
     if (spec.everyNode && this.waitsForNode(job)) return this.park(line);
     const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared, job));
-    const isCaughtUp = state.version > 1 && dueMs <= judgedAtMs;
+    const isCaughtUp = dueMs <= judgedAtMs;
     if (this.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
     // With slots free, it waits only for those ahead to be queued. If it were queued too, later runs would overtake it (P4).
     if (this.pools.free > 0 && line.flow.isBehindQueueing) return 0;
@@ -480,7 +480,7 @@ export class Planner {
     const { state, book } = this;
     const { overlap } = line.shared.spec;
     const session = this.place(line);
-    const isFullSkip = state.version > 1 && overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
+    const isFullSkip = overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
     const mayWait = session === 0 && !isFullSkip && !this.targets.isHeldBack;
     if (mayWait && (!this.isToQueue(line, nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
     if (session === 0 && !isFullSkip) this.countQueueing(line);

@@ -11,7 +11,6 @@ import { coldKeys, dayAndPlaceIn } from "../jobs/tables/cold.ts";
 import type { Command } from "../jobs/command.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
-import { supports } from "../base/state-versions.ts";
 import { utf8Text } from "../base/bytes.ts";
 import { neededRevision } from "../jobs/views/bodies.ts";
 import { segmentOf } from "../jobs/bodies.ts";
@@ -31,16 +30,11 @@ function under(prefix: string): AgingRange {
 
 export const endedRange: AgingRange = under(coldKeys.ended(""));
 
-/** The ranges of cold rows that are to be looked through for agedRows(), a page at a time. */
-export const agingRanges: readonly AgingRange[] = [endedRange, under(coldKeys.lefts), under(coldKeys.abouts)];
-
-/** From state version 5 on, lists name the jobs of each day, so nobody looks through their rows. */
+/** The ranges of cold rows that are to be looked through for agedRows(), a page at a time. Lists name the finished jobs of each day. */
 export function agingRangesOf(state: State): AgingRange[] {
-  if (!supports(state, "bodyFiles")) return [...agingRanges];
   const day = state.historyFromDay;
   const replaced = { gt: coldKeys.replacements, lt: coldKeys.replaced(day, 0), limit: limits.forgetKeysMax / 4 };
   const listed = { gt: coldKeys.idLists, lt: coldKeys.idList(day, 0), limit: Math.floor(limits.forgetKeysMax / 2 / limits.segmentListIds) };
-  if (!supports(state, "oneRemoval")) return [replaced, listed, ...agingRanges.slice(1)];
   return [replaced, listed, ...[coldKeys.lefts, coldKeys.leftovers, ...rowsSearchedFor("expiry")].map(under)];
 }
 

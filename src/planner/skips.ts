@@ -1,6 +1,5 @@
 // Writes the plan items for skipped runs. A skipped due time gets its own record, needs no slot, and is never a catch-up run (H27).
 
-import { supports } from "../base/state-versions.ts";
 import { PlanWriter, planType } from "../jobs/items.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { State } from "../jobs/state.ts";
@@ -42,11 +41,9 @@ export class SkipAwareWriter extends PlanWriter {
     return this.state.skips.has(job) && this.instants(job).includes(dueMs);
   }
 
-  /** Older state versions plan an ordinary due run with no slot, which is queued if the skip is undone before it is applied. */
   skip(job: number, dueMs: number): void {
     const { generation, revision } = this.state.jobs;
-    const type = supports(this.state, "lifeCycleRules") ? planType.skip : planType.due;
-    this.fire(type, job, generation[job] as number, revision[job] as number, dueMs, this.book.next(job, dueMs), 0);
+    this.fire(planType.skip, job, generation[job] as number, revision[job] as number, dueMs, this.book.next(job, dueMs), 0);
   }
 
   /**

@@ -4,7 +4,6 @@
 //   have tried it, as after a restart, so the first runs find that out for the others.
 
 import type { ClassSpec } from "../definition/spec.ts";
-import { EVERY_TARGET } from "../definition/targets.ts";
 import { needsOf } from "../jobs/apply/admission.ts";
 import type { Command } from "../jobs/command.ts";
 import { PlanWriter } from "../jobs/items.ts";
@@ -63,7 +62,6 @@ export class Targets {
     // A pause must not use up the wait.
     if (needs.targetWaitMs === undefined || state.settings.halt !== undefined || pauseOf(line.shared) !== undefined) return false;
     const { able, reaching } = this.reach(needs, slot === 0 ? targetOfJob(state, item) : targetOfRun(state, slot), this.usable);
-    // If only older workers are left, one of them gets the run, and its member hands it back with the reason.
     if (able.length === 0) return false;
     this.isHeldBack = reaching.length === 0 && (slot === 0 || (waitLeftMs(state, slot) > 0 && !isWoken(state, slot)));
     this.considered = { line, nodes: reaching.length > 0 || this.isHeldBack ? reaching : able };
@@ -82,7 +80,7 @@ export class Targets {
 
   private reach(needs: ClassSpec, target: string, usable: Usable): Reach {
     const reports = ({ session }: NodeRow, name: string): boolean => this.reports.get(session)?.targets.has(name) === true;
-    const able = eligibleNodes(this.state, needs).filter((node) => node.slots > 0 && usable(node.session) && !reports(node, EVERY_TARGET));
+    const able = eligibleNodes(this.state, needs).filter((node) => node.slots > 0 && usable(node.session));
     return { able, reaching: able.filter((node) => !reports(node, target)) };
   }
 

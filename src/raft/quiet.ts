@@ -1,6 +1,5 @@
 // Slows down heartbeats while the log is idle, and extends the followers' election timeout to match.
 // - Followers extend their timeout several heartbeats before the leader drops to its slowest rate.
-// - Version 1 members never extend their timeout, so the leader avoids the slowest rate while the cluster may have such a member.
 // (K2) A new log entry immediately restores normal timing.
 
 import type { RaftOptions } from "./types.ts";
@@ -9,7 +8,7 @@ import type { RaftOptions } from "./types.ts";
 const CALM_BEATS = 10;
 const RESTING_BEATS = 20;
 
-type Timing = Pick<RaftOptions, "heartbeatMs" | "electionTimeoutMs" | "arePatient">;
+type Timing = Pick<RaftOptions, "heartbeatMs" | "electionTimeoutMs">;
 
 export class Quiet {
   private lastIndex = 0;
@@ -22,8 +21,8 @@ export class Quiet {
   }
 
   /** Returns the heartbeat interval. In an idle cluster, it grows to a quarter or a half of the minimum election timeout. */
-  periodMs({ heartbeatMs, electionTimeoutMs, arePatient = () => true }: Timing): number {
-    if (this.beats > RESTING_BEATS && arePatient()) return electionTimeoutMs / 2;
+  periodMs({ heartbeatMs, electionTimeoutMs }: Timing): number {
+    if (this.beats > RESTING_BEATS) return electionTimeoutMs / 2;
     return this.beats > CALM_BEATS ? electionTimeoutMs / 4 : heartbeatMs;
   }
 

@@ -54,8 +54,6 @@ export type RaftOptions = {
   readonly uncommittedMaxBytes: number;
   readonly logCacheMaxBytes: number;
   readonly readsWaitingMax: number;
-  /** Whether all members are known to be patient with a leader that rests (quiet.ts); they are when absent. */
-  readonly arePatient?: () => boolean;
   /** Seeded generator, uniform in [0, 1). */
   readonly random: () => number;
 };

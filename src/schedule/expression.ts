@@ -1,5 +1,5 @@
 // Owns: the text of a cron expression as it is read today: what is accepted, what it means, and why not. Schedules that were stored before
-// there was this reading are firstreading.ts's; what the fields mean in time is the business of matcher.ts and cron.ts.
+// there was this reading are first-reading.ts's; what the fields mean in time is the business of matcher.ts and cron.ts.
 //
 // Syntax: [second] minute hour day-of-month month day-of-week, or an alias. A field is a list of `*`, numbers, ranges and steps; lists may
 // overlap, ranges may pass the end (FRI-MON, 22-2). Months and weekdays have English names of three letters or more; 7 is Sunday too. Days

@@ -15,7 +15,7 @@ import { CronSchedule } from "./cron.ts";
 import { normalised, parseFields, refused } from "./expression.ts";
 import { sameTimes } from "./fields.ts";
 import type { CronFields } from "./fields.ts";
-import { firstReading } from "./firstreading.ts";
+import { firstReading } from "../migrations/first-reading.ts";
 import { aroundHolidays } from "./holidays.ts";
 import { EARLIEST_MS, IntervalSchedule, LATEST_MS } from "./interval.ts";
 import { Matcher } from "./matcher.ts";
@@ -138,7 +138,7 @@ function withZone(whole: string, timezone: string | undefined): { readonly text:
   throw refused(`starts with ${prefix.trim()}, but timezone is set too; remove one of them`);
 }
 
-/** A schedule that the first reading takes for the same is stored as it always was: older members can be handed it. */
+/** A schedule that the first reading takes for the same is stored as it always was: saving it again changes nothing. */
 function markOf(text: string): { readonly days?: 2 } {
   const fields = parseFields(text);
   const first = firstReading(text);

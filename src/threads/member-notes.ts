@@ -1,16 +1,16 @@
 // Updates the data directory's list of members whenever the membership changes.
 
 import { messageOf } from "../base/errors.ts";
-import { supports } from "../base/state-versions.ts";
 import { decodePlace } from "../cluster/members/members.ts";
 import type { Replica } from "../cluster/replica.ts";
 import { writeKnownMembers } from "../config/known-members.ts";
+import { isOutdated } from "../migrations/outdated-state.ts";
 
 /** Returns a function to call after log entries are applied. */
 export function memberNotes(dataDir: string, warn: (fields: object, message: string) => void): (replica: Replica | undefined) => void {
   let notedIndex = -1;
   return (replica) => {
-    if (replica === undefined || !supports(replica.state, "memberLists")) return;
+    if (replica === undefined || isOutdated(replica.state)) return;
     const { index, membership } = replica.raft.membership();
     if (index === notedIndex || index > replica.state.appliedIndex || !replica.hasCaughtUp) return;
     notedIndex = index;

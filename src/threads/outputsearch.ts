@@ -10,7 +10,7 @@ import { newestReplays } from "../worker/output/replays.ts";
 
 export type FoundOutput = { readonly parts: readonly OutputPart[] | undefined; readonly isAway?: boolean };
 
-/** Where output is fetched from. Passing `attempt` asks for only that attempt, but older Pawl versions return all attempts. */
+/** Where output is fetched from. Passing `attempt` asks for only that attempt. */
 export type OutputSources = {
   readonly self: string;
   /** Queries this node's own state. */

@@ -79,7 +79,7 @@ class Containers {
     watch.attempts.add(context);
     try {
       await watch.clearWayFor(context);
-      if (!watch.isUp) return this.handBack(context);
+      if (!watch.isUp) return this.handBack();
       name = await this.make(spec, body, context);
       signal.throwIfAborted();
       const files = new ContainerFiles(engine, name, context);
@@ -100,12 +100,12 @@ class Containers {
     if (!(error instanceof ContainerStepError)) throw error;
     if (!isOutage(error.cause)) return mayHaveStarted ? lost(reasonOf(error.cause)) : failedWith(error.message);
     watch.setUp(false);
-    return mayHaveStarted ? lost(watch.outageText) : this.handBack(context);
+    return mayHaveStarted ? lost(watch.outageText) : this.handBack();
   }
 
-  private handBack({ mayGiveBack }: RunContext): RunOutcome {
+  private handBack(): RunOutcome {
     const error = this.options.watch.outageText;
-    return mayGiveBack === true ? { ok: false, error, isGivenBack: true, waitMs: limits.engineGivenBackMs } : failedWith(error);
+    return { ok: false, error, isGivenBack: true, waitMs: limits.engineGivenBackMs };
   }
 
   /** Best-effort cleanup at exit. Any containers left over are found later by their labels. */

@@ -57,8 +57,8 @@ export type RunContext = HostedAttempt & {
   /** Aborts at the timeout, at a cancellation, and when the token has become void. */
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
-  /** Whether an attempt may be given back: members that run an older Pawl would try it again at once. */
-  readonly mayGiveBack?: boolean | undefined;
+  /** The attempt has sent something already, so it can't be given back. */
+  readonly hasSent?: true;
   /** What it may use at most, where its job says so. */
   readonly memoryMib?: number | undefined;
   /** Processors. */

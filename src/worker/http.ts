@@ -64,8 +64,8 @@ export function httpExecutor(options: GuardOptions): Executor {
     const request = parseRequest(payload, context.secretOf ?? missingSecret);
     const signatures = signatureHeaders(request, context, system.wallMs());
     const { origin } = request.url;
-    const mayWait = context.waitsForTarget === true && context.mayGiveBack === true;
-    const restMs = context.mayGiveBack === true && !mayWait ? circuits.restMs(origin) : 0;
+    const mayWait = context.waitsForTarget === true && !context.hasSent;
+    const restMs = !context.hasSent && !mayWait ? circuits.restMs(origin) : 0;
     if (restMs > 0) return givenBack(request.url, restMs, system);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
     const watch = mayWait ? probes.watch(targetOf(context.payload), request.url) : undefined;
@@ -96,8 +96,7 @@ async function sendInTurn(payloads: readonly unknown[], context: RunContext, sen
   const first = Math.max(0, payloads.findIndex((_, at) => checkpointAt(at) === context.checkpoint));
   let outcome = succeeded;
   for (let at = first; at < payloads.length && outcome.ok; at++) {
-    // An attempt that has sent something can't be given back.
-    outcome = await send(payloads[at], at === first ? context : { ...context, mayGiveBack: false });
+    outcome = await send(payloads[at], at === first ? context : { ...context, hasSent: true });
     if (!outcome.ok && at > first) context.save?.(checkpointAt(at));
   }
   return outcome;

@@ -84,8 +84,6 @@ export class Runner {
   private hung = 0;
   private readonly hungByJob = new Map<string, number>();
   private refusing = false;
-  /** The outcome `lost` came with the same state version as steps. */
-  private takesLosses = false;
   /** For how long it was waited already for what was aborted at the end. */
   private waitedMs = 0;
   /** Called when nothing is held, and when nothing runs any more. */
@@ -104,7 +102,6 @@ export class Runner {
   /** Starts what the batch holds, as far as it still may start; results come by `report`, never from within this call's turn
    *  unless a batch of results is full. */
   start(batch: StartBatch): void {
-    this.takesLosses = batch.takesSteps === true;
     if (batch.isAdoption === true) return this.adopt(batch);
     const { system, executors } = this.options;
     const types = batch.typeNames.map((name) => executors.get(name));
@@ -275,7 +272,7 @@ export class Runner {
     if (executor === undefined) {
       const type = batch.typeNames[batch.types[i] as number];
       const unknown = `no handler for job_type "${type}" on this node: add its plugin, or use tags to run the job elsewhere`;
-      this.add(sequence, token, batch.mayGiveBack === true ? givenBack(unknown) : failedWith(unknown), startAtMs);
+      this.add(sequence, token, givenBack(unknown), startAtMs);
       return;
     }
     const details = detailsOf(batch.details, i, sequence);
@@ -319,7 +316,7 @@ export class Runner {
       sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, pod, deliverOnce: details.deliverOnce,
       timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
       isWorkflow: details.steps?.workflow !== undefined, isAlert: details.news !== undefined,
-      mayOverrun: batch.mayOverrun === true && executor.isHandler === true,
+      mayOverrun: executor.isHandler === true,
     };
     this.attempts.set(sequence, attempt);
     this.running++;
@@ -356,7 +353,7 @@ export class Runner {
     return new Checkpoints(system, (progress) => saveCheckpoint(executionId, tokenCounter, progress), warn);
   }
 
-  private stepHost(sequence: number, token: number, { steps: atStart, executionId }: StartDetails, hasWorkflows?: boolean): StepHost {
+  private stepHost(sequence: number, token: number, { steps: atStart, executionId }: StartDetails): StepHost {
     const { system } = this.options;
     const own = (): Attempt | undefined => (this.attempts.get(sequence)?.token === token ? this.attempts.get(sequence) : undefined);
     const store: StepHost["store"] = async (step, sync) => {
@@ -367,7 +364,7 @@ export class Runner {
       return verdict;
     };
     const display = stepDisplay(system, (step) => this.options.reportProgress?.({ executionId, token, step }));
-    if (atStart?.workflow === undefined) return { system, atStart, hasWorkflows, store, display };
+    if (atStart?.workflow === undefined) return { system, atStart, hasWorkflows: true, store, display };
     const renew = (timeoutMs: number, attempt = own()): void => {
       if (attempt === undefined || attempt.verdict !== undefined) return;
       attempt.deadlineMs = system.monotonicMs() + timeoutMs;
@@ -376,7 +373,7 @@ export class Runner {
     };
     // A first step may begin before the attempt is held.
     const renewSoon = (timeoutMs: number): void => queueMicrotask(() => renew(timeoutMs));
-    const host: WorkflowHost = { system, atStart, hasWorkflows, store, display, renew: renewSoon, isLeaving: () => this.refusing };
+    const host: WorkflowHost = { system, atStart, store, display, renew: renewSoon, isLeaving: () => this.refusing };
     return host;
   }
 
@@ -400,8 +397,7 @@ export class Runner {
       timeoutMs: batch.timeoutsMs[i] as number,
       deliverOnce: details.deliverOnce,
       ...(details.lastAttempt && { lastAttempt: details.lastAttempt }),
-      mayGiveBack: batch.mayGiveBack,
-      stepHost: batch.takesSteps === true ? () => this.stepHost(sequence, token, details, batch.hasWorkflows) : undefined,
+      stepHost: () => this.stepHost(sequence, token, details),
       ...(details.memoryMib === undefined ? {} : { memoryMib: details.memoryMib }),
       ...(details.cpu === undefined ? {} : { cpu: details.cpu }),
       ...(details.keepsResult === undefined ? {} : { keepsResult: details.keepsResult }),
@@ -508,7 +504,7 @@ export class Runner {
       this.results.add(sequence, token, resultOutcome.completed, startAtMs, endAtMs, outcome.result);
     } else if (outcome.snooze !== undefined && verdict === undefined) {
       this.results.add(sequence, token, resultOutcome.snoozed, startAtMs, endAtMs, snoozeText(outcome.snooze, outcome.error));
-    } else if (outcome.isLost === true && verdict === undefined && this.takesLosses) {
+    } else if (outcome.isLost === true && verdict === undefined) {
       this.results.add(sequence, token, resultOutcome.lost, startAtMs, endAtMs, outcome.error);
     } else if (outcome.isUnsent === true && verdict === undefined) {
       this.results.add(sequence, token, resultOutcome.unsent, startAtMs, endAtMs, outcome.error);

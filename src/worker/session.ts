@@ -11,7 +11,6 @@
 //      hears nothing, and then another one may run.
 
 import type { DiskStep } from "../base/freespace.ts";
-import { supports } from "../base/state-versions.ts";
 import type { HeldAttempt } from "../jobs/command.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { findDefinition } from "../jobs/tables/definitionrows.ts";
@@ -51,7 +50,7 @@ export type SessionMessage =
       /** The node is leaving: it ends what it runs and takes nothing new. */
       readonly leaving: boolean;
       /** Its disk is nearly full; said by who passes the message on. */
-      readonly diskLow?: boolean | DiskStep | undefined;
+      readonly diskLow?: false | DiskStep | undefined;
       /** Of a worker that is no member: the highest token that has reached it. */
       readonly newest?: number | undefined;
       /** Such a worker reports a timeout only once the handler has ended (H7). Members always do. */
@@ -184,7 +183,7 @@ export class WorkerSession {
   }
 
   private reportTargets(nowMs: number): void {
-    const report = this.session !== 0 && supports(this.state, "targetWaits") ? this.targets.take(this.session, nowMs) : undefined;
+    const report = this.session !== 0 ? this.targets.take(this.session, nowMs) : undefined;
     if (report !== undefined) this.io.toLeader(report);
   }
 
@@ -352,7 +351,7 @@ export class WorkerSession {
         continue;
       }
       const isNeeded = isStartable && (needsDetails(this.state.classOfLive(slot)) || live.hasCheckpoint(slot) || this.io.wantsDetails);
-      const isNamed = isStartable && this.state.version > 2 && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
+      const isNamed = isStartable && this.state.jobs.has(live.job[slot] as number, jobFlags.oneShot);
       const definition = isNeeded || isNamed ? pinned(this.state, slot) : undefined;
       const bytes = isNeeded ? abouts.bytesOf(slot, definition, roomBytes <= 0) : 0;
       if (isStartable && (definition !== undefined || !isNeeded) && bytes !== undefined && (bytes === 0 || roomBytes > 0)) {
@@ -475,10 +474,6 @@ export function startBatch(
   const batch = {
     count,
     notAfterMs,
-    mayGiveBack: state.version > 1,
-    takesSteps: supports(state, "steps"),
-    hasWorkflows: supports(state, "workflows"),
-    mayOverrun: supports(state, "overrunningHandlers"),
     sequences: new Float64Array(count),
     tokens: new Float64Array(count),
     attempts: new Uint16Array(count),

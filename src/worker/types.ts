@@ -19,13 +19,6 @@ export type StartBatch = {
   readonly typeNames: readonly string[];
   /** Monotonic time after which nothing of this batch may be started any more: it is reported as not_started. */
   readonly notAfterMs: number;
-  /** Whether what is reported as not_started may say how long it has to wait. */
-  readonly mayGiveBack?: boolean | undefined;
-  /** Whether every member can store steps and snoozes. */
-  readonly takesSteps?: boolean | undefined;
-  readonly hasWorkflows?: boolean | undefined;
-  /** Whether the leader waits for a handler that is still executing after its timeout (H7). */
-  readonly mayOverrun?: boolean | undefined;
   /** These attempts are running already, so their tokens can be older than others (H31). */
   readonly isAdoption?: true;
   /** What an executor needs beyond the columns; nothing where the type needs nothing (a no-op without payload). Any other

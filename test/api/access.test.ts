@@ -313,7 +313,7 @@ test("a token's rate limit is enforced", async () => {
   assert.equal((await askAs(all.api, token, "GET", "/jobs")).statusCode, 200);
 });
 
-test("admin actions are audited before they run, and still work if an older member can't audit", async () => {
+test("admin actions are audited before they run", async () => {
   const backend = new FakeBackend();
   const system = new TestSystem();
   const api = await createApi({ backend, token: TOKEN, listen: { host: "127.0.0.1", port: 0 }, system, logger: false });
@@ -325,11 +325,9 @@ test("admin actions are audited before they run, and still work if an older memb
   assert.equal(backend.membership.length, 1);
   const change = backend.change.bind(backend);
   const add = { id: "n5", peer: "127.0.0.1:1", api: "127.0.0.1:2" };
-  backend.change = () => Promise.reject(new PawlError("upgrade_pending", "an older member"));
-  assert.equal((await ask(api, "POST", "/api/v1/cluster/members", add)).statusCode, 202);
   backend.change = () => Promise.reject(new PawlError("no_quorum", "nobody leads"));
   assert.equal((await ask(api, "POST", "/api/v1/cluster/members", add)).statusCode, 503);
-  assert.equal(backend.membership.length, 2, "what cannot be written down is not done");
+  assert.equal(backend.membership.length, 1, "what cannot be written down is not done");
   assert.equal((await ask(api, "GET", "/api/v1/cluster/backup")).payload, "whole backup", "but a backup, which may be needed then");
   backend.change = change;
 });

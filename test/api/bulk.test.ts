@@ -14,7 +14,8 @@ import type { Api } from "../../src/api/server.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { Bulk } from "../../src/jobs/bulk.ts";
 import type { ChangeOrigin } from "../../src/jobs/views.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
+import { ownVersions, upgradePending } from "../../src/jobs/versions.ts";
+import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { badJobs, good } from "./badjobs.ts";
 import { FakeBackend } from "./fakebackend.ts";
@@ -117,10 +118,12 @@ test("each line is answered in its place, a wrong one alone, and the last line s
 
 test("while a member is older, only the lines that it does not know are refused, also when the list comes again", async () => {
   const { api, backend } = await face();
-  let version = 1;
+  const isUsedBy = (change: Change): boolean => change.kind === "create_many" && Buffer.from(change.batch).includes("stdin");
+  const versions = { ...ownVersions, newFeatures: [{ field: "payload.stdin", isUsedBy }] };
+  let version = versions.max - 1;
   const take = backend.bulk.bind(backend);
   backend.bulk = async (batch, origin) => {
-    const refusal = upgradePending(version, { kind: "create_many", batch });
+    const refusal = upgradePending({ versions, version }, { kind: "create_many", batch });
     if (refusal !== undefined) throw refusal;
     return take(batch, origin);
   };
@@ -135,7 +138,7 @@ test("while a member is older, only the lines that it does not know are refused,
     assert.deepEqual([...backend.jobs.keys()], ["job-0", "job-1"]);
   }
   assert.deepEqual((await send(api, JSON.stringify(newer))).at(-1), { done: true, cursor: "1", submitted: 0, refused: 1 });
-  version = 2;
+  version = versions.max;
   assert.deepEqual((await send(api, JSON.stringify(newer))).at(-1), { done: true, cursor: "1", submitted: 1, refused: 0 });
 });
 

@@ -11,7 +11,6 @@ for (const [header, failure, kinds, status] of [
   [`${ID}.0`, undefined, ["cancel"], 404],
   ["nonsense", undefined, ["cancel"], 404],
   [`${ID}.1`, undefined, ["supersede", "cancel"], 404],
-  [`${ID}.1`, "upgrade_pending", ["supersede", "cancel"], 404],
   [`${ID}.1`, "capacity", ["supersede", "cancel"], 404],
   [`${ID}.1`, "no_quorum", ["supersede"], 503],
 ] as const) {

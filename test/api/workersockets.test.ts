@@ -10,9 +10,11 @@ import type { StepWrite } from "../../src/definition/steps.ts";
 import { WORKERS_PATH, WorkerSockets } from "../../src/api/workers/websockets.ts";
 import { realSystem } from "../../src/system.ts";
 import type { WorkerDoor } from "../../src/worker/remote/backend.ts";
+import { STATE_VERSION_HEADER } from "../../src/worker/remote/older-workers.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 
-test("a worker gets upgrade_pending until the cluster has a key", () => {
+/** The response of a node that has no cluster key yet. */
+function responseTo(headers: IncomingMessage["headers"]): string {
   const vault = new Vault();
   const workerBackend: WorkerDoor = {
     writePod: async () => undefined,
@@ -33,11 +35,18 @@ test("a worker gets upgrade_pending until the cluster has a key", () => {
   let upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void = () => undefined;
   sockets.serve({ on: (_, listener) => void (upgrade = listener) });
   const socket = new PassThrough();
-  upgrade({ url: WORKERS_PATH, headers: {}, socket: {} } as IncomingMessage, socket, Buffer.alloc(0));
-  const response = String(socket.read());
-  assert.match(response, /^HTTP\/1\.1 409 /);
-  assert.match(response, /"upgrade_pending"/);
-  assert.match(response, /run the same newer version of Pawl/);
+  upgrade({ url: WORKERS_PATH, headers, socket: {} } as IncomingMessage, socket, Buffer.alloc(0));
+  return String(socket.read());
+}
+
+test("a worker gets upgrade_pending until the cluster has a key", () => {
+  assert.match(responseTo({ [STATE_VERSION_HEADER]: "7" }), /^HTTP\/1\.1 409 .*(?=.*"upgrade_pending")(?=.*cluster key)/s);
+});
+
+test("H59g: a worker from before 0.7.0 is told to upgrade", () => {
+  for (const headers of [{}, { [STATE_VERSION_HEADER]: "6" }, { [STATE_VERSION_HEADER]: "new" }]) {
+    assert.match(responseTo(headers), /^HTTP\/1\.1 409 .*this worker is older than 0\.7\.0.*upgrade Pawl on the worker/s);
+  }
 });
 
 /** Returns the writes that go to the log. */

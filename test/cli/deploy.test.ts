@@ -109,6 +109,12 @@ test("a held cluster can be downgraded, and its last hold is released after a ba
   assert.equal(planOf([released, released]), `${roll("b")}, drain a, backup a, install a, resume a`);
 });
 
+test("a running member from before 0.7.0 stops a deploy before it installs anything", () => {
+  const tooOld: Row = { ...OLD, isTooOld: true };
+  assert.throws(() => planOf([OLD, tooOld, OLD]), /older than 0\.7\.0, or a hold below 7, as on b\. First deploy 0\.7\.0/);
+  assert.equal(planOf([{}, { ...tooOld, ...STOPPED }]), "backup b, install b");
+});
+
 test("empty machines and former members never start a second cluster (D4)", () => {
   assert.equal(planOf([EMPTY, EMPTY, EMPTY]), "install a, install b, install c");
   assert.equal(planOf([EMPTY, EMPTY, EMPTY], { chosen: ["a"] }), "install a");

@@ -19,7 +19,6 @@ test("under light load, jobs are archived in the entry that ends them, with no e
   const archiving = leading(3, 0);
   assert.deepEqual([archiving.isReady(0), archiving.command(0, 0)], [false, undefined]);
   assert.deepEqual(archiving.command(0, 5), { kind: "archive", most: 10 });
-  assert.equal(leading(2, 0).command(0, 5), undefined, "older members don't know the command");
 });
 
 test("archiving waits out a peak, then proceeds one entry at a time", () => {

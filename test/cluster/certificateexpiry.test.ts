@@ -20,16 +20,14 @@ test("a node sends its expiry on connect and on renewal, and a disconnected peer
     return terms;
   };
   const [a, b] = [node("a", first), node("b")];
-  a.up("b", 2);
-  b.up("a", 2);
+  a.up("b");
+  b.up("a");
   assert.deepEqual([a.of("a"), a.of("b"), b.of("a"), delivered], [first, undefined, first, ["a to b"]], "b has no TLS");
   a.replaced(second);
   assert.deepEqual([a.of("a"), b.of("a")], [second, second]);
   a.down("b");
   a.replaced(first);
   assert.deepEqual(b.of("a"), second);
-  a.up("b", 1);
-  assert.equal(delivered.length, 2, "the first version would not understand it");
 });
 
 test("malformed messages are dropped, and other kinds are left unhandled", () => {

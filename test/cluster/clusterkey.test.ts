@@ -17,7 +17,7 @@ class Nodes {
   readonly ids = new Set<string>();
   readonly running = new Map<string, ClusterKey>();
   leader = "a";
-  version = 2;
+  version = 7;
   text = "";
   drawn = 0;
   sent = 0;
@@ -79,13 +79,13 @@ class Nodes {
   }
 }
 
-test("a key takes effect only once every member is upgraded, reachable and has it (K1)", () => {
+test("a key takes effect only once older data is raised, and every member is reachable and has it (K1)", () => {
   const nodes = new Nodes();
-  nodes.version = 1;
+  nodes.version = 6;
   for (const id of ["a", "b", "c"]) nodes.start(id);
   nodes.pass();
   assert.equal(nodes.files.size, 0);
-  nodes.version = 2;
+  nodes.version = 7;
   nodes.away.add("c");
   nodes.pass();
   assert.equal(nodes.common("a", "b", "c"), "none");

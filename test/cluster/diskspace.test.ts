@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskSpace, outlookOf } from "../../src/cluster/upkeep/diskspace.ts";
+import type { DiskStep } from "../../src/base/freespace.ts";
+import { DiskSpace } from "../../src/cluster/upkeep/diskspace.ts";
 import { limits } from "../../src/limits.ts";
 import { spaceLimits } from "../../src/limits/space.ts";
 import { decodeWorkerMessage, encodeWorkerMessage } from "../../src/dispatch/messages.ts";
@@ -74,19 +75,21 @@ test("below the reserve what grows is refused, what shrinks or goes on is not; i
   assert.deepEqual(at.alarms.map((text) => /no longer/.test(text)), [false, true]);
 });
 
+const EXHAUSTED: DiskStep = [2 ** 20, false, true];
+
 test("a leader refuses when the disks that are not low make no majority, in each of two sets of voters", () => {
   const at = new Machine(["a", "b", "c"]);
-  at.space.heard("b", true);
+  at.space.heard("b", EXHAUSTED);
   assert.ok(at.space.isAnyExhausted, "filing rests for a member that may give no room back");
   assert.equal(at.refused(), undefined);
-  at.space.heard("c", true);
+  at.space.heard("c", EXHAUSTED);
   assert.equal(at.refused(), "disk_full");
   at.mono += limits.diskToldMaxMs;
   assert.equal(at.refused(), undefined, "what was heard long ago does not count");
   const joint = new Machine(["a", "b", "c"], ["a", "d", "e"]);
-  joint.space.heard("d", true);
+  joint.space.heard("d", EXHAUSTED);
   assert.equal(joint.refused(), undefined);
-  joint.space.heard("e", true);
+  joint.space.heard("e", EXHAUSTED);
   assert.equal(joint.refused(), "disk_full");
   joint.space.heard("e", false);
   assert.equal(joint.refused(), undefined);
@@ -105,8 +108,7 @@ test("H49h: a leader takes a low follower's steps, and waits for it, but not for
   const [leader, follower] = [new Machine(["a", "b", "c"]), new Machine(["a"])];
   follower.free = 80 * 2 ** 20;
   await follower.space.watch();
-  assert.equal(follower.space.report({ version: 6 }, { isBehind: true }), true);
-  const diskLow = follower.space.report({ version: 7 }, { isBehind: true });
+  const diskLow = follower.space.report({ isBehind: true });
   const sent = { kind: "beat", node: "b", session: 1, sentAtMs: 0, wallMs: 0, leaving: false, diskLow } as const;
   assert.deepEqual(decodeWorkerMessage(encodeWorkerMessage(sent)), sent);
   for (; leader.mono <= spaceLimits.behindMaxMs; leader.mono += limits.beatMs) {
@@ -137,9 +139,4 @@ test("free blocks are counted in the file system's own unit, not in its best siz
 test("a ZFS dataset counts as a large disk, because its size shrinks as its pool fills", () => {
   const mount = { bavail: 10, blocks: 11, bsize: 2 ** 20, files: 0, ffree: 0 };
   assert.deepEqual([0xef53, 0x2fc12fc1].map((type) => freeSpaceIn({ ...mount, type }).sizeBytes), [11 * 2 ** 20, undefined]);
-});
-
-test("under a hold at version 6, only a sole member is judged by the size of its disk", () => {
-  const free = { bytes: 1, inodes: 1, sizeBytes: 2 };
-  assert.deepEqual([true, false].map((isAlone) => outlookOf({ version: 6 }, free, undefined, isAlone).sizeBytes), [2, undefined]);
 });

@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { OLDEST_SERVED_STATE_VERSION } from "../../src/base/state-versions.ts";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { Queries, type StateQuery } from "../../src/cluster/answers/queries.ts";
 import type { HistoryReader } from "../../src/cluster/answers/stores.ts";
 import { DEFAULT_QUEUE, type JobSpec } from "../../src/definition/spec.ts";
-import { hasExactCounts } from "../../src/jobs/apply/recount.ts";
+import { hasExactCounts } from "../../src/migrations/recount.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { ResultWriter } from "../../src/jobs/items.ts";
 import { findDeleted } from "../../src/jobs/tables/deletedrows.ts";
@@ -177,10 +178,10 @@ test("H54: counts, runs and completions agree with full scans, through upgrades,
     for (let round = 0; round < 4; round++) {
       for (let step = 0; step < 70; step++) await move(play, random);
       play.bury();
+      play.machine.entry([{ kind: "raiseVersion", to: OLDEST_SERVED_STATE_VERSION }]);
       await assertAsScanned(play, seed);
       await play.upkeep();
-      assert.equal(hasExactCounts(play.machine.state), play.machine.state.version === 6, `seed ${seed}`);
-      play.machine.entry([{ kind: "raiseVersion", to: Math.min(6, play.machine.state.version + 1) }]);
+      assert.ok(hasExactCounts(play.machine.state), `seed ${seed}`);
     }
   }
 });

@@ -12,7 +12,7 @@ test("heartbeats and votes wait behind nothing large, and nothing waits behind a
     [{ kind: "raft", message: { kind: "heartbeat", term: 1, commit: 0, round: 1, leaderCommit: 0 } }, "control"],
     [{ kind: "raft", message: { kind: "vote", term: 1, lastIndex: 0, lastTerm: 0, transfer: false } }, "control"],
     [{ kind: "raft", message: { kind: "append", term: 1, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 } }, "bulk"],
-    [{ kind: "change", id: { birth: 1, number: 1 }, change: { kind: "trigger", jobId: "a" }, key: undefined, bytes: 1 }, "bulk"],
+    [{ kind: "change", id: { birth: 1, number: 1 }, change: { kind: "trigger", jobId: "a" }, key: undefined, bytes: 1, term: 1 }, "bulk"],
     [{ kind: "snapshot", message: { kind: "offer", term: 1, copy: "a.1.1" } }, "snapshot"],
     [{ kind: "snapshot", message: { kind: "chunk", term: 1, copy: "a.1.1", number: 0, bytes } }, "snapshot"],
     [{ kind: "snapshot", message: { kind: "want", copy: "a.1.1", next: 1 } }, "control"],
@@ -20,12 +20,11 @@ test("heartbeats and votes wait behind nothing large, and nothing waits behind a
   for (const [frame, lane] of frames) assert.equal(laneOf(frame), lane, JSON.stringify(frame));
 });
 
-test("a refusal keeps its field, also from an older leader that names it only in the message", () => {
+test("a refusal keeps its field", () => {
   const fieldOf = (outcome: PawlError): unknown => {
     const frame = decodeFrame(encodeFrame({ kind: "answer", id: { birth: 1, number: 1 }, outcome }));
     return frame.kind === "answer" && frame.outcome instanceof PawlError && frame.outcome.field;
   };
   assert.equal(fieldOf(new PawlError("unprocessable", "no", { field: "owner" })), "owner");
-  assert.equal(fieldOf(new PawlError("unprocessable", "depends_on: there is no job extract")), "depends_on");
   assert.equal(fieldOf(new PawlError("conflict", "report: it exists")), undefined);
 });

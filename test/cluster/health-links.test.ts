@@ -50,7 +50,3 @@ test("a missing link counts once it has lasted, and a member that returns gets t
   members.link("b", "c");
   assert.deepEqual(members.seenAfter(0), []);
 });
-
-test("no links are sent before state version 5", () => {
-  assert.equal(new Members(4).seenAfter(60_000), undefined);
-});

@@ -95,6 +95,8 @@ test("H14: the version is raised to what every member understands, and not while
 test("H10f: days that are too old go once a day, and then what is left of jobs that ended in them, page by page", async () => {
   const leading = new Leading();
   const { machine } = leading;
+  Object.assign(machine.state, { versions: ownVersions });
+  machine.entry([{ kind: "raiseVersion", to: 7 }]);
   machine.create("old", spec(everySecond), NOON);
   machine.fire("old", NOON + HOUR, machine.up("n"));
   machine.result(machine.only("old"), "completed");
@@ -108,10 +110,8 @@ test("H10f: days that are too old go once a day, and then what is left of jobs t
   const [drop] = await leading.within(1_000);
   assert.deepEqual(drop, { kind: "dropHistory", beforeDay: TODAY + 2 });
   machine.entry([drop as Command]);
-  assert.deepEqual(await leading.within(200), [{ kind: "forget", keys: ["ended/old"] }]);
-  machine.entry([{ kind: "forget", keys: ["ended/old"] }]);
-  machine.entry((await leading.within(500)).slice(0, 1));
-  assert.deepEqual(machine.cold.under("left/"), []);
+  for (let round = 0; round < 10; round++) machine.entry(await leading.within(200));
+  assert.deepEqual([machine.cold.under("ended/"), machine.cold.under("left/")], [[], []]);
   await leading.within(1_000);
   const before = leading.pages;
   assert.deepEqual((await leading.within(2_000)).filter(({ kind }) => kind === "forget"), []);

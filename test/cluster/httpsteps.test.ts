@@ -101,10 +101,3 @@ test("a worker can declare steps in an open session, even if the first try fails
   cluster.pass(200);
   assert.equal(machine.restarted().state.nodes.withSession(session)?.worker?.offer.steps, true);
 });
-
-test("an older leader is never sent a step or a snooze", () => {
-  const { cluster, token } = running(introducedIn.steps - 1);
-  assert.equal(codesIn(cluster.open({ worker: stepper, steps: [step(token)] })()), "unavailable");
-  assert.equal(codesIn(cluster.open({ results: [{ token, outcome: "snoozed", snooze: { forMs: 1 } }] })()), "unavailable");
-  assert.deepEqual([cluster.submitted, cluster.sent.filter(({ kind }) => kind === "results")], [[], []]);
-});

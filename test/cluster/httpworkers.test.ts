@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HttpWorkers } from "../../src/cluster/httpworkers.ts";
-import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import { limits } from "../../src/limits.ts";
 import type { CallVerdict, TakeCall } from "../../src/worker/remote/calls.ts";
@@ -74,17 +73,12 @@ test("a member that is behind asks only a willing worker to move, and not again 
   );
 });
 
-test("a hang-up reaches the leader only from state version 7, which older members can't read", () => {
-  for (const version of [6, 7]) {
-    const cluster = new Cluster(version);
-    cluster.call();
-    cluster.open({ waitMs: 60_000 });
-    cluster.hangUp();
-    assert.equal(
-      cluster.sent.some(({ kind }) => kind === "symptom"),
-      version === 7,
-    );
-  }
+test("a hang-up reaches the leader", () => {
+  const cluster = new Cluster(7);
+  cluster.call();
+  cluster.open({ waitMs: 60_000 });
+  cluster.hangUp();
+  assert.ok(cluster.sent.some(({ kind }) => kind === "symptom"));
 });
 
 test("a busy but silent worker keeps what it was sent, but not what was assigned later", () => {
@@ -154,20 +148,6 @@ test("interrupted work runs again, unless it may run only once", () => {
   );
 });
 
-test("during an upgrade, the leader gets only outcomes that the last release can read", () => {
-  const cluster = attached();
-  const [warned, final] = [cluster.assign("warned"), cluster.assign("final")];
-  const results = [
-    { token: warned, outcome: "completed", warning: "w" },
-    { token: final, outcome: "failed", isFinal: true },
-  ] as const;
-  cluster.call({ newest: final, results });
-  const item = new ResultCursor(cluster.sent.find((message) => message.kind === "results")?.items ?? assert.fail("no results"));
-  const outcomes: number[] = [];
-  while (item.next()) outcomes.push(item.outcome);
-  assert.deepEqual(outcomes, [resultOutcome.completed, resultOutcome.failed]);
-});
-
 test("the member enforces timeouts, and heartbeats hold off only the heartbeat timeout", () => {
   const cluster = attached();
   const silent = cluster.assign("silent", { heartbeatMs: 2_000 });
@@ -231,12 +211,6 @@ function upgraded(): Cluster {
   for (const to of [3, 4]) cluster.machine.entry([{ kind: "raiseVersion", to }]);
   return cluster;
 }
-
-test("a scoped worker never reaches a leader that may be too old to check it", () => {
-  const cluster = new Cluster();
-  cluster.machine.entry([{ kind: "raiseVersion", to: 3 }]);
-  assert.deepEqual([codeOf(cluster.call({ worker: scopedTo("a") })), cluster.sent], ["upgrade_pending", []]);
-});
 
 test("another namespace can't use a silent worker's name or instance, at any member or after a failover (H6n)", () => {
   const cluster = upgraded();

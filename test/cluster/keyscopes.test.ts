@@ -21,7 +21,7 @@ function machineAt(to: number): Machine {
 
 /** Submits a job and returns the id in the response. */
 function submit(machine: Machine, jobId: string, key: KeyUse | undefined): string | undefined {
-  const reply = machine.create(jobId, spec(at(NOON + HOUR)), NOON + HOUR, keyForLog(machine.state, key));
+  const reply = machine.create(jobId, spec(at(NOON + HOUR)), NOON + HOUR, keyForLog(key));
   return reply.kind === "done" ? reply.jobId : reply.kind;
 }
 
@@ -44,10 +44,4 @@ test("H11: a key that an older version stored is still found", () => {
   submit(machine, "first", releasedKey);
   machine.entry([{ kind: "raiseVersion", to: 3 }]);
   assert.equal(submit(machine, "second", keyOf(ci)), "first");
-});
-
-test("H11: while there are older members, a repetition that reaches one of them finds the key", () => {
-  const machine = machineAt(2);
-  submit(machine, "first", keyOf(ci));
-  assert.equal(submit(machine, "second", releasedKey), "first");
 });

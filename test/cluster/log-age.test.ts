@@ -6,7 +6,7 @@ import { LogAge } from "../../src/cluster/upkeep/log-age.ts";
 import { HOUR } from "../jobs/machine.ts";
 
 /** The hours at which the log rolls, if it gets a new segment every hour until `busyHours`. */
-function rolls(busyHours: number, version = 6): number[] {
+function rolls(busyHours: number): number[] {
   const [hours, segmentSpan] = [[] as number[], { oldest: 1, newest: 4 }];
   let hour = 0;
   const roll = (): void => {
@@ -15,7 +15,7 @@ function rolls(busyHours: number, version = 6): number[] {
   };
   const log = { oldestCommand: undefined, segmentSpan, isRolling: false, roll };
   const age = new LogAge({
-    state: { version, appliedIndex: 1 },
+    state: { appliedIndex: 1 },
     log,
     checkpointer: { hurry: () => () => true },
     system: { wallMs: () => hour * HOUR },
@@ -29,8 +29,4 @@ function rolls(busyHours: number, version = 6): number[] {
 
 test("H50c: a quiet log rolls within two days of any write, and a busy one keeps its tail", () => {
   assert.deepEqual([rolls(0), rolls(30), rolls(70)], [[20, 40, 60], [60], []]);
-});
-
-test("a log keeps its tail until every member is upgraded", () => {
-  assert.deepEqual(rolls(0, 5), []);
 });

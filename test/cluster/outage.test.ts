@@ -7,7 +7,6 @@ import { jobSpecOf } from "../../src/api/parse.ts";
 import type { NewJobBody } from "../../src/api/schemas.ts";
 import type { News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import { ownVersions } from "../../src/jobs/versions.ts";
 import type { AlertView, Change } from "../../src/jobs/views.ts";
 import { SimulatedClock } from "../../src/testing/clock.ts";
 import { SimulatedCluster } from "../../src/testing/cluster.ts";
@@ -34,7 +33,7 @@ class Scenario {
   readonly failed: string[] = [];
   receiver = down;
 
-  constructor(version: number) {
+  constructor() {
     const vault = new Vault();
     vault.take(["k".repeat(43)]);
     const executors = new Map<string, Executor>([
@@ -43,20 +42,14 @@ class Scenario {
     ]);
     const machines = ["a", "b", "c"].map((id) => ({ id, slots: 4, tags: [] }));
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax: 100, vault, types: TYPES, executorsOf: () => executors });
-    this.understand(version);
   }
 
-  static async begun(version: number, fields: Partial<NewJobBody> = {}): Promise<Scenario> {
-    const scenario = new Scenario(version);
+  static async begun(fields: Partial<NewJobBody> = {}): Promise<Scenario> {
+    const scenario = new Scenario();
     await scenario.cluster.open();
     scenario.cluster.up();
     await scenario.add({ job_id: "page", job_type: "http", payload: { url: "old" }, alert: { on: ["failed"] }, ...fields });
     return scenario;
-  }
-
-  /** Sets the highest state version that all members understand. */
-  understand(max: number): void {
-    Object.assign(this.cluster.state, { versions: { ...ownVersions, max } });
   }
 
   private async send(context: RunContext): Promise<RunOutcome> {
@@ -119,27 +112,24 @@ class Scenario {
   }
 }
 
-for (const version of [2, 3]) {
-  test(`a message outlasts a receiver that is away for four seconds (state version ${version})`, async () => {
-    const scenario = await Scenario.begun(version);
-    await scenario.fail(5 * SECOND);
-    assert.deepEqual([scenario.attempts.length, scenario.alert.error, scenario.alert.undelivered?.count], [3, "HTTP 503", 1]);
-    scenario.receiver = up;
-    await scenario.pass(5 * SECOND);
-    scenario.assertAllArrived();
-    assert.equal(new Set(scenario.attempts.map(({ executionId }) => executionId)).size, 1);
-    assert.equal(scenario.alert.late?.error, version === 3 ? "HTTP 503" : undefined);
-  });
-}
+test("a message outlasts a receiver that is away for four seconds", async () => {
+  const scenario = await Scenario.begun();
+  await scenario.fail(5 * SECOND);
+  assert.deepEqual([scenario.attempts.length, scenario.alert.error, scenario.alert.undelivered?.count], [3, "HTTP 503", 1]);
+  scenario.receiver = up;
+  await scenario.pass(5 * SECOND);
+  scenario.assertAllArrived();
+  assert.equal(new Set(scenario.attempts.map(({ executionId }) => executionId)).size, 1);
+  assert.equal(scenario.alert.late?.error, "HTTP 503");
+});
 
-test("every event arrives after more than a day of trouble, with new leaders and an upgrade meanwhile", async () => {
-  const scenario = await Scenario.begun(2);
+test("every event arrives after more than a day of trouble, with new leaders meanwhile", async () => {
+  const scenario = await Scenario.begun();
   for (let hour = 0; hour < 26; hour++) {
     if (hour === 3 || hour === 15) scenario.killLeader();
-    if (hour === 8) scenario.understand(3);
     await scenario.fail(HOUR);
     const { error, undelivered } = scenario.alert;
-    assert.deepEqual([error, undelivered?.count, scenario.cluster.state.version], ["HTTP 503", hour + 1, hour < 8 ? 2 : 3]);
+    assert.deepEqual([error, undelivered?.count], ["HTTP 503", hour + 1]);
   }
   const first = scenario.attempts.filter(({ executionId }) => executionId === scenario.attempts[0]?.executionId).map(({ atMs }) => atMs);
   const [beforeLastMs, lastMs] = first.slice(-2) as [number, number];
@@ -157,7 +147,7 @@ test("every event arrives after more than a day of trouble, with new leaders and
 });
 
 test("a receiver that never answers holds a message up for a minute, not for an hour", async () => {
-  const scenario = await Scenario.begun(3);
+  const scenario = await Scenario.begun();
   scenario.receiver = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(failedWith("timeout"))));
   await scenario.fail(10 * SECOND);
   scenario.receiver = up;
@@ -166,7 +156,7 @@ test("a receiver that never answers holds a message up for a minute, not for an 
 });
 
 test("a message that is given back by the circuit breaker, or asked to wait, is visible and waits", async () => {
-  const scenario = await Scenario.begun(3);
+  const scenario = await Scenario.begun();
   scenario.receiver = () => ({ ok: false, error: "resting", waitMs: MINUTE, isGivenBack: true });
   await scenario.fail(10 * MINUTE);
   assert.equal(scenario.alert.error, "resting");
@@ -180,7 +170,7 @@ test("a message that is given back by the circuit breaker, or asked to wait, is 
 });
 
 test("an alert's retry policy applies to each message, and so does at_most_every", async () => {
-  const scenario = await Scenario.begun(3, { retry: { max_attempts: 2 } });
+  const scenario = await Scenario.begun({ retry: { max_attempts: 2 } });
   await scenario.fail(4 * MINUTE);
   assert.deepEqual([scenario.attempts.length, scenario.alert.pending, scenario.alert.error], [2, 1, "HTTP 503"]);
   scenario.receiver = up;
@@ -189,7 +179,7 @@ test("an alert's retry policy applies to each message, and so does at_most_every
 });
 
 test("a test gives up after three attempts, and so does its redrive", async () => {
-  const scenario = await Scenario.begun(3);
+  const scenario = await Scenario.begun();
   for (const kind of ["trigger", "redrive"] as const) {
     await scenario.change({ kind, jobId: "page" });
     await scenario.pass(HOUR);
@@ -201,7 +191,7 @@ test("a test gives up after three attempts, and so does its redrive", async () =
 });
 
 test("fixing an alert's address sends its pending events immediately", async () => {
-  const scenario = await Scenario.begun(3);
+  const scenario = await Scenario.begun();
   scenario.receiver = (context) => (JSON.stringify(context.payload).includes("new") ? succeeded : failedWith("HTTP 404"));
   await scenario.fail(HOUR);
   await scenario.fail(HOUR);
@@ -215,7 +205,7 @@ test("fixing an alert's address sends its pending events immediately", async () 
 });
 
 test("a redrive sends the events of a failed message now, and they aren't sent again", async () => {
-  const scenario = await Scenario.begun(3, { retry: { max_attempts: 1 } });
+  const scenario = await Scenario.begun({ retry: { max_attempts: 1 } });
   await scenario.fail(MINUTE);
   scenario.receiver = up;
   assert.equal(await scenario.change({ kind: "redrive", jobId: "page" }), "redriven");
@@ -226,7 +216,7 @@ test("a redrive sends the events of a failed message now, and they aren't sent a
 });
 
 test("an alert that no node can send says so", async () => {
-  const scenario = await Scenario.begun(3, { placement: { tags: ["mail"] } });
+  const scenario = await Scenario.begun({ placement: { tags: ["mail"] } });
   await scenario.fail(10 * SECOND);
   assert.match(scenario.alert.error ?? "", /no available node/);
   assert.equal(scenario.alert.undelivered?.count, 1);

@@ -69,8 +69,8 @@ test("a member waits no longer than 30 seconds", () => {
   assert.deepEqual(cluster.endings, ["failed"]);
 });
 
-test("a member doesn't wait for other job types, for older workers, or before the upgrade", () => {
-  for (const { cluster, fields } of [started(["other"]), started(undefined), started(["slow"], VERSION - 1)]) {
+test("a member doesn't wait for other job types, or for workers that don't ask", () => {
+  for (const { cluster, fields } of [started(["other"]), started(undefined)]) {
     cluster.call({ ...fields, waitMs: 2 * TIMEOUT_MS });
     assert.deepEqual(cluster.endings, ["failed"]);
   }
@@ -79,31 +79,23 @@ test("a member doesn't wait for other job types, for older workers, or before th
 test("the leader waits longer only for a worker that asks, or that it hasn't heard from", () => {
   assert.equal(leaderWaitMs(started(["slow"]).cluster, -100_000), limits.overrunGraceMs);
   assert.equal(leaderWaitMs(started(undefined).cluster, -100_000), limits.timeoutGraceMs);
-  for (const [version, graceMs] of [
-    [VERSION, limits.overrunGraceMs],
-    [VERSION - 1, limits.timeoutGraceMs],
-  ] as const) {
-    const { cluster } = started(["slow"], version);
-    cluster.elect();
-    assert.equal(leaderWaitMs(cluster, 3_000), 3_000 + graceMs);
-  }
+  const { cluster } = started(["slow"]);
+  cluster.elect();
+  assert.equal(leaderWaitMs(cluster, 3_000), 3_000 + limits.overrunGraceMs);
 });
 
-test("a remote worker's heartbeat asks the leader to wait, unless the worker or the cluster is older", () => {
-  const asks = (version: number, mayOverrun: boolean): boolean => {
-    const sent: FromWorkers[number][] = [];
-    const { state } = new Cluster(version).machine;
-    const replica = { state, submit: () => undefined, workers: { toLeader: (messages: FromWorkers) => void sent.push(...messages) } };
-    const backend = { replica, history: { record: () => undefined } };
-    const member = new AttachedWorkers(
-      { monotonicMs: () => 1, soon: (run) => run() },
-      () => backend,
-      () => undefined,
-    );
-    member.receive([{ kind: "hello", connection: 1, hello: { ...worker, turn: 1, newest: 0, held: [], mayOverrun } }]);
-    member.sessionOpened(worker.node, 1, 1);
-    member.receive([{ kind: "beat", connection: 1, atMs: 1, wallMs: 1, leaving: false, newest: 0 }]);
-    return sent.some(([, message]) => "mayOverrun" in decodeWorkerMessage(encodeWorkerMessage(message)));
-  };
-  assert.deepEqual([asks(VERSION, true), asks(VERSION, false), asks(VERSION - 1, true)], [true, false, false]);
+test("a remote worker's heartbeat asks the leader to wait", () => {
+  const sent: FromWorkers[number][] = [];
+  const { state } = new Cluster(VERSION).machine;
+  const replica = { state, submit: () => undefined, workers: { toLeader: (messages: FromWorkers) => void sent.push(...messages) } };
+  const backend = { replica, history: { record: () => undefined } };
+  const member = new AttachedWorkers(
+    { monotonicMs: () => 1, soon: (run) => run() },
+    () => backend,
+    () => undefined,
+  );
+  member.receive([{ kind: "hello", connection: 1, hello: { ...worker, turn: 1, newest: 0, held: [] } }]);
+  member.sessionOpened(worker.node, 1, 1);
+  member.receive([{ kind: "beat", connection: 1, atMs: 1, wallMs: 1, leaving: false, newest: 0 }]);
+  assert.ok(sent.some(([, message]) => "mayOverrun" in decodeWorkerMessage(encodeWorkerMessage(message))));
 });

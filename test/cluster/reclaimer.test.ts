@@ -81,10 +81,10 @@ class Member {
 }
 
 test("H49h: only on a low disk, a block loses the payloads of its departed jobs, once for each loss", async () => {
-  const [member, held] = [new Member(), new Member(5)];
+  const member = new Member();
   const payloads = (): number => Math.floor((member.play.machine.state.cold.get(coldKeys.definitionBlock(1))?.length ?? 0) / 10_000);
-  for (const { play } of [member, held]) play.run("j17", "completed", "1");
-  assert.deepEqual([await member.round(1_000), await held.round(200), payloads()], [[], [], 16]);
+  member.play.run("j17", "completed", "1");
+  assert.deepEqual([await member.round(1_000), payloads()], [[], 16]);
   assert.deepEqual([await member.round(200), await member.round(200), payloads()], [["scrubRows", "checkpoint"], [], 15]);
   member.play.run("j20", "failed");
   assert.deepEqual([await member.round(200), payloads()], [["scrubRows", "checkpoint"], 14]);

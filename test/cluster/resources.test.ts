@@ -40,15 +40,15 @@ class FakeReplica {
   }
 }
 
-test("a node publishes its resources once all members support it, and retries only until that commits", () => {
+test("a node publishes its resources once its cluster serves, and retries only until that commits", () => {
   const replica = new FakeReplica();
   const { machine } = replica;
   machine.up("n");
   replica.keep();
   assert.equal(replica.after(2), 0, "the cluster has not begun");
   machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...machine.state.capacity }]);
-  assert.equal(replica.after(2), 0, "there are older members");
-  machine.entry([{ kind: "raiseVersion", to: 2 }]);
+  assert.equal(replica.after(2), 0, "the data is outdated");
+  machine.entry([{ kind: "raiseVersion", to: 7 }]);
   replica.isHeard = false;
   assert.equal(replica.after(2), 2);
   replica.isHeard = true;
@@ -61,17 +61,17 @@ test("a node publishes its resources once all members support it, and retries on
   assert.equal(replica.system.timersCount, 0);
 });
 
-test("a withdrawn type is published at once, if all members support that", () => {
+test("a withdrawn type is published at once", () => {
   const replica = new FakeReplica();
   const { machine } = replica;
   machine.up("n");
   machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...machine.state.capacity }]);
   const withdraw = replica.keep();
-  const published = (to: number, types: string[]): unknown => {
-    machine.entry([{ kind: "raiseVersion", to }]);
+  machine.entry([{ kind: "raiseVersion", to: 7 }]);
+  const published = (types: string[]): unknown => {
     withdraw(types);
     return machine.state.nodes.find("n")?.offer?.withdrawn;
   };
-  assert.deepEqual([published(3, ["container"]), published(4, ["container"]), published(4, [])], [undefined, ["container"], undefined]);
+  assert.deepEqual([published(["container"]), published([])], [["container"], undefined]);
   assert.equal(replica.system.timersCount, 1);
 });

@@ -249,15 +249,6 @@ test("progress reaches a member that lags, and a burst is sent as its newest val
   assert.equal(messages, 2);
 });
 
-test("progress stays on its member until all members are upgraded", async () => {
-  const play = new Waiting(3);
-  play.progress.broadcast = () => assert.fail("an older member can't read this");
-  play.add("j", spec(at(NOON + HOUR)));
-  play.startDue(HOUR);
-  play.progress.report(play.attempt("1"));
-  assert.equal(await play.now(), "running 1");
-});
-
 test("a failed job that its dependent job keeps in the table is no longer done once it is set again", async () => {
   const play = new Waiting();
   play.replace();

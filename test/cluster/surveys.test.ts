@@ -408,19 +408,16 @@ test("cursors don't name other teams' jobs, and work on every node", async (t) =
       assert.ok(cursors.push(next) < 200, "the cursors never end");
     }
   };
+  // While older data is converted, finished jobs are scanned in the order of their ids.
+  cluster.machine.state.segments.unplaced = 1;
   for (const [path, body] of [
     ["jobs?status=cancelled"],
-    ["counts/jobs?status=cancelled"],
+    ["counts/jobs?status=cancelled&search=r"],
     ["suggestions?field=label"],
     ["operations/preview", { action: "redrive", select: { namespace: "a" } }],
   ] as const) {
-    cluster.machine.state.version = 3;
-    const before = await follow(path, body);
-    assert.match(before.cursors, /Report-/, `${path}: older members need plain cursors`);
-    cluster.machine.state.version = 4;
-    const sealed = await follow(path, body);
-    assert.doesNotMatch(sealed.cursors, /Report-/, path);
-    assert.deepEqual(sealed.last, before.last, path);
+    const { cursors } = await follow(path, body);
+    assert.match(cursors, /^(?!.*Report-).+$/, `${path}: ${cursors}`);
   }
   const [{ api, backend }] = nodes;
   const letters = "/api/v1/dead-letters?limit=1";

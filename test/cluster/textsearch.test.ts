@@ -11,7 +11,6 @@ import { endExecution } from "../../src/jobs/apply/executions.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { endings } from "../../src/jobs/history.ts";
 import type { OperationRow } from "../../src/jobs/tables/operations.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { limits } from "../../src/limits.ts";
@@ -80,8 +79,7 @@ class Jobs {
   readonly queries = queriesOf(this.machine, this.system);
 
   constructor(kindOf: (at: number) => number) {
-    this.machine.entry([{ kind: "raiseVersion", to: 2 }]);
-    this.machine.entry([{ kind: "raiseVersion", to: 3 }]);
+    this.machine.entry([{ kind: "raiseVersion", to: 4 }]);
     Object.assign(this.machine.state.principals, { rightsOf, indexOf: () => 1 });
     const writer = new BulkWriter();
     for (let at = 0; at < JOBS; at++) writer.add(`job-${at}`, this.note(`job-${at}`, at % 3 === 0 ? "b" : "a", kindOf(at)));
@@ -99,10 +97,6 @@ class Jobs {
     this.change({ kind: "trigger", jobId });
     endExecution(machine.state, machine.only(jobId), endings.indexOf(last), machine.clockMs, "");
     (this.model.get(jobId) as ModelJob).last = last;
-  }
-
-  upgrade(): void {
-    this.machine.entry([{ kind: "raiseVersion", to: 4 }]);
   }
 
   change(change: Plannable): string {
@@ -128,11 +122,10 @@ class Jobs {
     const { search = "", status, prefix = "" } = filter;
     const rights = rightsOf(reader);
     const plain = (text: string): string => text.toLowerCase().replaceAll("ü", "u");
-    const hasWords = (text: string): boolean =>
+    const matches = (text: string): boolean =>
       plain(search)
         .split(" ")
         .every((word) => plain(text).includes(word));
-    const matches = this.machine.state.version >= 4 ? hasWords : (text: string): boolean => text.includes(search.toLowerCase());
     const fitting = [...this.model].filter(([jobId, job]) => {
       const { namespace, kind, isPaused, isEnded } = job;
       const [, open, hidden] = kinds[kind] ?? plainKind;
@@ -208,7 +201,6 @@ test("lists and operations find what a naive scan finds, whoever searched for wh
     for (let at = 0; at < JOBS; at += gap) jobs.run(`job-${at}`, (at / gap) % 2 === 0 ? "failed" : "completed");
     for (const [at, each] of steps.entries()) {
       const { search, status, prefix, selector, reader } = each;
-      if (at === gap % 4) jobs.upgrade();
       // Fetch only the first page. This leaves a cached search result that stops partway through a section of the job table.
       await jobs.queries.answer({ kind: "jobs", filter: { search: search.slice(0, 2), prefix }, limit: 2, cursor: undefined, reader });
       applyStep(jobs, each, at);
@@ -299,7 +291,6 @@ test("a search ignores case, accents and the order of words, among live and ende
     ["Weekly\u00a0sales report", ["report weekly", " sal  week ", '"sales report" weekly'], ['"report sales"', "report x", "job sales"]],
   ];
   const jobs = new Jobs(() => kinds.length);
-  jobs.upgrade();
   for (const [at, [description]] of cases.entries()) {
     for (const jobId of [`job-${at}`, `job-30${at}`]) jobs.change({ kind: "update", jobId, patch: { description } });
     jobs.change({ kind: "cancel", jobId: `job-30${at}`, running: "leave" });
@@ -314,19 +305,8 @@ test("a search ignores case, accents and the order of words, among live and ende
   }
 });
 
-test("an upgrade doesn't widen an operation that has begun", async () => {
-  const jobs = new Jobs((at) => (at === 300 ? 0 : kinds.length));
-  const filter = { search: "report nightly" };
-  assert.deepEqual(await jobs.listed(filter), []);
-  assert.equal("byWords" in jobs.operate("pause", filter, ADMIN), false, "version 3 stores nothing new");
-  assert.equal(jobs.operate("pause", filter, ADMIN, false, () => jobs.upgrade()).done, 0);
-  assert.deepEqual(await jobs.listed(filter), ["job-300"]);
-  assert.equal(jobs.operate("pause", filter, ADMIN).done, 1);
-});
-
 test("a deletion and its dry run match a search as one text", async () => {
   const jobs = new Jobs(() => kinds.length);
-  jobs.upgrade();
   for (const [at, description] of ["Old menu", "menu, not old", "old menú"].entries()) {
     jobs.change({ kind: "update", jobId: `job-${at}`, patch: { description } });
   }
@@ -334,13 +314,6 @@ test("a deletion and its dry run match a search as one text", async () => {
   assert.deepEqual(await jobs.listed(filter), ["job-0", "job-1", "job-2"]);
   for (const isDry of [true, false]) assert.equal(jobs.operate("cancel", filter, ADMIN, isDry).done, 1);
   assert.deepEqual(await jobs.listed({ ...filter, status: "cancelled" }), ["job-0"]);
-});
-
-test("an operation with a search is refused by name while a member could ignore the search", () => {
-  const change = { kind: "operate", action: "cancel", select: { search: "report" } } as const;
-  for (const version of [1, 2]) assert.throws(() => assert.ifError(upgradePending(version, change)), /select\.search requires every/);
-  assert.equal(upgradePending(3, change), undefined);
-  assert.equal(upgradePending(2, { ...change, select: { prefix: "report" } }), undefined);
 });
 
 test("a filter never rules out a substring, and stays within its size limit", () => {

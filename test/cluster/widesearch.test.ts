@@ -6,7 +6,6 @@ import { derivedId } from "../../src/base/derived-ids.ts";
 import { withCursorMarked } from "../../src/cluster/answers/namespaces/visibility.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { incomplete } from "../../src/storage/history/historyholes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
@@ -148,9 +147,4 @@ test("a finished job is found by its key or name without a scan, however long th
       "a later cursor can name any job",
     );
   }
-});
-
-test("an operation with a wide search waits until every member knows it", () => {
-  const change = { kind: "operate", action: "pause", select: { search: "ann", isWide: true } } as const;
-  assert.throws(() => assert.ifError(upgradePending(4, change)), /select\.match requires every/);
 });

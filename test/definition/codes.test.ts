@@ -6,7 +6,6 @@ import { test } from "node:test";
 import { exitCodeField, meaningOf, parseCodes, statusCodeField } from "../../src/definition/codes.ts";
 import { patched } from "../../src/definition/spec.ts";
 import { specText } from "../../src/definition/stored.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { ask, face } from "../api/harness.ts";
 import { hourly, spec } from "../jobs/machine.ts";
 
@@ -83,17 +82,4 @@ test("a job keeps its codes over a change, unless its new type can't have them",
   assert.equal(patched(shell, { class: { jobType: "container" } }).exitCodes, "1=ok");
   assert.doesNotMatch(specText(patched(shell, { class: { jobType: "http" } })), /Codes/);
   assert.doesNotMatch(specText(patched(shell, { exitCodes: "" })), /Codes/);
-});
-
-test("these fields need all members to be upgraded", () => {
-  const specs = {
-    exit_codes: spec(hourly, {}, { exitCodes: "1=ok" }),
-    status_codes: spec(hourly, {}, { statusCodes: "404=ok" }),
-    keep_output: spec(hourly, {}, { keepOutputMs: 60_000 }),
-    "alert.on": spec({ kind: "alert", on: ["failed", "warned"], match: {}, everyMs: 60_000 }),
-  };
-  for (const [field, each] of Object.entries(specs)) {
-    const change = { kind: "create", jobId: "a", spec: each } as const;
-    assert.deepEqual([upgradePending(2, change)?.field, upgradePending(3, change)], [field, undefined]);
-  }
 });

@@ -13,7 +13,6 @@ import { showFields } from "../../src/definition/convert.ts";
 import { patched, type JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom, specText } from "../../src/definition/stored.ts";
 import { allFields, leavesOf } from "../../src/definition/table.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { lineOf, newsForm, alertText } from "../../src/worker/alerts/message.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
@@ -21,11 +20,11 @@ const specWith = (fields: object): JobSpec =>
   jobSpecOf({ job_type: "noop", schedule: { every: "PT1S" }, ...fields } as NewJobBody, known, 0);
 const patchOf = (change: JobChangeBody) => jobPatchOf(mergedChange(change, undefined), known, 0, "a", undefined);
 
-test("a field that version 1 lacked is optional and names its version, and every field has a line of help", () => {
+test("a field that version 1 lacked is optional, and every field has a line of help", () => {
   const first = "priority overlap misfire retry timeout delivery placement namespace description labels paused".split(" ");
   const later = allFields.filter(({ name }) => !first.includes(name));
   assert.deepEqual(
-    later.filter(({ optional, since = 1 }) => !optional || since < 2),
+    later.filter(({ optional }) => !optional),
     [],
   );
   assert.deepEqual(
@@ -41,20 +40,6 @@ test("an owner is stored, shown, kept by other changes, and leaves no trace once
     const changed = patched(spec, patchOf({ owner }));
     assert.deepEqual([specText(changed), "owner" in showFields(changed)], [specText(specWith({})), false]);
   }
-});
-
-test("an owner is refused while an older member would drop it, but removing one is not", () => {
-  const refusals = (version: number): unknown[] => [
-    upgradePending(version, { kind: "create", jobId: "a", spec: specWith({ owner: "data" }) })?.field,
-    ...["data", null].map((owner) => upgradePending(version, { kind: "update", jobId: "a", patch: patchOf({ owner }) })?.field),
-  ];
-  assert.deepEqual(
-    [refusals(2), refusals(3)],
-    [
-      ["owner", "owner", undefined],
-      [undefined, undefined, undefined],
-    ],
-  );
 });
 
 test("an alert names the owner, on one line", () => {

@@ -6,10 +6,7 @@ import { jobPatchOf, jobSpecOf } from "../../src/api/parse.ts";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { patched } from "../../src/definition/spec.ts";
 import { classText } from "../../src/definition/stored.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
-import type { Change } from "../../src/jobs/views.ts";
 import { NOON } from "../jobs/machine.ts";
-import { batchOf } from "../jobs/upsertplay.ts";
 
 const known = { jobTypes: () => ["http", "noop"], validatePayload: () => undefined };
 const body = { job_type: "http", schedule_time: "2027-01-01T00:00:00Z", payload: { url: "http://a.test" }, wait_for_target: "P7D" };
@@ -21,19 +18,4 @@ test("only an HTTP job can wait for its target, and it stops doing so when it ge
   const other = patched(spec, jobPatchOf({ job_type: "noop" }, known, NOON, "job", spec));
   assert.doesNotMatch(classText(other.class), /targetWaitMs/);
   assert.throws(() => jobPatchOf({ wait_for_target: "P1D" }, known, NOON, "job", other), /only for http jobs/);
-});
-
-test("H59g: the field needs state version 7", () => {
-  const large = { ...spec, class: { ...spec.class, hasLargeValues: true } };
-  const changes = [
-    { kind: "create", jobId: "job", spec },
-    { kind: "update", jobId: "job", patch: { class: { targetWaitMs: DAY_MS } } },
-    { kind: "signal", jobId: "job", topic: "go", value: "", start: spec },
-    batchOf({ ifExists: "keep_unfinished" }, ["job", spec]),
-    batchOf({ ifExists: "replace", hold: true }, ["job", spec]),
-    batchOf({ ifExists: "replace", restart: true }, ["job", spec]),
-    batchOf({ ifExists: "keep" }, ["job", large]),
-  ] as readonly Change[];
-  for (const change of changes)
-    assert.deepEqual([upgradePending(6, change)?.field, upgradePending(7, change)], ["wait_for_target", undefined], change.kind);
 });

@@ -5,8 +5,6 @@ import { test } from "node:test";
 import { backupJobSpec } from "../../src/api/backups/job-spec.ts";
 import { executionId } from "../../src/base/token.ts";
 import { BACKUP_JOB as jobId, BACKUP_SECRET, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../../src/definition/backup-job.ts";
-import { withPayloadText } from "../../src/jobs/payload-text.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { judge } from "../../src/planner/authorization.ts";
 import { backupStatus } from "../../src/planner/backup-status.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
@@ -89,16 +87,6 @@ test("H32b: no other job can have the backup type, and no worker runs the backup
   assert.equal(m.stateOf(slot), "queued");
   m.start(slot, m.member);
   assert.equal(m.stateOf(slot), "running");
-});
-
-test("H14: the job and its credentials wait for every member's upgrade", () => {
-  for (const change of [create, secret]) assert.equal(upgradePending(3, change)?.code, "upgrade_pending");
-  const payload = { to: "/backups", keep: 2, incremental: true };
-  for (const change of [
-    { kind: "create", jobId, spec: { ...sixHours, payload } },
-    { kind: "update", jobId, patch: { payload } },
-  ] as const)
-    assert.equal(upgradePending(6, withPayloadText(change))?.field, "incremental");
 });
 
 test("H32c: a failure shows until the next backup, even if it is set aside or a later run is cancelled", () => {

@@ -12,7 +12,6 @@ import { rangeOf } from "../../src/jobs/tables/segments.ts";
 import { awaitsUpstream, startAbout, StartAbouts } from "../../src/jobs/views/abouts.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
-import { queriesOf } from "../cluster/answering.ts";
 import { sized } from "../support/depth.ts";
 import fc from "../support/fc.ts";
 import { BodyPlay } from "./bodyplay.ts";
@@ -93,7 +92,6 @@ async function seen(play: BodyPlay): Promise<unknown> {
   }
   for (let sequence = 1; sequence <= play.machine.state.lastSequence; sequence++) all.push(await play.execution(sequence));
   for (const filter of filters) all.push((await play.list(filter, 2)).jobs);
-  all.push(await queriesOf(play.machine).answer({ kind: "suggestions", field: "label", filter: {}, limit: 9 }));
   return JSON.parse(JSON.stringify(all));
 }
 

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actorOf } from "../../src/api/requester.ts";
-import { VersionCheck } from "../../src/cluster/leading/versioncheck.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import type { Change } from "../../src/jobs/views.ts";
@@ -79,10 +78,4 @@ test("copies count as keys: a full hour records none, and they expire", () => {
   assert.equal(cluster.one(cluster.planned(copyOf({ kind: "supersede" }, "b", 1))).kind, "refused");
   cluster.entry([{ kind: "tell" }], limits.keyGenerations * HOUR);
   assert.equal(cluster.send(enqueue, "a", 0), "done");
-});
-
-test("H56d: under state version 6, a member passes on nothing about copies", () => {
-  const check = new VersionCheck({ clusterId: "c", version: 6 }, () => undefined);
-  assert.deepEqual(check.fitted(copyOf(cancel, "a", 1)), { ...cancel, by: actorOf({ principal: "admin", route: "r" }, "n1") });
-  assert.equal(check.refusal(copyOf({ kind: "supersede" }, "a", 1))?.code, "upgrade_pending");
 });

@@ -7,7 +7,6 @@ import { BulkWriter } from "../../src/jobs/bulk.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { amounts, boot, everywhere, Play, web } from "./copyplay.ts";
 import { at, HOUR, hourly, Machine, NOON, SECOND, spec } from "./machine.ts";
@@ -23,9 +22,6 @@ test("every node has its name as a tag, from state version 3 on", () => {
     play.machine.history.map(({ node, how }) => [node, how]),
     [[2, "completed"]],
   );
-  for (const when of [hourly, boot]) {
-    assert.equal(upgradePending(2, { kind: "create", jobId: "j", spec: everywhere(when) })?.code, "upgrade_pending");
-  }
 });
 
 test("members get a copy by default, workers only where a tag names them, and the parent sums them up", () => {

@@ -8,7 +8,6 @@ import { planDrop } from "../../src/cluster/bodies/drop-plan.ts";
 import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import type { DatabaseUse, DropPlan } from "../../src/jobs/space.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { retentionLag } from "../../src/planner/retention.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
@@ -110,7 +109,6 @@ test("H49: health notes retention that has fallen behind, and one entry catches 
   finish(play, "new");
   assert.deepEqual(notes(), ["finished jobs have been kept 32 days beyond history.retention_days"]);
   const freeing = { what: "days", throughDay: retentionLag(machine.state, 30, undefined).throughDay } as const;
-  assert.equal(upgradePending(5, { kind: "free_space", freeing })?.code, "upgrade_pending");
   machine.one({ kind: "freeSpace", key: undefined, freeing });
   await play.upkeep();
   assert.deepEqual([notes(), await shown(play, "oldest", "old", "kept")], [[], [undefined, undefined, "kept"]]);

@@ -3,10 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
-import { encodeCommand } from "../../src/jobs/command.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
 import { NumberPool } from "../../src/jobs/tables/numberpool.ts";
-import { checkProposable } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { HOUR, Machine, NOON, at, hourly, spec } from "./machine.ts";
 
@@ -82,15 +80,6 @@ test("H2c: a replica with too little capacity stops at the entry or checkpoint, 
   const grown = replica(4);
   grow(grown, 4);
   assert.throws(() => replica(3).state.restoreScalars(grown.state.encodeScalars(), 2), refusal);
-});
-
-test("H14: growing isn't proposed before every member understands it", () => {
-  const { state } = new Machine();
-  const command = encodeCommand({ kind: "grow", key: undefined, jobs: 200 });
-  state.raiseVersion(2);
-  assert.throws(() => checkProposable(state, command), /requires version 3/);
-  state.raiseVersion(3);
-  checkProposable(state, command);
 });
 
 test("jobs with the highest numbers are found, fired, recorded and cancelled", (t) => {

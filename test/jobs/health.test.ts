@@ -29,8 +29,8 @@ function token(lifeDays: number, leftDays: number, grant = "viewer@*") {
   return { name: "ci", grants: [grant], madeAtMs: NOW_MS + (leftDays - lifeDays) * DAY_MS, expiresAtMs: NOW_MS + leftDays * DAY_MS };
 }
 
-function troubles(facts: Partial<HealthFacts>, known: readonly Trouble[] = [], version = 4): Trouble[] {
-  return troublesOf({ judgedBy: "n1", members: facts.members ?? [], findings: judged(facts) }, known, version);
+function troubles(facts: Partial<HealthFacts>, known: readonly Trouble[] = []): Trouble[] {
+  return troublesOf({ judgedBy: "n1", members: facts.members ?? [], findings: judged(facts) }, known);
 }
 
 test("members that have booted in 1970 are told to set their clocks, and not to lower the cluster's", () => {
@@ -106,14 +106,13 @@ test("a long list is cut short after filtering, so that each team still sees its
   assert.equal(summarize(findings, new Rights(["viewer@team-49"])).class, "warning");
 });
 
-test("before state version 4, alerts report only the original problems in their original words", () => {
-  const facts = { ...cluster({ clockSkewMs: 0, isDiskFull: true }, { clockSkewMs: 900 }, { state: "unreachable" }), emptyPools: ["k"] };
-  assert.deepEqual(troubles(facts, [], 3), [
+test("a member's problems keep their stored names and their words, by which receivers find open incidents", () => {
+  const facts = cluster({ clockSkewMs: 0, isDiskFull: true }, { clockSkewMs: 900 }, { state: "unreachable" });
+  assert.deepEqual(troubles(facts), [
     { name: "disk/n1", text: "the disk of node n1 is nearly full" },
     { name: "away/n3", text: "node n3 is unreachable" },
-    { name: "clock/n2", text: "the clock of node n2 is off" },
+    { name: "clock/n2", text: "the clock of n2 is 900 ms ahead" },
   ]);
-  assert.deepEqual(troubles(facts, troubles(facts, [], 3)).slice(0, -1), troubles(facts, [], 3), "an upgrade repeats none of them");
 });
 
 test("a disk that will soon be full is a warning until it is", () => {
@@ -211,7 +210,7 @@ test("a hold gets a note that says whether it came in time, and releasing it one
   assert.match(texts(6, held, { stateVersion: 7 }, held), /^note: \w+ on n1 and n3 holds the data at state version 6,[^\n]*$/);
   assert.match(texts(7, held, { stateVersion: 7 }, { stateVersion: 7 }), /^note: \w+ on n1 came too late[^\n]*$/);
   assert.match(texts(6, held, { stateVersion: 7 }, { stateVersion: 6 }), /^warning: .*\(state version 7 on n2, state version 6 on n3\)/);
-  assert.match(texts(7, { heldVersion: 7 }), /at state version 7, which no earlier release can read/);
+  assert.match(texts(8, { heldVersion: 8 }), /at state version 8, which no earlier release can read/);
   assert.match(texts(6, held, held, { version: "0" }), /^warning: .*\(1 on n1 and n2, 0 on n3\)/);
 });
 

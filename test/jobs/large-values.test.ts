@@ -2,14 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { VersionCheck } from "../../src/cluster/leading/versioncheck.ts";
-import { BulkWriter, withMode } from "../../src/jobs/bulk.ts";
-import { withPayloadText } from "../../src/jobs/payload-text.ts";
 import { stepSizeProblem } from "../../src/definition/steps.ts";
 import { ResultCursor, ResultWriter, resultOutcome, resultsAreWhole, splitResults } from "../../src/jobs/items.ts";
 import { valueSizes } from "../../src/jobs/steps.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
-import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { Shop } from "../planner/shop.ts";
 import { HOUR, Machine, NOON, at, spec } from "./machine.ts";
@@ -27,41 +22,15 @@ test("results of any length are cut into whole messages, and one beyond the limi
   assert.deepEqual(read, ["result omitted: the limit in bytes is 4096, or 262144 with large_values\n", ...lengths]);
 });
 
-test("state version 5 takes nothing of it, and stores the errors that it always has", () => {
+test("state version 5 stores the errors that it always has", () => {
   const large = spec(at(NOON), { hasLargeValues: true });
-  const step = { kind: "call", name: "c", value: "", durationMs: 0, child: { spec: large } } as const;
-  const signal = { kind: "signal", jobId: "a", topic: "t", value: "1" } as const;
-  const writer = new BulkWriter();
-  writer.add("a", large);
-  const batch = writer.take();
-  const modes = [{ ifExists: "keep_unfinished" }, { ifExists: "keep", hold: true }, { ifExists: "replace", restart: true }] as const;
-  const changes: Change[] = [
-    ...modes.map((mode) => ({ kind: "create_many", batch: withMode(batch, mode) }) as const),
-    { kind: "create", jobId: "a", spec: large },
-    { kind: "store_steps", writes: [{ sequence: 1, token: 1, step }] },
-    { kind: "store_steps", writes: [], session: 1, declaresLargeValues: true },
-    { ...signal, start: large },
-  ];
-  for (const change of changes) assert.equal(upgradePending(5, change)?.field, "large_values");
-  assert.equal(upgradePending(5, { ...signal, value: "1".repeat(65_537) })?.code, "too_large");
   const sizes = valueSizes(Object.assign(new Machine().state, { version: 5 }), large.class);
   const advice = "store large data elsewhere, and return its id";
   assert.equal(stepSizeProblem("s", 65_537, 0, 0, sizes), `step "s" returned 65537 bytes, but the limit is 65536; ${advice}`);
   assert.equal(stepSizeProblem("s", 1, 0, 2 ** 20, sizes), `step "s" takes the run's values beyond 1048576 bytes; ${advice}`);
 });
 
-test("before the upgrade, a large child fails only its own call, and a payload is forwarded as older leaders read it", () => {
-  const gate = new VersionCheck({ clusterId: "c", version: 5 }, () => undefined);
-  const step = { kind: "call", name: "c", value: "", durationMs: 0, child: { spec: spec(at(NOON), { hasLargeValues: true }) } } as const;
-  const steps: Change = { kind: "store_steps", writes: [{ sequence: 1, token: 1, step }] };
-  assert.equal(gate.refusal(steps), undefined);
-  assert.match(JSON.stringify(gate.fitted(steps)), /"child":\{"problem":"large_values requires/);
-  const creation: Change = { kind: "create", jobId: "a", spec: spec(at(NOON), { jobType: "order" }, { payload: { id: 1 } }) };
-  assert.notDeepEqual(withPayloadText(creation), creation);
-  assert.deepEqual(gate.fitted(withPayloadText(creation)), creation);
-});
-
-test("H47f: only from state version 7 does the setting reach an unfinished run, or a failed job", () => {
+test("H47f: only from state version 7 does the setting reach an unfinished run", () => {
   for (const version of [6, 7]) {
     const shop = new Shop({ version });
     const { state } = shop.machine;
@@ -69,11 +38,6 @@ test("H47f: only from state version 7 does the setting reach an unfinished run, 
     shop.change({ kind: "trigger", jobId: "a" });
     shop.change({ kind: "update", jobId: "a", patch: { class: { hasLargeValues: true } } });
     assert.equal(state.classOfLive(state.live.pool.nextUsed(0)).hasLargeValues, version === 7 || undefined);
-    const changes: Change[] = [
-      { kind: "redrive", jobId: "a", hasLargeValues: true },
-      { kind: "operate", action: "redrive", select: {}, hasLargeValues: true },
-    ];
-    for (const change of changes) assert.equal(upgradePending(version, change)?.field, version === 7 ? undefined : "large_values");
   }
 });
 

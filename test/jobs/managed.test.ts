@@ -9,7 +9,6 @@ import { itemState } from "../../src/jobs/apply/applymanaged.ts";
 import type { ApplyStep } from "../../src/jobs/managed.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
 import { findSet, setCount } from "../../src/jobs/tables/managedrows.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import type { StepChange } from "../../src/jobs/views.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { judge } from "../../src/planner/authorization.ts";
@@ -160,11 +159,6 @@ test("a name belongs to those who may change all of its jobs, and a step needs t
   assert.deepEqual([cluster.ask(create("y", "b"), theirs), cluster.ask(begin(), theirs)], ["forbidden", "forbidden"]);
   const adoptQueue = cluster.step(apply, "etl", undefined, { kind: "queue", namespace: "*", adopts: true });
   assert.deepEqual([cluster.ask(adoptQueue, ours), cluster.ask(begin(), ours)], ["forbidden", "done"]);
-});
-
-test("nothing is applied while a member is too old for it", () => {
-  const begin = { kind: "manage_begin", begin: { set: "shop", plannedOn: 0 } } as const;
-  assert.deepEqual([upgradePending(2, begin)?.code, upgradePending(3, begin)], ["upgrade_pending", undefined]);
 });
 
 test("H28f: if_exists=replace can't take over a managed job", () => {

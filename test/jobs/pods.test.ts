@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { tokenText } from "../../src/base/token.ts";
-import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import { mayRetry } from "../../src/jobs/apply/applyitems.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
@@ -15,8 +14,8 @@ import { Deadlines } from "../../src/planner/deadlines.ts";
 import { pinned, WorkerSession } from "../../src/worker/session.ts";
 import type { StartDetails } from "../../src/worker/startdetails.ts";
 import { Play } from "./copyplay.ts";
-import { fieldsOf, HOUR, hourly, Machine, NOON, plainClass, spec } from "./machine.ts";
-import { pod, Pool, poolOffer, poolWorker } from "./pool.ts";
+import { fieldsOf, HOUR, hourly, NOON, plainClass, spec } from "./machine.ts";
+import { pod, Pool } from "./pool.ts";
 
 const halt = JSON.stringify({ by: "admin", reason: "", atMs: NOON });
 
@@ -344,23 +343,4 @@ test("a worker hears of a cancellation that came while it changed members", () =
   session.takeUp([attempt]);
   session.sessionOpened("a", 1, pool.session("a"));
   assert.deepEqual(sent, ["cancelled"]);
-});
-
-test("neither a pool nor a withdrawal reaches the log before every member understands it", () => {
-  const machine = new Machine();
-  machine.entry([{ kind: "raiseVersion", to: 3 }]);
-  const [toLeader, toWorkers]: [unknown[], unknown[]] = [[], []];
-  const replica = { state: machine.state, submit: () => undefined, workers: { toLeader: (sent: unknown) => void toLeader.push(sent) } };
-  const backend = { replica, history: { record: () => undefined } };
-  const attached = new AttachedWorkers(
-    { monotonicMs: () => 0, soon: (run) => run() },
-    () => backend,
-    (sent) => void toWorkers.push(sent),
-  );
-  for (const [connection, offer] of [poolOffer, { ...poolOffer, pool: undefined, withdrawn: ["container"] }].entries()) {
-    attached.receive([{ kind: "hello", connection, hello: { ...poolWorker, node: "a", birth: 1, offer } }]);
-  }
-  assert.match(JSON.stringify(toWorkers), /upgrade_pending/);
-  assert.equal(toLeader.length, 1);
-  assert.doesNotMatch(JSON.stringify(toLeader), /pool|withdrawn/);
 });

@@ -296,9 +296,7 @@ test("H50d: a label warns of jobs whose keep passed before an upgrade, until the
     JSON.stringify(await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope })).includes("0.5.0");
   play.create("a", play.specOf({ keep, labels: { user: "42" } }));
   play.run("a", "completed", "1");
-  assert.equal(await warns(), false);
   await play.pass(2 * HOUR);
-  assert.equal(await warns(), true);
   play.machine.entry([{ kind: "raiseVersion", to: 6 }]);
   assert.equal(await warns(), true);
   await play.pass(2 * DAY_MS);

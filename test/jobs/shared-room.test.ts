@@ -6,7 +6,6 @@ import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import { emptyHistoryRow } from "../../src/jobs/history.ts";
 import { scopedTypes } from "../../src/jobs/scopedworkers.ts";
 import { knownTypes, settingNames } from "../../src/jobs/tables/settings.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { nodeOfRecord } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
 import { Machine, NOON } from "./machine.ts";
@@ -61,14 +60,6 @@ test("with every table full, an operator can still pause and drain, and a namesp
   cluster.put(settingNames.ownQueueHalt("shop:a"));
   assert.equal(cluster.put(settingNames.ownQueueHalt("shop:c"), halt), "changed");
   assert.equal(cluster.restarted().state.settings.makeRoom(settingNames.ownQueueHalt("shop:a"))?.slice(0, 15), "shop has paused");
-});
-
-test("a namespace's queues and their permission wait for the upgrade", () => {
-  const grant = { kind: "principal", name: "t", value: { kind: "token", name: "t", grants: ["queues:write@shop"] } } as const;
-  const pauses = ["@shop", "shop:mail"].map((name) => ({ kind: "set", name: `halt/${name}`, value: halt, what: "queue" }) as const);
-  for (const change of [grant, ...pauses]) {
-    assert.deepEqual([upgradePending(4, change)?.code, upgradePending(5, change)], ["upgrade_pending", undefined]);
-  }
 });
 
 test("a namespace's resume times displace only its own", (t) => {

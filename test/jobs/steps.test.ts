@@ -6,7 +6,6 @@ import type { ClassSpec, WhenSpec } from "../../src/definition/spec.ts";
 import type { RedriveSteps } from "../../src/jobs/commandtypes.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { findDefinition } from "../../src/jobs/tables/definitionrows.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { extrasOf, startAbout } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
 import { at, daily, fieldsOf, HOUR, NOON, spec } from "./machine.ts";
@@ -299,16 +298,6 @@ test("an old definition stays until its last sleeper ends", () => {
     return findDefinition(play.state, play.machine.job("j"), 1) !== undefined;
   });
   assert.deepEqual(isKept, [true, true, false]);
-});
-
-test("steps wait until every member is upgraded", () => {
-  const changes = [
-    { kind: "store_steps", writes: [] },
-    { kind: "wake", executionId: "x" },
-    { kind: "redrive", jobId: "j", steps: "fresh" },
-  ] as const;
-  for (const change of changes)
-    assert.deepEqual([upgradePending(3, change)?.code, upgradePending(4, change)], ["upgrade_pending", undefined]);
 });
 
 test("a run that is resumed in the middle of a sleep counts for overlap", () => {

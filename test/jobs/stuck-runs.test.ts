@@ -78,9 +78,9 @@ test("runs that wait for a slot are stuck if their nodes are idle, and nothing l
   assert.deepEqual(healthy, ["", "", ""]);
 });
 
-function troubles(facts: Partial<HealthFacts>, known: readonly Trouble[], version: number, isNew = false): Trouble[] {
+function troubles(facts: Partial<HealthFacts>, known: readonly Trouble[], isNew = false): Trouble[] {
   const calm = { nowMs: NOON, hasMajority: true, isPaused: false, members: [], undeliveredAlerts: [], withdrawn: [] };
-  return troublesOf({ judgedBy: "n1", members: [], findings: judgeHealth({ ...calm, ...facts }) }, known, version, isNew);
+  return troublesOf({ judgedBy: "n1", members: [], findings: judgeHealth({ ...calm, ...facts }) }, known, isNew);
 }
 
 test("each missing type or tag is a problem of its own, which only its namespace's alerts name", () => {
@@ -99,10 +99,7 @@ test("each missing type or tag is a problem of its own, which only its namespace
     all.withoutNode?.map(({ count, need }) => `${count} ${need}`),
     ["200 the type resize", "2 the tag gpu", "1 the type legacy"],
   );
-  const released = troubles(factsOf("old"), [], 4);
-  assert.deepEqual(troubles(all, released, 4), released);
-  assert.deepEqual(troubles(all, released, 5).at(-1), released[0], "an upgrade resolves nothing");
-  const found = troubles(all, troubles(factsOf("old"), [], 5), 5);
+  const found = troubles(all, troubles(factsOf("old"), []));
   assert.deepEqual(found[0]?.own, {
     namespace: "default",
     text: "runs are due that no node can take, waiting for the type resize in default",
@@ -111,9 +108,9 @@ test("each missing type or tag is a problem of its own, which only its namespace
 });
 
 test("a new leader doesn't resolve the alert about stuck runs before it can know", () => {
-  const known = troubles({ stuck: [{ kind: "stalled", namespace: "default", jobType: "mail", count: 1 }] }, [], 5);
+  const known = troubles({ stuck: [{ kind: "stalled", namespace: "default", jobType: "mail", count: 1 }] }, []);
   assert.deepEqual(
-    [known.length, troubles({}, known, 5, true), troubles({ isPaused: true }, known, 5), troubles({}, known, 5)],
+    [known.length, troubles({}, known, true), troubles({ isPaused: true }, known), troubles({}, known)],
     [1, known, known, []],
   );
 });

@@ -13,7 +13,6 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import { healthLimits } from "../../src/limits/health.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { everywhere, Play } from "./copyplay.ts";
 import { at, daily, HOUR, hourly, Machine, NOON, SECOND, spec } from "./machine.ts";
@@ -211,7 +210,6 @@ test("H28f: neither mode takes a job of another type or namespace", () => {
   const others = [play.once("x", 0, { jobType: "other" }), spec(at(NOON), { namespace: "b" }, { namespace: "b" })];
   for (const job of others) for (const mode of [keep, replace]) assert.equal(play.submit(job, mode), "exists");
   assert.equal(play.submit(everywhere(hourly)), "unprocessable");
-  assert.equal(upgradePending(3, batchOf(keep, ["j", spec(hourly)]))?.field, "if_exists");
 });
 
 test("H28f: a finished job needs room in its quota to run again", () => {
@@ -296,7 +294,6 @@ test("H28i: a job on hold starts nothing, and every way out ends the hold", () =
     end(play);
     assert.deepEqual(play.running(), ["a"], String(end));
   }
-  assert.equal(upgradePending(4, batchOf({ ...keep, hold: true }))?.field, "hold");
 });
 
 test("H28j: health reports a hold that lasts, also after a restart", () => {

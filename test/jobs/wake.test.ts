@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { offeredActions } from "../../src/jobs/views/actions.ts";
 import { everywhere, Play } from "./copyplay.ts";
 import { at, HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
@@ -103,7 +102,7 @@ test("a trigger says what it repeats, also when the request is sent again", () =
   assert.deepEqual([trigger("j", "1"), trigger("j", "3")], ["job", "steps"]);
 });
 
-test("until every member is upgraded, only a sleep can be ended", () => {
+test("before state version 5, only a sleep can be ended", () => {
   const version = introducedIn.wakeAnyWait - 1;
   const play = new Play(["a"], new Machine(), version);
   const { machine } = play;
@@ -113,8 +112,6 @@ test("until every member is upgraded, only a sleep can be ended", () => {
   assert.equal(machine.one({ kind: "wake", key: undefined, sequence: 1 }).kind, "refused");
   assert.doesNotMatch(offered(play), /wake/);
   assert.ok(!("repeats" in machine.one({ kind: "trigger", key: undefined, ref: machine.ref("j") })));
-  for (const kind of ["wake_job", "summarize"] as const) assert.ok(upgradePending(version, { kind, jobId: "j" }));
-  for (const action of ["wake", "put_aside"] as const) assert.ok(upgradePending(version, { kind: "operate", action, select: {} }));
 });
 
 test("waking doesn't reach a job that was created after the leader checked the caller's permissions", () => {

@@ -112,20 +112,6 @@ test("a chain counts a warning as a success", () => {
   );
 });
 
-test("while a member is older, the log gets only outcomes that it knows", () => {
-  const cluster = new Cluster(2);
-  const slot = cluster.begin();
-  const logged = (["warned", "gaveUp"] as const).map((outcome) => {
-    const item = new ResultCursor(cluster.logged(slot, outcome, outcome === "warned" ? warnedText("exit code 1", "7") : "no"));
-    item.next();
-    return [item.outcome, item.text, item.retryAtMs];
-  });
-  assert.deepEqual(logged, [
-    [resultOutcome.completed, "7", 0],
-    [resultOutcome.failed, "no", 0],
-  ]);
-});
-
 test("the history finds warnings among other notes, in written blocks and in the newest rows", () => {
   const store = HistoryStore.open(new Crashable(1).disk.files, 0, noHistory);
   const count = 3 * limits.historyBlockRecordsMax + 10;

@@ -28,18 +28,13 @@ export const access: readonly Mutant[] = [
   }),
   mutant("H11a", "a renewed token doesn't find the keys of its name", "test/cluster/keyscopes.test.ts", {
     file: "src/jobs/tables/keys.ts",
-    find: "key?.nameScope === undefined || version <= 2",
-    put: "key?.nameScope === undefined || version <= 3",
+    find: "if (key?.nameScope === undefined) return key;",
+    put: "if (key === undefined || key.scope !== \"\") return key;",
   }),
   mutant("H11a", "keys that an older version stored aren't looked up", "test/cluster/keyscopes.test.ts", {
     file: "src/jobs/tables/keys.ts",
     find: "for (const scope of scopesOf(state, key))",
     put: "for (const scope of scopesOf(state, key).slice(0, 1))",
-  }),
-  mutant("H14", "keys are stored where older members don't look", "test/cluster/keyscopes.test.ts", {
-    file: "src/jobs/tables/keys.ts",
-    find: "key?.nameScope === undefined || version <= 2",
-    put: "key?.nameScope === undefined || version <= 1",
   }),
   mutant("H19b", "a key that expires in flight bypasses permissions", authorization, {
     file: "src/planner/authorization.ts",

@@ -105,10 +105,4 @@ export const adoption: readonly Mutant[] = [
   mutant("H31f", "an adopter masks only a secret's new value", state, {
     file: "src/jobs/run-secrets.ts", find: "? now : then", put: "? now : (now ?? then)",
   }),
-  mutant("H14", "a pool attaches while older members ignore it", state, {
-    file: "src/cluster/attachedworkers.ts", find: '!supports(state, "pods")', put: "false",
-  }),
-  mutant("H14", "a pool's worker attaches to an older member", worker, {
-    file: "src/worker/remote/connection.ts", find: "if (readsOffer ||", put: "if (true ||",
-  }),
 ];

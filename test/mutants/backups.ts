@@ -69,11 +69,6 @@ export const backups: readonly Mutant[] = [
     find: "  if (jobId === BACKUP_JOB) cancelRuns(state, job);\n",
     put: "",
   }),
-  mutant("H14", "backups are scheduled while a member is too old", unit, {
-    file: "src/jobs/versions.ts",
-    find: 'version: 4, field: "a backup schedule"',
-    put: 'version: 3, field: "a backup schedule"',
-  }),
   mutant("H10g", "a sender doesn't sum its rows", sums, {
     file: "src/storage/copies/statecopy.ts",
     find: " || !this.ledger.matches()",
@@ -143,10 +138,5 @@ export const backups: readonly Mutant[] = [
     file: "src/storage/backups/unshared.ts",
     find: "files.length === 0) return",
     put: "marker === undefined) return",
-  }),
-  mutant("H14", "backups are incremental while a member is too old", unit, {
-    file: "src/jobs/versions.ts",
-    find: "return isIncremental ?",
-    put: "return false ?",
   }),
 ];

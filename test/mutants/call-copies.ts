@@ -19,9 +19,6 @@ export const callCopies: readonly Mutant[] = [
   mutant("H56c", "a late copy lowers the recorded number", units, {
     file: "src/jobs/tables/call-copies.ts", find: "Math.max(copy, newest?.copy ?? 0)", put: "copy",
   }),
-  mutant("H56d", "a call's id is passed on under state version 6", units, {
-    file: "src/cluster/leading/versioncheck.ts", find: "? change : withoutCall(change)", put: "? change : change",
-  }),
   mutant("H56d", "a change is copied early to a cluster that can't stop the first copy", clients, {
     file: "src/client/hedging.ts", find: "!alternative.takesCopies", put: "false",
   }),

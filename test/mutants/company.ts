@@ -17,9 +17,6 @@ export const company: readonly Mutant[] = [
   mutant("H19f", "a change that was judged by a removed mapping is applied", state, {
     file: apply, find: "{ ...row, grants, index }", put: "{ ...row, grants }",
   }),
-  mutant("H14", "a group is mapped while an older member can't apply it", state, {
-    file: "src/jobs/versions.ts", find: '{ version: 3, field: "company login" }', put: '{ version: 2, field: "company login" }',
-  }),
   mutant("H19f", "a company account takes over the user of the same name", logins, {
     file: "src/api/oidc/accounts.ts", find: "({ company }) => company?.subject === subject", put: "({ name }) => name === person.name",
   }),

@@ -13,8 +13,8 @@ export const keptCounts: readonly Mutant[] = [
   }),
   mutant("H42a", "a job that becomes due stays scheduled", counts, { file: tables, find: "dueMs !== 0 && dueMs <= nowMs", put: "false" }),
   mutant("H42a", "a job that gets a run stays ordinary", "test/dashboard/headline.test.ts", {
-    file: tables,
-    find: "jobs.liveHead[job] !== 0 || ",
+    file: "src/cluster/answers/stats/table-counts.ts",
+    find: "jobs.liveHead[job] === 0 && ",
     put: "",
   }),
   mutant("H42b", "runs stay in their job's old queue", counts, {

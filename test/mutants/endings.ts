@@ -16,11 +16,6 @@ export const verdicting: readonly Mutant[] = [
     find: "const failed = item.outcome === resultOutcome.failed ||",
     put: "const failed = item.outcome === resultOutcome.gaveUp || item.outcome === resultOutcome.failed ||",
   }),
-  mutant("H14", "a warning is logged while a member can't apply it", warnings, {
-    file: "src/dispatch/desk.ts",
-    find: "else if (version < 3) [item.outcome",
-    put: "else if (version < 2) [item.outcome",
-  }),
   mutant("H18e", "every warning is announced as a recovery", warnings, {
     file: "src/jobs/apply/outcomes.ts",
     find: " && (wasFailing || record.origin === REDRIVE)) tell",

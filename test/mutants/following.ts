@@ -91,7 +91,7 @@ export const followers: readonly Mutant[] = [
     put: "state.version > 3 && news !== undefined",
   }),
   mutant("H18e", "a message that failed before the upgrade is never sent", messages, {
-    file: "src/jobs/apply/apply.ts",
+    file: "src/migrations/raise-version.ts",
     find: "if (from < 3 && to >= 3) recoverMessages",
     put: "if (from < 2 && to >= 3) recoverMessages",
   }),
@@ -109,11 +109,6 @@ export const followers: readonly Mutant[] = [
     file: "src/jobs/alertretry.ts",
     find: "maxAttempts: limits.attemptsMax",
     put: "maxAttempts: 3",
-  }),
-  mutant("H18e", "a message is given up after three attempts during an upgrade", outage, {
-    file: "src/dispatch/desk.ts",
-    find: "isKeptAlive ? resultOutcome.notStarted : item.outcome",
-    put: "item.outcome",
   }),
   mutant("H18e", "a corrected alert keeps retrying the old address", outage, {
     file: "src/jobs/apply/applychanges.ts",

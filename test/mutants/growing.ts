@@ -62,9 +62,4 @@ export const growing: readonly Mutant[] = [
     find: "    if (!hasRoom(this.parts, id)) return false;\n",
     put: "",
   }),
-  mutant("H14", "a leader that is too old is asked to grow", simGrow, {
-    file: jobRoom,
-    find: "if (capabilities?.jobRoom !== undefined) return undefined;",
-    put: "if (capabilities !== undefined) return undefined;",
-  }),
 ];

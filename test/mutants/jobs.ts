@@ -293,11 +293,6 @@ export const jobs: readonly Mutant[] = [
     find: "if (needed <= state.version) return;",
     put: "if (needed <= state.versions.max) return;",
   }),
-  mutant("H14", "only a batch's first job is checked for its version", jobsVersions, {
-    file: "src/jobs/versions.ts",
-    find: "i < bulk.count; i++) needs",
-    put: "i < Math.min(1, bulk.count); i++) needs",
-  }),
   mutant("H14", "items aren't checked for their version", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "return Math.max(needed, versionOfItems(versions, body));",

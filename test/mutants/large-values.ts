@@ -49,7 +49,4 @@ export const largeValues: readonly Mutant[] = [
   mutant("H47d", "a chunk that is larger than its queue is never sent", "test/net/snapshotlane.test.ts", {
     file: "src/net/outbound.ts", find: "Math.min(bytes, this.queueMaxBytes / 2)", put: "bytes",
   }),
-  mutant("H47e", "a child or a signal has large values before the upgrade", units, {
-    file: "src/jobs/versions.ts", find: "if (usesLargeValues(change))", put: "if (false)",
-  }),
 ];

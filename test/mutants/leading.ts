@@ -101,18 +101,29 @@ export const leading: readonly Mutant[] = [
     put: "isUnsure(state, job) ? 0 : 0",
   }),
   mutant("H14", "a node forwards a change that an older leader doesn't know", "test/sim/versions.test.ts", {
-    file: "src/cluster/leading/versioncheck.ts",
-    find: 'return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, this.withoutLargeChildren(change));',
-    put: "return this.state.version > 1 ? upgradePending(this.state.version, change) : undefined;",
-  }, {
-    file: "src/cluster/leading/versioncheck.ts",
-    find: "return upgradePending(",
-    put: "if (leader !== \"\") return undefined;\n    return upgradePending(",
+    file: "src/cluster/replica.ts",
+    find: "pendingUpgradeOf(state, change) ?? this.send(",
+    put: "this.send(",
   }),
   mutant("H13e", "ends during an outage are recorded before the clock is right", clusterLeadership, {
     file: "src/cluster/leading/leadership.ts",
     find: "startsFirst || isEarly ? undefined",
     put: "startsFirst ? undefined",
+  }),
+  mutant("H14b", "a leader serves older data before it has raised it", "test/sim/versions.test.ts", {
+    file: "src/cluster/replica.ts",
+    find: " && !isOutdated(this.state)) this.termBegun(",
+    put: ") this.termBegun(",
+  }),
+  mutant("H14c", "a leader that has raised older data never begins to serve it", "test/sim/versions.test.ts", {
+    file: "src/cluster/replica.ts",
+    find: "const wasOutdated = isOutdated(this.state);",
+    put: "const wasOutdated = false;",
+  }),
+  mutant("H14d", "a member links to one that is too old", "test/net/peers.test.ts", {
+    file: "src/net/identity.ts",
+    find: "if (stateVersion >= OLDEST_SERVED_STATE_VERSION) return undefined;",
+    put: "if (stateVersion >= 1) return undefined;",
   }),
   mutant("H14", "a new cluster begins with what its first leader understands", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/bootstrap.ts",
@@ -135,7 +146,7 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H14", "a stored schedule is read with the newer day rule", "test/schedule/readings.test.ts", {
-    file: "src/schedule/firstreading.ts",
+    file: "src/migrations/first-reading.ts",
     find: "both: dayOfMonth.isWildcard || dayOfWeek.isWildcard,",
     put: "both: [dayOfMonth, dayOfWeek].some((field) => /^[*?]/.test(field.options.rawValue)),",
   }),
@@ -376,7 +387,7 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H16.14", "a leader accepts a duplicate from an earlier term", "test/cluster/handover.test.ts", {
     file: "src/cluster/replica.ts",
-    find: ' || (term ?? own) !== own',
+    find: " || term !== own",
     put: "",
   }),
   mutant("H16.15", "a page begins one row behind its cursor", clusterQueries, {

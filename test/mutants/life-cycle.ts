@@ -54,7 +54,7 @@ export const lifeCycle: readonly Mutant[] = [
     put: "false",
   }),
   mutant("H12b", "a deleted job's retry survives the upgrade", deleting, {
-    file: "src/jobs/apply/apply.ts",
+    file: "src/migrations/raise-version.ts",
     find: "cancelDeletedRetries(state);",
     put: ";",
   }),

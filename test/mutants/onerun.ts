@@ -16,7 +16,9 @@ export const oneRun: readonly Mutant[] = [
     file: items, find: "coversSkip(state, item) || ", put: "",
   }),
   mutant("H27b", "a skip that is undone late bypasses the misfire policy", skips, {
-    file: "src/planner/skips.ts", find: "? planType.skip :", put: "? planType.due :",
+    file: "src/planner/skips.ts",
+    find: "this.fire(planType.skip,",
+    put: "this.fire(planType.due,",
   }),
   mutant("H27b", "a skipped time is the one that catches up", skips, {
     file: "src/planner/schedulebook.ts", find: "return endsInSkip ?", put: "return false ?",

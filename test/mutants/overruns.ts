@@ -12,13 +12,12 @@ export const overruns: readonly Mutant[] = [
     file: member, find: "overrunTypes.includes(jobType)", put: "false",
   }),
   mutant("H7e", "the leader isn't told that a worker waits for its handlers", units, {
-    file: "src/cluster/attachedworkers.ts", find: "hello.mayOverrun === true", put: "false",
+    file: "src/cluster/attachedworkers.ts",
+    find: ", mayOverrun: true }",
+    put: " }",
   }),
   mutant("H7e", "a new leader doesn't wait for a worker that it hasn't heard from", units, {
     file: "src/dispatch/desk.ts", find: "?.mayOverrun !== false", put: "?.mayOverrun === true",
-  }),
-  mutant("H7e", "the leader waits for overruns before the upgrade", units, {
-    file: leader, find: 'supports(state, "overrunningHandlers") && ', put: "",
   }),
   mutant("H7e", "a member waits for a handler for ever", units, {
     file: member, find: "nowMs >= assigned.overrun.endAtMs", put: "false",

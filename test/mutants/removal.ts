@@ -48,7 +48,7 @@ export const removal: readonly Mutant[] = [
     put: "",
   }),
   mutant("H50d", "a job from before the upgrade gets no trace", stateTest, {
-    file: "src/jobs/apply/apply.ts",
+    file: "src/migrations/raise-version.ts",
     find: "noteUntraced(state);",
     put: ";",
   }),
@@ -108,7 +108,7 @@ export const removal: readonly Mutant[] = [
     put: ";",
   }),
   mutant("H52d", "jobs from before the upgrade are never filed", filing, {
-    file: "src/jobs/apply/apply.ts",
+    file: "src/migrations/raise-version.ts",
     find: "noteUnfiled(state);",
     put: ";",
   }),

@@ -21,6 +21,7 @@ export const timelines: readonly string[] = [
   ...lettered("H12", "b"),
   ...lettered("H13", "e"),
   "H14",
+  ...lettered("H14", "d").slice(1),
   "H15",
   ...Array.from({ length: 16 }, (_, i) => `H16.${i + 1}`),
   ...lettered("H17", "g"),

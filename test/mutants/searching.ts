@@ -12,16 +12,6 @@ export const searching: readonly Mutant[] = [
     find: " ...searchBy(search, rights, operation.byWords),",
     put: "",
   }),
-  mutant("H22e", "an operation with a search begins while an older member could lead", model, {
-    file: "src/jobs/versions.ts",
-    find: 'version: 3, field: "select.search"',
-    put: 'version: 2, field: "select.search"',
-  }),
-  mutant("H22e", "an operation with a wide search begins while an older member could lead", wide, {
-    file: "src/jobs/versions.ts",
-    find: "version: introducedIn.wideSearch,",
-    put: "version: 3,",
-  }),
   mutant("H22e", "a search finds URLs in namespaces whose payloads the caller may not see", model, {
     file: "src/jobs/views/searchtext.ts",
     find: "!payloadsIn.includes(texts.namespace)",
@@ -49,7 +39,7 @@ export const searching: readonly Mutant[] = [
   }),
   mutant("H22e", "a deletion's preview searches by words, unlike the deletion", surveys, {
     file: "src/cluster/answers/search/operationpreview.ts",
-    find: "byWords: selectsByWords(state, query)",
+    find: "byWords: selectsByWords(query)",
     put: "byWords: true as const",
   }),
 ];

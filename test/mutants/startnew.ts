@@ -13,9 +13,9 @@ export const newStarts: readonly Mutant[] = [
     put: "isClear = ",
   }),
   mutant("H29a", "a new job overtakes jobs in an earlier entry", "test/cluster/leadership.test.ts", {
-    file: leading,
-    find: "this.proposals.entriesInFlight === 0 && this.state.version > 3",
-    put: "this.state.version > 3",
+    file: "src/cluster/leading/leadership.ts",
+    find: "const isClear = !hasDue && this.proposals.entriesInFlight === 0;",
+    put: "const isClear = !hasDue;",
   }),
   mutant("H29a", "a new job overtakes a job that the wheel hasn't reached", "test/cluster/leadership.test.ts", {
     file: leading,

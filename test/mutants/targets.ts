@@ -65,14 +65,10 @@ export const targets: readonly Mutant[] = [
   mutant("H59f", "health overlooks parked runs", waitTests, {
     file: "src/jobs/health/stuck-runs.ts", find: "target: this.awaitingTargets(sample)", put: "target: []",
   }),
-  mutant("H59g", "an older worker ignores the wait", probeTests, {
-    file: "src/worker/remote/older-workers.ts", find: "if (mayIgnoreWait &&", put: "if (false &&",
-  }),
-  mutant("H59g", "a node reports targets to an older leader", probeTests, {
-    file: "src/worker/session.ts", find: ' && supports(this.state, "targetWaits")', put: "",
-  }),
-  mutant("H59g", "a batch with if_exists brings the field to older members", "test/definition/targets.test.ts", {
-    file: "src/jobs/versions.ts", find: "if (waitsForTarget(change))", put: "if (false)",
+  mutant("H59g", "an older worker ignores the wait", "test/api/workersockets.test.ts", {
+    file: "src/api/workers/websockets.ts",
+    find: "if (!(Number(headers[STATE_VERSION_HEADER]) >= OLDEST_SERVED_STATE_VERSION))",
+    put: "if (false)",
   }),
   mutant("H59h", "a request that was written counts as unsent", probeTests, {
     file: "src/worker/http/exchange.ts", find: " || this.isSent", put: "",

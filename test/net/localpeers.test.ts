@@ -40,15 +40,11 @@ test("a connection from another user is detected", async (t) => {
 });
 
 /** Starts two nodes that each see the other as running under a different user. */
-async function pair(
-  tokens: readonly [string, string | undefined],
-  isStrict: () => boolean,
-  isStrictToo = isStrict,
-): Promise<[TestNode, TestNode]> {
+async function pair(tokens: readonly [string, string | undefined]): Promise<[TestNode, TestNode]> {
   const ports = await freePorts("a", "b");
-  const node = (id: string, token: string | undefined, isStrict: () => boolean): TestNode =>
-    makeNode(id, ports, { neighbours: { isStrict, secrets: () => (token === undefined ? [] : [token]), usersAt: () => [OTHER_UID] } });
-  const [a, b] = [node("a", tokens[0], isStrict), node("b", tokens[1], isStrictToo)];
+  const node = (id: string, token: string | undefined): TestNode =>
+    makeNode(id, ports, { neighbours: { secrets: () => (token === undefined ? [] : [token]), usersAt: () => [OTHER_UID] } });
+  const [a, b] = [node("a", tokens[0]), node("b", tokens[1])];
   await Promise.all([a.links.start(), b.links.start()]);
   return [a, b];
 }
@@ -56,7 +52,7 @@ async function pair(
 const nextDials = (...nodes: readonly TestNode[]): void => nodes.forEach(({ system }) => system.advance(2_000));
 
 test("a process of another user is refused until it proves that it has the same admin token, at both ends", async () => {
-  const [a, b] = await pair(["the token of all", "the token of all"], () => true);
+  const [a, b] = await pair(["the token of all", "the token of all"]);
   await Promise.all([a, b].map(({ watch }) => watch.until(() => watch.of("refused").length >= 2)));
   nextDials(a, b);
   await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);
@@ -70,21 +66,9 @@ test("a process of another user is refused until it proves that it has the same 
   await closeAll(a, b);
 });
 
-test("a joining node has no state yet, and sends proof on request", async () => {
-  const [a, b] = await pair(
-    ["the token of all", "the token of all"],
-    () => true,
-    () => false,
-  );
-  await b.watch.until(() => b.watch.of("refused").length >= 2);
-  nextDials(b);
-  await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);
-  await closeAll(a, b);
-});
-
 test("a missing or wrong token gets an error with the remedy", async () => {
   for (const token of [undefined, "another token"]) {
-    const [a, b] = await pair(["the token of all", token], () => true);
+    const [a, b] = await pair(["the token of all", token]);
     for (let round = 1; round <= 3; round++) {
       await b.watch.until(() => b.watch.of("refused").length >= 2 * round);
       nextDials(b);
@@ -97,14 +81,4 @@ test("a missing or wrong token gets an error with the remedy", async () => {
     assert.deepEqual([upCount(a, "b"), upCount(b, "a")], [0, 0]);
     await closeAll(a, b);
   }
-});
-
-test("no proof is required while a member may be on version 1, but admitted peers must give it later", async () => {
-  let isStrict = false;
-  const [a, b] = await pair(["the token of all", undefined], () => isStrict);
-  await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);
-  isStrict = true;
-  a.system.advance(2_000);
-  await b.watch.until(() => b.watch.of("down").length === 1);
-  await closeAll(a, b);
 });

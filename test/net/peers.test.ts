@@ -136,13 +136,21 @@ test("a data directory that is older than what the log tells of its node is refu
   await closeAll(wiped, b, known, gone);
 });
 
+/** The host asks the other members first, so the guest has to dial again. */
+function admitted(guest: TestNode, host: TestNode): Promise<void> {
+  return retried(guest, () => {
+    host.system.advance(limits.linkReconnectMinMs);
+    return upCount(guest, host.id) === 1 && upCount(host, guest.id) === 1;
+  });
+}
+
 test("a node that was away takes a member that it has not heard of, until it goes by a membership as new", async () => {
   const [a, b] = await makePair();
   const ports = await freePorts("d", "old");
   const d = makeNode("d", ports, { membership: 9, peers: addresses(a) });
   const old = makeNode("old", ports, { membership: 0, peers: addresses(a) });
   await Promise.all([d.links.start(), old.links.start()]);
-  await Promise.all([d.watch.until(() => upCount(d, "a") === 1), a.watch.until(() => upCount(a, "d") === 1)]);
+  await admitted(d, a);
   await old.watch.until(() => old.watch.of("refused").length >= 2);
   assert.deepEqual(refusalsOf(old), ["unknown_node"]);
   assert.equal(d.links.send("a", "bulk", ["entries"]), true);
@@ -168,7 +176,7 @@ test("a guest leaves when this node goes by a membership as new that does not ha
   const [a, b] = await makePair();
   const d = makeNode("d", await freePorts("d"), { membership: 9, peers: addresses(a) });
   await d.links.start();
-  await a.watch.until(() => upCount(a, "d") === 1);
+  await admitted(d, a);
   a.links.setPeers(addresses(a, b), 9);
   assert.deepEqual(a.watch.of("down").map(({ peer }) => peer), ["d"]);
   await retried(d, () => refusalsOf(d).includes("removed_node"));
@@ -190,7 +198,7 @@ test("a member that an older membership lacks stays as a guest, so a node that i
 
 /** A leads; b was away and does not know whom it follows. Of d they think what the test says. */
 async function leaderAndFollower(leader: string): Promise<[TestNode, TestNode]> {
-  return makePair({ stateVersion: 2, leader: () => leader }, { stateVersion: 2 });
+  return makePair({ leader: () => leader });
 }
 
 test("a removed node that claims a newer membership than anybody has is refused where a member can be asked", async () => {
@@ -224,7 +232,7 @@ test("a member that was added meanwhile is let in on the word of another one; a 
 
 test("while no member hears a leader a node is believed: only new ones may be left to bring this one up to date", async () => {
   for (const leader of [undefined, "new"]) {
-    const [a, b] = await makePair({ stateVersion: 2, leader: () => leader }, { stateVersion: 2 });
+    const [a, b] = await makePair({ leader: () => leader });
     const d = makeNode("d", await freePorts("d"), { membership: 9, peers: addresses(b) });
     await d.links.start();
     await retried(d, () => {
@@ -243,8 +251,7 @@ test("a joining node takes the cluster id of the member it was given, then hears
   await j.watch.until(() => j.watch.of("refused").length >= 2);
   assert.deepEqual(refusalsOf(j), ["unknown_node"]);
   for (const member of [a, b]) member.links.setPeers(addresses(a, b, j), 12);
-  await Promise.all([a, b].map((member) => retried(member, () => upCount(member, "j") === 1)));
-  await Promise.all([a, b].map((member) => j.watch.until(() => upCount(j, member.id) === 1)));
+  for (const member of [a, b]) await admitted(member, j);
   assert.equal(a.watch.of("up").at(-1)?.identity.membership, noMembership);
   assert.equal(j.links.send("b", "bulk", ["to one that its settings do not name"]), true);
   await b.watch.until(() => frames(b, "bulk").length === 1);
@@ -270,7 +277,17 @@ test("a joining node hears nobody that it was not given before it knows which cl
 
 test("what a node can read is told to its peers", async () => {
   const [a, b] = await makePair();
-  assert.deepEqual(a.watch.of("up")[0]?.identity.capabilities, { stateVersion: 1, entryKinds: 2 });
+  assert.deepEqual(a.watch.of("up")[0]?.identity.capabilities, { stateVersion: 7, entryKinds: 2 });
+  await closeAll(a, b);
+});
+
+test("H14d: a member below state version 7 gets no link in either direction, and the reason is logged", async () => {
+  const ports = await freePorts("a", "b");
+  const [a, b] = [makeNode("a", ports), makeNode("b", ports, { stateVersion: 6 })];
+  await Promise.all([a.links.start(), b.links.start()]);
+  await b.watch.until(() => b.watch.of("refused").length >= 2);
+  await a.watch.until(() => a.watch.of("log").some(({ message }) => /b runs Pawl 0\.1\.0 at state version 6.*0\.7\.0/.test(message)));
+  assert.deepEqual([a.watch.of("up"), b.watch.of("up")], [[], []]);
   await closeAll(a, b);
 });
 

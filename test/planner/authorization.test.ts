@@ -299,7 +299,7 @@ test("nobody makes, widens or redirects an alert about jobs that they can't see"
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { payload: {} } }), "updated");
 });
 
-test("a personal token without grants is logged with its user's grants, once every member is new enough", () => {
+test("a personal token without grants is logged with its user's grants", () => {
   const cluster = new Cluster();
   const owner = cluster.grant("ann", "viewer@a");
   const made = (name: string): unknown => {
@@ -307,7 +307,6 @@ test("a personal token without grants is logged with its user's grants, once eve
     const { change, namespace } = cluster.records("access").at(-1) ?? assert.fail();
     return [change, namespace];
   };
-  assert.deepEqual(made("ann:old"), [{ grants: [[], ["admin@*"]] }, undefined]);
   cluster.machine.entry([{ kind: "raiseVersion", to: 3 }]);
   assert.deepEqual(made("ann:new"), [{ grants: [[], ["viewer@a"]] }, "a"]);
   cluster.revoke(cluster.machine.state.principals.last);

@@ -5,8 +5,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
 import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
-import type { Change } from "../../src/jobs/views.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { judge } from "../../src/planner/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
@@ -71,13 +69,4 @@ test("a change authorized before its mapping was removed has no effect", () => {
   leader.map("ops");
   assert.equal(late(), "stale");
   assert.throws(() => leader.judged("anna", change), { code: "forbidden" });
-});
-
-test("groups and company users wait until every member knows them", () => {
-  const createChange = (value: PrincipalFields): Change => ({ kind: "principal", name: value.name, number: 0, from: 0, value });
-  for (const value of [group("ops", "viewer@*"), anna]) {
-    assert.match(upgradePending(2, createChange(value))?.message ?? "", /^company login requires every member to run the same newer/);
-    assert.equal(upgradePending(3, createChange(value)), undefined);
-  }
-  assert.equal(upgradePending(2, createChange({ kind: "user", name: "ben", grants: [] })), undefined);
 });

@@ -1,5 +1,6 @@
 // Owns: a leader under test: the real planner over a machine, whose entries the test applies or loses.
 
+import { OLDEST_SERVED_STATE_VERSION } from "../../src/base/state-versions.ts";
 import { applyPlan, applyResults } from "../../src/jobs/apply/applyitems.ts";
 import { limits } from "../../src/limits.ts";
 import { Planner } from "../../src/planner/planner.ts";
@@ -14,8 +15,9 @@ export class Leader {
   servedSinceMs = Number.POSITIVE_INFINITY;
   planner: Planner | undefined;
 
-  constructor(machine = new Machine()) {
-    this.machine = machine;
+  constructor(machine?: Machine) {
+    this.machine = machine ?? new Machine();
+    if (machine === undefined) this.machine.state.raiseVersion(OLDEST_SERVED_STATE_VERSION);
   }
 
   elect(book = new ScheduleBook(this.machine.state)): void {

@@ -13,7 +13,6 @@ import type { Command } from "../../src/jobs/command.ts";
 import { endings } from "../../src/jobs/history.ts";
 import type { OperationFields } from "../../src/jobs/tables/operations.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
@@ -91,7 +90,6 @@ for (const action of ["trigger", "redrive"] as const) {
     cluster.apply(seen);
     const { done, refused } = await cluster.finish(number);
     assert.deepEqual([done, refused, Array.from(state.jobs.liveCount.slice(1, 4))], [1, 0, [0, 0, 1]]);
-    assert.equal(upgradePending(3, { kind: "operate", ...request })?.code, "upgrade_pending");
   });
 }
 

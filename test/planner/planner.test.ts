@@ -254,10 +254,9 @@ test("H9: due times within the threshold fire one by one, whatever the policy", 
 test("H9: fire_once fires one also when just as many were missed as one range may hold", () => {
   const minutely = { ...hourly, expression: "* * * * *" } as typeof hourly;
   for (const count of [limits.missedPerRangeMax - 1, limits.missedPerRangeMax, limits.missedPerRangeMax + 1]) {
-    const { fired, missed } = catchUp(spec(minutely), (count - 1) * 60_000 + 60_001);
-    const old = fired.filter((atMs) => atMs <= NOON + (count - 1) * 60_000);
-    assert.equal(old.length, 1, `${count} missed`);
-    assert.equal(missed.reduce((sum, [, , each]) => sum + each, 0) + old.length, count);
+    const { fired, missed } = catchUp(spec(minutely), (count - 1) * 60_000 + 1);
+    assert.equal(fired.length, 1, `${count} missed`);
+    assert.equal(missed.reduce((sum, [, , each]) => sum + each, 0) + 1, count);
   }
 });
 

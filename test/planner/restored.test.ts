@@ -81,8 +81,8 @@ test("H15: with --catch-up, and in a cluster made by force, the misfire policy d
     carry(leader, part);
     machine.up("n");
     leader.settle();
-    assert.deepEqual(machine.history.map(({ how }) => how), []);
-    assert.deepEqual([machine.liveOf("job").length, machine.liveOf("once").length], [2, 1]);
+    assert.deepEqual(machine.history.map(({ how }) => how), ["missed"]);
+    assert.deepEqual([machine.liveOf("job").length, machine.liveOf("once").length], [1, 1]);
     assert.equal(machine.state.clusterId, "new");
   }
 });

@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { timeOrderedId } from "../../src/api/jobid.ts";
 import type { Command } from "../../src/jobs/command.ts";
+import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { limits } from "../../src/limits.ts";
-import { agedRows, agingRanges, historyDrop, lookFrom } from "../../src/planner/retention.ts";
+import { agedRows, agingRangesOf, endedRange, historyDrop, lookFrom } from "../../src/planner/retention.ts";
 import { at, everySecond, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 
 const DAY_MS = 86_400_000;
@@ -52,7 +53,8 @@ test("ids that are made of the time are looked at up to the first day that is ke
 
 /** Rows as the leader reads them, range by range. */
 function aging(machine: Machine): [string, Uint8Array][] {
-  return agingRanges.flatMap(({ gt, lt }) =>
+  const ranges = [endedRange, ...agingRangesOf(machine.state).filter(({ gt }) => gt === coldKeys.lefts)];
+  return ranges.flatMap(({ gt, lt }) =>
     [...machine.cold.rows].filter(([key]) => key > gt && key < lt),
   );
 }

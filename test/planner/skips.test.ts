@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
@@ -177,21 +176,6 @@ test("jobs after a skipped run don't run, a limit of runs doesn't count it, and 
   bench.at(20);
   bench.complete("a");
   assert.equal(bench.machine.liveOf("b").length, 1);
-});
-
-test("skips, inputs and after_end wait until every member knows them", () => {
-  const schedule = { ...every(1), afterEnd: true } as const;
-  const changes = [
-    { kind: "skip", jobId: "a" },
-    { kind: "trigger", jobId: "a", inputs: { month: "11" } },
-    { kind: "update", jobId: "a", patch: { schedule } },
-    { kind: "update", jobId: "a", patch: { inputs: { month: "" } } },
-  ] as const;
-  assert.deepEqual(
-    changes.map((change) => upgradePending(2, change)?.field),
-    ["skip", "inputs", "schedule.after_end", "inputs"],
-  );
-  assert.equal(upgradePending(2, { kind: "trigger", jobId: "a" }), undefined);
 });
 
 test("a skip that is undone after it was planned leaves the run to its misfire policy", () => {

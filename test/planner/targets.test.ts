@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS, MINUTE_MS } from "../../src/base/duration.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
-import { EVERY_TARGET, targetOf } from "../../src/definition/targets.ts";
+import { targetOf } from "../../src/definition/targets.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { StuckRunWatch } from "../../src/jobs/health/stuck-runs.ts";
 import { countedAttempts } from "../../src/jobs/steps.ts";
@@ -239,15 +239,4 @@ test("H59f: parked runs count as stuck after a minute, also during a trial, and 
   assert.deepEqual([gateway.starts.length, stuck()], [1, expected]);
   machine.result(gateway.running()[0] as number, "failed", machine.clockMs + HOUR, "HTTP 500");
   assert.match(stuck(), /^1 /);
-});
-
-test("H59g: an older worker neither gets the run nor keeps it from being parked", () => {
-  const gateway = new Gateway();
-  gateway.machine.up("older");
-  gateway.reports = { n: [DOWN], older: [EVERY_TARGET] };
-  gateway.send("down");
-  gateway.send("up", 4);
-  gateway.after();
-  const sessions = gateway.running().map((slot) => gateway.machine.state.live.session[slot]);
-  assert.deepEqual([gateway.parked, sessions], [1, [1, 1, 1, 1]]);
 });

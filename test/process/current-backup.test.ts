@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { realSystem } from "../../src/system.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { TOKEN, layOut, until, type RealNode } from "../support/processes.ts";
@@ -53,9 +52,4 @@ test("a backup needs a majority and a permission, and its restore the right key"
   a.start();
   await a.ready();
   await until("the secret is readable", 30_000, async () => (await client.secrets.get("db")).readable);
-});
-
-test("cluster:backup can't be granted while a member doesn't know it", () => {
-  const change = { kind: "principal", name: "t", value: { kind: "token", name: "t", grants: ["cluster:backup@*"] } } as const;
-  assert.deepEqual([upgradePending(3, change)?.code, upgradePending(4, change)], ["upgrade_pending", undefined]);
 });

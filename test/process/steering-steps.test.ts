@@ -8,7 +8,6 @@ import { ranWith } from "../cli/helpers.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { StepWorker } from "../support/step-worker.ts";
 import { listed } from "../support/listed.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 
 type Stage = {
   readonly client: Client;
@@ -171,10 +170,4 @@ test("runs with steps on a real node", async (t) => {
   for (const [name, play] of Object.entries(cases)) {
     await t.test(name, () => play({ client, pawl, api: node.api, worker: new StepWorker(client, play.name) }));
   }
-});
-
-test("limits on steps and a bulk redrive's choice need state version 4", () => {
-  const fieldOf = (value: object) => upgradePending(3, { kind: "set", name: "namespace/a", what: "limits", value })?.field;
-  assert.deepEqual([{ jobs: 1 }, { stepRuns: 0 }, { stepBytes: 1 }].map(fieldOf), [undefined, "step_runs", "step_bytes"]);
-  assert.equal(upgradePending(3, { kind: "operate", action: "redrive", select: {}, steps: "fresh" })?.field, "steps");
 });

@@ -281,20 +281,6 @@ test("where nothing is appended a leader beats less and less often, and as befor
   assert.equal(leader.core.status().term, 1);
 });
 
-test("while a member may be impatient, a leader that rests beats four times in the shortest time of an election", () => {
-  const made = new SimCluster({ voters: [["1", "2", "3"]], learners: [] }, 3, { arePatient: () => false });
-  for (const id of ["1", "2", "3"]) made.start(id);
-  campaign(made, "1");
-  made.run(5_000);
-  const rounds: number[] = [];
-  made.passes = ({ to, message }) => {
-    if (to === "2" && message.kind === "heartbeat") rounds.push(message.round);
-    return true;
-  };
-  made.run(10_000);
-  assert.equal(rounds.length, 40);
-});
-
 test("followers are as patient as a leader's beats are far apart, but not with one whose link broke, or who has much to say", () => {
   const raft = alone("3", () => 0);
   const beat = { kind: "heartbeat", term: 1, commit: 0, round: 1, leaderCommit: 0 } as const;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { changedWhenSaved } from "../../src/schedule/resaved.ts";
+import { changedWhenSaved } from "../../src/migrations/resaved.ts";
 import { parseCron } from "../../src/schedule/schedule.ts";
 import { scheduleInWords } from "../../src/schedule/words.ts";
 

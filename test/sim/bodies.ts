@@ -8,7 +8,7 @@ import { segmentOf, type Body } from "../../src/jobs/bodies.ts";
 import { decodeRow } from "../../src/jobs/definition.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
-import { hasExactCounts } from "../../src/jobs/apply/recount.ts";
+import { hasExactCounts } from "../../src/migrations/recount.ts";
 import { countPlaceOf } from "../../src/jobs/tables/ended-counts.ts";
 import { storedEnded } from "../../src/jobs/tables/endedrows.ts";
 import { rangeOf } from "../../src/jobs/tables/segments.ts";

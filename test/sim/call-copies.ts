@@ -6,7 +6,6 @@
 import { ByteReader } from "../../src/base/bytes.ts";
 import type { CallCopy } from "../../src/base/call-copies.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { supports } from "../../src/base/state-versions.ts";
 import type { Replies } from "../../src/jobs/apply/apply.ts";
 import { commandKind, commandsOf, takeActor } from "../../src/jobs/command.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -37,7 +36,7 @@ export class CallCopies {
   begin(world: World, nodes: readonly SimNode[], isOver: () => boolean): void {
     if (isOver()) return;
     const scene = { world, nodes, isOver };
-    if (!supports(this.state, "callCopies")) return void world.at(500, () => this.begin(world, nodes, isOver));
+    if (this.state.clusterId === "") return void world.at(500, () => this.begin(world, nodes, isOver));
     const id = `call-${++this.calls}`;
     const change: Change =
       this.calls % 2 === 0

@@ -92,7 +92,7 @@ class HttpWorkerProcess {
 
   private stepsAnswered({ steps = [] }: TakeCall, verdict: Extract<CallVerdict, { kind: "taken" }>): void {
     const { about } = this;
-    if (verdict.features && about.node !== OLDER_WORKER) this.about = { ...about, offer: { ...about.offer, steps: true } };
+    if (about.node !== OLDER_WORKER) this.about = { ...about, offer: { ...about.offer, steps: true } };
     for (const [at, step] of steps.entries()) {
       this.unstored.get(step)?.(verdict.steps?.[at] as StepVerdict);
       if (this.unstored.delete(step)) this.around.world.drain();
@@ -146,7 +146,7 @@ class HttpWorkerProcess {
   private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): void {
     if (verdict.kind === "refused" && verdict.code === "conflict") this.process.alive = false;
     if (verdict.kind !== "taken") return;
-    const declared = verdict.features?.includes("large_values") && this.around.judge.largeValues?.offerOf(this.about.node);
+    const declared = this.around.judge.largeValues?.offerOf(this.about.node);
     if (declared) this.about = { ...this.about, offer: { ...offer, ...declared } };
     if (this.face instanceof StepFace || this.face instanceof WorkflowFace) this.stepsAnswered(call, verdict);
     const notAfterMs = this.process.monotonicMs(sentAtMs) + (verdict.starts?.notAfterMs ?? Number.POSITIVE_INFINITY);

@@ -132,7 +132,7 @@ export class Connection {
   pass(message: ToWorker): void {
     if (!this.isAccepted) return;
     if (message.kind === "welcome")
-      return this.send({ kind: "welcome", clusterId: message.clusterId, servers: this.servers(), takesPods: true });
+      return this.send({ kind: "welcome", clusterId: message.clusterId, servers: this.servers(), takesTargets: true });
     if (message.kind === "start") {
       const leftMs = Math.max(0, message.batch.notAfterMs - (this.server?.monotonicMs(this.world.nowMs) ?? 0));
       return this.send({ kind: "start", batch: { ...message.batch, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });

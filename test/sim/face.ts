@@ -79,7 +79,7 @@ export class SimFace {
       const token = batch.tokens[i] as number;
       const timeoutMs = batch.timeoutsMs[i] as number;
       this.waiting.add(token);
-      const isGivenBack = batch.mayGiveBack === true && (token % GIVEN_BACK_OF === 0 || this.weather.givesAllBack === true);
+      const isGivenBack = token % GIVEN_BACK_OF === 0 || this.weather.givesAllBack === true;
       const { checkpoint: told, waitsForTarget } = detailsOf(batch.details, i, sequence) ?? {};
       if (waitsForTarget && this.weather.isCutOff?.(this.node)) {
         world.at(lateMs, () => this.refuse(sequence, token), this.process);

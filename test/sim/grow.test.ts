@@ -5,7 +5,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { Order } from "../../src/cluster/leading/proposals.ts";
-import { ownVersions } from "../../src/jobs/versions.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { at, HOUR, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
@@ -79,20 +78,6 @@ test("H2c: a learner without the room holds it back too", async () => {
   await join(simulation, TOO_LITTLE, "learner");
   await advance(simulation, 1_000);
   assert.match(await submit(simulation, "n1", grow), /but n4 has room for 79\./);
-});
-
-test("H14: a member that is too old to grow is named, and is never asked to while it leads", async () => {
-  const simulation = await startCluster(([n1]) => (n1.versions = { ...ownVersions, max: 2 }));
-  const sent: string[] = [];
-  const send = simulation.network.send.bind(simulation.network);
-  simulation.network.send = (from, to, lane, message) => {
-    if (to === "n1" && String(message[3]).includes('"grow"')) sent.push(from);
-    return send(from, to, lane, message);
-  };
-  assert.match(await submit(simulation, "n2", grow), /but n1 needs a newer Pawl\./);
-  await submit(simulation, "n2", { kind: "transfer", to: "n2" });
-  assert.match(await submit(simulation, "n3", grow), /but n1 needs a newer Pawl\./);
-  assert.deepEqual(sent, []);
 });
 
 test("H2c: a member that restarts with too little room stops, and goes on once it has enough", async () => {

@@ -47,6 +47,7 @@
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
+import { isOutdated, raisingEntry } from "../../src/migrations/outdated-state.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { watchFilters } from "./filters.ts";
 import { finishedHaveEnded } from "./finished.ts";
@@ -141,6 +142,7 @@ export class Judge {
   private readonly lifeCycle = new LifeCycle(this.reference.state);
   private readonly keptCounts = new Counts(this.reference.state, this.reference.rows);
   private term = 0;
+  private foundingTerm = 0;
   /** Where the seed has drawn a graph. */
   chains: ChainJudge | undefined;
   everyNode: EveryNode | undefined;
@@ -315,6 +317,11 @@ export class Judge {
     const { state } = reference;
     if (entry.term !== this.term) this.turns.forget();
     this.term = entry.term;
+    if (state.clusterId === "") this.foundingTerm = entry.term;
+    // In a test of old data, the founding leader stands for the old release.
+    if (isOutdated(state) && entry.term !== this.foundingTerm && entry.kind === "command" && entry.data.length > 0) {
+      demand(Buffer.from(entry.data).equals(raisingEntry(state)), "I7", `entry ${entry.index} changes data of version ${state.version}`);
+    }
     reference.apply(entry);
     this.turns.entry();
     this.fairness?.entry();

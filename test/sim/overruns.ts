@@ -55,7 +55,7 @@ export class Overruns {
       report,
     );
     const received = new Set<number>();
-    const start = ({ tokens, sequences, mayOverrun }: StartBatch): void => {
+    const start = ({ tokens, sequences }: StartBatch): void => {
       for (const [i, token] of tokens.entries()) {
         received.add(token);
         this.executing.set(token, process);
@@ -66,7 +66,7 @@ export class Overruns {
           results.flush();
         };
         world.at(durationMs, () => this.executing.delete(token), process);
-        world.at(mayOverrun === true ? durationMs : TIMEOUT_MS, timeOut, process);
+        world.at(durationMs, timeOut, process);
       }
     };
     return { start, stop: () => undefined, holds: (_, token) => received.has(token) };

@@ -89,7 +89,6 @@ class SimWorker {
       slots: SLOTS,
       tags,
       offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }), ...largeValues?.offerOf(id) },
-      mayOverrun: true,
       lostAfterMs,
       birth: this.birth,
     };

@@ -2,7 +2,6 @@
 // everything must settle (ending.ts). The same seed gives the same run, bit for bit.
 
 import { messageOf, PawlError } from "../../src/base/errors.ts";
-import { supports } from "../../src/base/state-versions.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
@@ -200,7 +199,7 @@ export class Simulation implements Field {
     return new SimNode(id, ids, this.world, this.network, this.face, {
       capabilitiesOf: (id) => {
         const node = this.nodes.find((each) => each.id === id && each.up);
-        const jobRoom = node !== undefined && supports(node.versions.max, "growth") ? node.jobRoom : undefined;
+        const jobRoom = node?.jobRoom;
         return node && { stateVersion: node.heldVersion ?? node.versions.max, entryKinds, jobRoom };
       },
       started: (seen) => this.started(seen),

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { OLDEST_SERVED_STATE_VERSION } from "../../src/base/state-versions.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { WhenSpec } from "../../src/definition/spec.ts";
 import type { Change } from "../../src/jobs/views.ts";
@@ -13,8 +14,9 @@ import { isolate } from "./faults/cuts.ts";
 import type { SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
-/** A build that understands the first version alone. */
-const first: Versions = { ...ownVersions, max: 1 };
+/** The last release. */
+const released: Versions = { ...ownVersions, max: OLDEST_SERVED_STATE_VERSION };
+const atReleased = [released.max, released.max, released.max];
 /** A build that understands one version more than this one. */
 const newer: Versions = { ...ownVersions, max: ownVersions.max + 1 };
 
@@ -55,7 +57,7 @@ test("I7: restarted one by one with a newer build, a cluster goes on firing, and
 
 test("a new cluster begins with the newest version that all understand who are there", async () => {
   assert.deepEqual(versionsOf(await begun(45)), [ownVersions.max, ownVersions.max, ownVersions.max]);
-  assert.deepEqual(versionsOf(await begun(46, ownVersions, first)), [1, 1, 1]);
+  assert.deepEqual(versionsOf(await begun(46, ownVersions, released)), atReleased);
 });
 
 test("a new cluster waits a little for a member that starts later, and begins with what that one understands", async () => {
@@ -68,49 +70,73 @@ test("a new cluster waits a little for a member that starts later, and begins wi
     await simulation.until(9_000);
     return versionsOf(simulation);
   };
-  assert.deepEqual(await late(first, 3_000), [1, 1, 1]);
+  assert.deepEqual(await late(released, 3_000), atReleased);
   assert.deepEqual(await late(ownVersions, 3_000), [ownVersions.max, ownVersions.max, ownVersions.max]);
   assert.deepEqual(await late(ownVersions, 30_000), [ownVersions.max, ownVersions.max, undefined], "not for ever");
 });
 
-/** A new job, due next year, whose schedule was read as only the second version does. */
-function later(jobId: string): Change {
-  const schedule = { kind: "cron", expression: "0 0 1 1 *", timezone: "UTC", gap: "skip", overlap: "first", days: 2 } as const;
-  return { kind: "create", jobId, spec: spec(schedule) };
+/** A build with a feature that the last release lacks: jobs whose id begins with "novel". */
+const withNovelty: Versions = {
+  ...ownVersions,
+  newFeatures: [{ field: "novelty", isUsedBy: (change) => change.kind === "create" && change.jobId.startsWith("novel") }],
+};
+
+function novel(name: string): Change {
+  return { kind: "create", jobId: `novel-${name}`, spec: spec({ kind: "at", atMs: Date.UTC(2040, 0) }) };
 }
 
 test("H14: while one member is older, what it would not understand is refused at the node that is asked, and goes no further", async () => {
-  const simulation = await begun(47, first);
+  const simulation = await begun(47, released);
   const { nodes, network } = simulation;
   const olderThanAsked: string[] = [];
   const send = network.send.bind(network);
   network.send = (from, to, lane, message) => {
-    const isOlder = nodes.some(({ id, versions }) => id === to && versions.max === 1);
-    if (isOlder && message[0] === "c" && String(message[3]).includes('"days":2')) olderThanAsked.push(to);
+    const isOlder = nodes.some(({ id, versions }) => id === to && versions === released);
+    if (isOlder && message[0] === "c" && String(message[3]).includes("novel-")) olderThanAsked.push(to);
     return send(from, to, lane, message);
   };
   for (const node of nodes) {
     for (const asked of nodes) {
-      if (asked.versions !== first) assert.equal(await simulation.askedAt(asked, 500, later("x")), "upgrade_pending");
+      if (asked.versions !== released) assert.equal(await simulation.askedAt(asked, 500, novel("x")), "upgrade_pending");
     }
-    await restart(simulation, node, ownVersions);
+    await restart(simulation, node, withNovelty);
   }
-  for (const [at, node] of nodes.entries()) assert.equal(await simulation.askedAt(node, 500, later(`later-${at}`)), "submitted");
+  for (const node of nodes) assert.equal(await simulation.askedAt(node, 500, novel(node.id)), "submitted");
   assert.deepEqual(olderThanAsked, []);
 });
 
+test("H14c: a majority raises older data before it serves, and the next raise waits for the member that is away", async () => {
+  for (const version of [1, 4, 6]) {
+    const simulation = new Simulation({ seed: 55 + version, nodes: 3, faults: [] });
+    // No build takes such a hold. Here it makes the first leader write an old log.
+    for (const node of simulation.nodes) node.heldVersion = version;
+    await simulation.begin();
+    await simulation.until(4_000);
+    assert.equal(simulation.judge.reference.state.version, version);
+    for (const [at, node] of simulation.nodes.entries()) {
+      node.heldVersion = undefined;
+      simulation.crash(node, at === 2 ? 16_000 : 500);
+    }
+    await simulation.until(15_000);
+    assert.deepEqual(versionsOf(simulation), [released.max, released.max, undefined]);
+    assert.ok(simulation.judge.reference.state.lastOrdinal > 0, "jobs fire");
+    await simulation.until(30_000);
+    assert.deepEqual(versionsOf(simulation), [ownVersions.max, ownVersions.max, ownVersions.max]);
+  }
+});
+
 test("H14: a node that goes back before the last one was upgraded goes on with what the newer build wrote", async () => {
-  const simulation = await begun(48, first);
+  const simulation = await begun(48, released);
   const [one, two] = simulation.nodes as [SimNode, SimNode];
   for (const node of [one, two]) await restart(simulation, node, ownVersions);
   const before = simulation.judge.reference.state.lastOrdinal;
-  for (const node of [two, one]) await restart(simulation, node, first);
-  assert.deepEqual([versionsOf(simulation), simulation.judge.reference.state.lastOrdinal > before], [[1, 1, 1], true]);
+  for (const node of [two, one]) await restart(simulation, node, released);
+  assert.deepEqual([versionsOf(simulation), simulation.judge.reference.state.lastOrdinal > before], [atReleased, true]);
 });
 
-test("H14: a cluster of version 2 with jobs after others is upgraded one by one, and its chains go on", async () => {
+test("H14: a cluster of the last release with jobs after others is upgraded one by one, and its chains go on", async () => {
   const simulation = new Simulation({ seed: 53, nodes: 3, faults: [] });
-  for (const node of simulation.nodes) node.versions = { ...ownVersions, max: 2 };
+  for (const node of simulation.nodes) node.versions = released;
   simulation.callers.stop();
   await simulation.begin();
   await simulation.until(6_000);
@@ -150,10 +176,10 @@ test("H14: any one member's hold keeps the version, whoever leads, and the older
 test("H14: a new cluster begins at the version that any one member holds", async () => {
   for (const at of [0, 1, 2]) {
     const simulation = new Simulation({ seed: 45, nodes: 3, faults: [] });
-    (simulation.nodes[at] as SimNode).heldVersion = 5;
+    (simulation.nodes[at] as SimNode).heldVersion = released.max;
     await simulation.begin();
     await simulation.until(6_000);
-    assert.deepEqual(versionsOf(simulation), [5, 5, 5]);
+    assert.deepEqual(versionsOf(simulation), atReleased);
   }
 });
 

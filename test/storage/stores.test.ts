@@ -9,7 +9,7 @@ import { addBackupTo, listBackups } from "../../src/storage/backups/catalog.ts";
 import { folderStore } from "../../src/storage/backups/folder.ts";
 import { bucketUrl } from "../../src/storage/backups/s3-client.ts";
 import { refusalError } from "../../src/storage/backups/s3-errors.ts";
-import { layoutInEndpoint } from "../../src/storage/backups/s3-layout.ts";
+import { layoutInEndpoint } from "../../src/migrations/s3-layout.ts";
 import { partBytesFor } from "../../src/storage/backups/s3-upload.ts";
 import type { BackupAttempt } from "../../src/storage/backups/scheduled.ts";
 import { ArchivedError, type BackupStore } from "../../src/storage/backups/store.ts";

@@ -20,6 +20,7 @@ const headers = "files of src begin with a comment";
 const types = "types are not switched off";
 const typeNames = "exported types have names of their own";
 const versions = "state versions are asked by name";
+const oldVersions = "only apply, storage and migrations know old state versions";
 const catches = "no catch is empty";
 const comments = "comments promise nothing and silence nobody";
 const running = "every test runs";
@@ -49,7 +50,7 @@ export const examples: readonly Example[] = [
   example(layer, 0, {
     "src/dispatch/a.ts": 'import type { B } from "../worker/b.ts"; import { limits } from "../limits.ts"; import { c } from "./c.ts";',
     "src/planner/a.ts": 'import { b } from "../jobs/b.ts"; export type { C } from "../schedule/c.ts";',
-    "src/schedule/a.ts": 'import { CronExpressionParser } from "cron-parser"; const text = "import x from \'../raft/x.ts\'";',
+    "src/migrations/a.ts": 'import { CronExpressionParser } from "cron-parser"; const text = "import x from \'../raft/x.ts\'";',
     "src/net/a.ts": 'import http2 from "node:http2"; import { b } from "../raft/b.ts";',
     "src/client/a.ts": 'readFileSync(new URL("../../package.json", import.meta.url));',
     "src/cli/a.ts": 'import { config } from "../config.ts"; import { start } from "../node.ts"; import fs from "node:fs";',
@@ -137,6 +138,9 @@ export const examples: readonly Example[] = [
   example(types, 0, { "src/raft/a.ts": 'const a: unknown = Promise.any(b); const many = "any"; /* any */ f(c as unknown, d as E);' }),
 
   example(versions, 1, { "src/jobs/a.ts": "if (state.version > 3) a();" }),
+  example(oldVersions, 3, { "src/planner/a.ts": 'supports(this.state(),\n"steps"); introducedIn.pods; state.version === 1;' }),
+  example(oldVersions, 2, { "src/jobs/views/a.ts": 'supports(state, "keep");', "src/net/a.ts": "own.stateVersion >= 7;" }),
+  example(oldVersions, 0, { "src/jobs/apply/a.ts": 'supports(state, "steps");', "src/api/a.ts": "state.version > 7;" }),
   example(versions, 0, { "src/jobs/a.ts": 'if (supports(state, "steps") && state.version > needed) a();' }),
   example(catches, 2, { "src/raft/a.ts": "try { a(); } catch { } try { a(); } catch (error) { /* fine */ }" }),
   example(catches, 2, { "src/raft/a.ts": "a().catch(() => {}); b().catch((error) => {});" }),

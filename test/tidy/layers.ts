@@ -8,12 +8,12 @@ import type { Import, SourceFile } from "./files.ts";
 export type Finding = { readonly path: string; readonly line: number; readonly advice: string };
 
 /** Pure rooms take plain values and return what should happen: no clock, no randomness, no waiting, no Node. */
-export const pureRooms = ["definition", "raft", "wheel", "schedule", "jobs", "planner", "descriptions"];
+export const pureRooms = ["definition", "raft", "wheel", "schedule", "jobs", "planner", "migrations", "descriptions"];
 
 const everywhere = ["limits", "system"];
 const below = [
   "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", "cluster", "client", "api",
-  "protocol", "descriptions",
+  "protocol", "descriptions", "migrations",
 ];
 const top = [...below, "handler", "limitchecks", "cli", "config", "threads", "node", "core", "embed", "workernode", ...everywhere];
 
@@ -29,22 +29,30 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   definition: ["base", ...everywhere],
   raft: ["base", ...everywhere],
   wheel: ["base", ...everywhere],
-  schedule: ["base", "definition", ...everywhere],
-  jobs: ["base", "definition", ...everywhere],
-  planner: ["base", "definition", "jobs", "schedule", ...everywhere],
+  schedule: ["base", "definition", "migrations/first-reading.ts", ...everywhere],
+  jobs: ["base", "definition", "migrations", ...everywhere],
+  // It reads the old formats of the rooms that call it, so here alone imports go both ways.
+  migrations: ["base", "definition", "jobs", "schedule", "raft:types", ...everywhere],
+  planner: ["base", "definition", "jobs", "schedule", "migrations", ...everywhere],
   descriptions: [
     "definition", "protocol:types", "api:types", "base/duration.ts", "base/values.ts", "schedule/cronwords.ts", "schedule/expression.ts",
   ],
-  storage: ["base", "definition", "raft", "jobs", ...everywhere],
+  storage: ["base", "definition", "raft", "jobs", "migrations", ...everywhere],
   net: ["base", "raft", ...everywhere],
   handler: ["base", "definition", "jobs", ...everywhere],
   kubernetes: ["base", "definition", ...everywhere],
   worker: ["base", "definition", "jobs", "kubernetes", "handler", "descriptions", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
-  cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
+  cluster: [
+    "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "migrations", "storage", "net", "dispatch", "worker",
+    ...everywhere,
+  ],
   protocol: ["base", "definition", "jobs", ...everywhere],
   client: ["base", "definition", "jobs", "protocol", "api:types", ...everywhere],
-  api: ["base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "descriptions", "net/connections.ts", ...everywhere],
+  api: [
+    "base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "descriptions", "net/connections.ts",
+    "migrations/resaved.ts", ...everywhere,
+  ],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
     "storage/disk/hold.ts", "testing/remote.ts", "kubernetes", "protocol", "descriptions", ...everywhere,
@@ -112,7 +120,7 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   level: ["storage"],
   aws4fetch: ["storage"],
   "@rgrove/parse-xml": ["storage"],
-  "cron-parser": ["base", "schedule"],
+  "cron-parser": ["base", "migrations"],
   "smol-toml": ["config"],
   yaml: ["cli", "kubernetes"],
   "js-yaml": ["cli"],

@@ -1,6 +1,7 @@
 // Owns: the rules about the text of one file: sizes, words with a ban, comments that must or must not be there.
 // The rules about the import graph are in layers.ts. There is no list of exemptions.
 
+import { introducedIn, OLDEST_SERVED_STATE_VERSION, type Behaviour } from "../../src/base/state-versions.ts";
 import { functions, topFunctions } from "./functions.ts";
 import { isOlder } from "./files.ts";
 import { browserRoom, checkCycles, checkFolders, checkDeadFiles, checkLayers, pureRooms, roomOf } from "./layers.ts";
@@ -221,6 +222,26 @@ function bareStateVersions({ path, lines }: SourceFile): Finding[] {
   return lines.flatMap((text, i) => (/\b(v|stateV)ersion (<=?|>=?|[!=]==) \d/.test(text) ? [{ path, line: i + 1, advice }] : []));
 }
 
+/** The state machine and the files that it is kept in. Its views and the health check only ever show a state that is served. */
+const MEETS_OLD_STATES = /^src\/(?:jobs\/(?!views|health\/)|storage\/|migrations\/|base\/state-versions\.ts)/;
+
+function oldVersionChecks({ path, text }: SourceFile): Finding[] {
+  if (roomOf(path) === undefined || MEETS_OLD_STATES.test(path)) return [];
+  const named = [...text.matchAll(/\bsupports\([^;"]*"(\w+)"|\bintroducedIn\.(\w+)/g)].map((match) => ({
+    at: match.index,
+    version: introducedIn[(match[1] ?? match[2]) as Behaviour],
+  }));
+  const bare = [...text.matchAll(/\b(?:v|stateV|heldV|state_v)ersion(?: \?\? \d\))? (<=?|>=?|[!=]==) (\d+)/g)].map((match) => ({
+    at: match.index,
+    // "Above 7" asks for version 8.
+    version: Number(match[2]) + Number(match[1] === ">" || match[1] === "<="),
+  }));
+  const advice = `every state that is served has version ${OLDEST_SERVED_STATE_VERSION}: remove the check, or move it to src/migrations.`;
+  return [...named, ...bare]
+    .filter(({ version }) => version <= OLDEST_SERVED_STATE_VERSION)
+    .map(({ at }) => ({ path, line: text.slice(0, at).split("\n").length, advice }));
+}
+
 export const rules: readonly Rule[] = [
   { name: "rooms import only what lies below them", check: checkLayers },
   { name: "folders of a room import one way", check: checkFolders },
@@ -236,6 +257,7 @@ export const rules: readonly Rule[] = [
   { name: "types are not switched off", check: perFile((file) => perToken(file, typeEscapes)) },
   { name: "exported types have names of their own", check: sharedTypeNames },
   { name: "state versions are asked by name", check: perFile(bareStateVersions) },
+  { name: "only apply, storage and migrations know old state versions", check: perFile(oldVersionChecks) },
   { name: "no catch is empty", check: perFile((file) => perToken(file, emptyCatches)) },
   { name: "comments promise nothing and silence nobody", check: perFile(commentWords) },
   { name: "every test runs", check: perFile(testSwitches) },

@@ -1,18 +1,15 @@
 // Tests how the runner binds, releases and takes over pods (H31).
 
 import assert from "node:assert/strict";
-import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { PODS_PENDING, type PodTakeover } from "../../src/jobs/pods.ts";
+import { type PodTakeover } from "../../src/jobs/pods.ts";
 import { limits } from "../../src/limits.ts";
 import { failedWith, type PodHost, type RunContext } from "../../src/worker/executor.ts";
-import { MemberConnection } from "../../src/worker/remote/connection.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
-import { OFFER_HEADER } from "../../src/worker/remote/older-workers.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { pod } from "../jobs/pool.ts";
-import { HandMade, runnerWith, settled, startBatch, stopBatch, TestSystem, type Start } from "./fixtures.ts";
+import { HandMade, runnerWith, settled, startBatch, stopBatch, type Start } from "./fixtures.ts";
 
 const lost = { ok: false, error: "gone", isLost: true } as const;
 
@@ -21,7 +18,7 @@ function worker() {
   const made = runnerWith([executor], 1);
   const start = (details: Start["details"] = {}, token = 5): RunContext & { pod: PodHost } => {
     const batch = startBatch([{ sequence: token, token, type: "hand", details: { ...details, isPod: true } }]);
-    made.runner.start({ ...batch, takesSteps: true, ...(details.takeover && { isAdoption: true }) });
+    made.runner.start({ ...batch, ...(details.takeover && { isAdoption: true }) });
     return executor.contexts.at(-1) as RunContext & { pod: PodHost };
   };
   const adopt = (fields: Partial<PodTakeover> = {}, token = 5) =>
@@ -108,7 +105,7 @@ test("a run that a template refuses is handed back only if it has somewhere else
     [{ alternative: "certain" }, limits.unfitGivenBackMax + 1, true],
   ] as const) {
     const { start, system } = worker();
-    const outcome = await handingBack(refusing, "w", system).run({ ...start(details), attempt, mayGiveBack: true });
+    const outcome = await handingBack(refusing, "w", system).run({ ...start(details), attempt });
     assert.ok(!outcome.ok && outcome.error.endsWith(error));
     assert.equal(outcome.isGivenBack, expected);
   }
@@ -141,19 +138,4 @@ test("output that can't be masked is omitted", () => {
     outputs.read("x-5").map(({ stream }) => stream),
     ["log"],
   );
-});
-
-test("a pool's worker says hello only to a member that knows about pools", () => {
-  const heard: string[] = [];
-  const ignore = (): void => undefined;
-  const note = (text: string): void => void heard.push(text);
-  for (const headers of [{}, { [OFFER_HEADER]: "1" }]) {
-    const socket = Object.assign(new EventEmitter(), { readyState: 1, send: ignore, ping: ignore, close: ignore, terminate: ignore });
-    const options = { servers: ["http://n1"], token: () => "", ca: undefined, system: new TestSystem(), dial: () => socket };
-    const listener = { connected: note, warn: note, disconnected: ignore, received: ignore, failed: ignore };
-    new MemberConnection({ ...options, offer: () => ({ pool: "k" }) }, listener).connect();
-    socket.emit("upgrade", { headers });
-    socket.emit("open");
-  }
-  assert.deepEqual(heard, [`the cluster: ${PODS_PENDING.text}; retrying`, "http://n1"]);
 });

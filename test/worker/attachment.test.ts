@@ -36,7 +36,7 @@ class Attached {
     this.end.connected();
     const [first] = this.sent;
     assert.ok(first?.kind === "hello");
-    this.end.received({ kind: "welcome", clusterId, servers: [] });
+    this.end.received({ kind: "welcome", clusterId, servers: [], takesTargets: true });
     return first.hello;
   }
 
@@ -132,18 +132,25 @@ test("a worker that loses its name or joins another cluster stops its attempts a
   assert.deepEqual([last.cluster, last.newest, heldTokens(last)], ["another", 1, [1]]);
 });
 
-test("each member that takes progress gets the newest progress of the attempts that still run", () => {
+test("each member gets the newest progress of the attempts that still run", () => {
   const worker = new Attached();
   const report = (token: number, text: string) => ({ kind: "progress", executionId: `c-${token}`, token, text }) as const;
   const sent = (): WorkerFrame[] => worker.sent.filter(({ kind }) => kind === "progress");
   worker.connect();
   worker.start(1, 2);
+  worker.end.connected();
   for (const frame of [report(1, "1"), report(1, "2"), report(2, "3")]) worker.end.ask(frame);
   worker.result(2);
   worker.end.ask(report(2, "4"));
   assert.deepEqual(sent(), []);
-  worker.end.connected();
-  worker.receive({ kind: "welcome", clusterId: "c", servers: [], takesProgress: true });
+  worker.receive({ kind: "welcome", clusterId: "c", servers: [], takesTargets: true });
   worker.end.ask(report(1, "5"));
   assert.deepEqual(sent(), [report(1, "2"), report(1, "5")]);
+});
+
+test("a worker refuses a member from before 0.7.0", () => {
+  const worker = new Attached();
+  worker.end.connected();
+  worker.receive({ kind: "welcome", clusterId: "c", servers: [] });
+  assert.deepEqual([worker.end.isAttached, worker.refused], [false, 1]);
 });

@@ -77,21 +77,21 @@ test("an http job is handed back unsent, with a reason and a delay, until its ta
   await listen(first, 0);
   const { port } = first.address() as AddressInfo;
   await new Promise((resolve) => void first.close(resolve));
-  const run = async (mayGiveBack: boolean, deliverOnce = false) =>
-    executor.run(contextOf({ url: `http://127.0.0.1:${port}/secret` }, { mayGiveBack, deliverOnce }).context);
+  const run = async (deliverOnce = false) =>
+    executor.run(contextOf({ url: `http://127.0.0.1:${port}/secret` }, { deliverOnce }).context);
   for (let n = 0; n < circuitFailures; n++) {
-    const outcome = await run(true, n % 2 === 1);
+    const outcome = await run(n % 2 === 1);
     assert.deepEqual(outcome, { ok: false, error: `127.0.0.1:${port}: connection refused (ECONNREFUSED)` });
   }
   const until = new Date(system.wallMs() + circuitRestMinMs).toISOString();
   const error = `127.0.0.1:${port}: not attempted because 10 connections in a row failed; requests are on hold until ${until}`;
-  assert.deepEqual(await run(true), { ok: false, error, waitMs: 1.25 * circuitRestMinMs, isGivenBack: true });
+  assert.deepEqual(await run(), { ok: false, error, waitMs: 1.25 * circuitRestMinMs, isGivenBack: true });
   assert.equal(executor.restingCount?.(), 1);
   const second = http.createServer((_request, response) => void response.writeHead(++requests === 1 ? 500 : 200).end());
   await listen(second, port);
   system.advance(circuitRestMinMs);
-  assert.match(JSON.stringify(await run(true)), /HTTP 500/);
-  assert.deepEqual([await run(true), requests, executor.restingCount?.()], [{ ok: true }, 2, 0]);
+  assert.match(JSON.stringify(await run()), /HTTP 500/);
+  assert.deepEqual([await run(), requests, executor.restingCount?.()], [{ ok: true }, 2, 0]);
   executor.close?.();
   second.close();
 });

@@ -275,7 +275,7 @@ test("volumes are mounted by name, and folders only where allowed, even through 
 
 test("a worker hands back a run whose folder it may not mount", async () => {
   const { executor, system } = await setUp();
-  const { context } = contextOf({ image: "tool:1", mounts: [{ source: tempFolder(), target: "/work" }] }, { mayGiveBack: true });
+  const { context } = contextOf({ image: "tool:1", mounts: [{ source: tempFolder(), target: "/work" }] });
   const outcome = await handingBack(executor, "w1", system).run(context);
   assert.ok(!outcome.ok && outcome.isGivenBack);
   assert.match(outcome.error, /^on the worker w1: .*--container-mounts/);

@@ -57,7 +57,7 @@ export async function executorOn(t: TestContext, target: TestEngine, settings: P
       endedTokens: async () => ended && { idSpace: "space", ended, inheritedUpTo },
     });
   const start = (payload: object, overrides: Partial<RunContext> = {}) => {
-    const run = contextOf({ image: `${target.repository}:1`, ...payload }, { attempt: 1, mayGiveBack: true, ...overrides });
+    const run = contextOf({ image: `${target.repository}:1`, ...payload }, { attempt: 1, ...overrides });
     const ready = () => until("the program is ready", WAIT_MS, () => run.text("stdout") === "ready");
     return { ...run, ready, outcome: Promise.resolve(executor.run(run.context)) };
   };

@@ -5,15 +5,10 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { resultOutcome } from "../../src/jobs/items.ts";
 import { openEngine } from "../../src/worker/container/discovery.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
-import { siftForOlder } from "../../src/worker/remote/older-workers.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
-import { DetailsWriter, detailsOf } from "../../src/worker/startdetails.ts";
-import { specBytes } from "../../src/definition/stored.ts";
-import { hourly, spec } from "../jobs/machine.ts";
 import { temporaryFolder } from "../support/processes.ts";
 import { FakeEngine } from "./engine.ts";
 import { HandMade, ProcessSystem, TestSystem, contextOf, runnerWith, silent, startBatch, stopBatch } from "./fixtures.ts";
@@ -102,42 +97,4 @@ test("the runner reports a warning with the whole masked result, and a cancellat
     rows().map(({ outcome, error }) => [outcome, error]),
     expected,
   );
-});
-
-test("an older worker gets only the starts that it understands, and the others are given back", () => {
-  const fields = [{ exitCodes: "3=give-up" }, {}, { keepOutputMs: 60_000 }, {}];
-  const writer = new DetailsWriter(fields.length);
-  for (const [at, each] of fields.entries()) writer.add({ jobId: `job-${at}`, specJson: specBytes(spec(hourly, {}, each)) });
-  const batch = { ...startBatch(fields.map((_, at) => ({ sequence: at + 1, token: at + 11, type: "shell" }))), details: writer.take("x") };
-  const { starts, givenBack } = siftForOlder(batch, "w1", 5_000);
-  assert.deepEqual(
-    [[...starts.tokens], [0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId)],
-    [
-      [12, 14],
-      ["job-1", "job-3"],
-    ],
-  );
-  assert.deepEqual([givenBack?.tokens, givenBack?.outcomes[0]], [Float64Array.of(11, 13), resultOutcome.notStarted]);
-  assert.match(givenBack?.texts?.join() ?? "", /w1 runs an older version of Pawl that doesn't support exit_codes.*keep_output/);
-  assert.equal(siftForOlder(starts, "w1", 5_000).givenBack, undefined);
-});
-
-test("an older worker gets no inputs, no container entrypoint or cwd, and no message about a warning", () => {
-  const refusal = (type: string, fields: object, about = "", version = 0): string | undefined => {
-    const writer = new DetailsWriter(1);
-    writer.add({ jobId: "report", specJson: specBytes(spec(hourly, {}, fields)) }, about);
-    const batch = { ...startBatch([{ sequence: 1, token: 11, type }]), details: writer.take("x") };
-    return /doesn't support (.*);/.exec(siftForOlder(batch, "w1", 5_000, version).givenBack?.texts?.join() ?? "")?.[1];
-  };
-  const payload = { image: "alpine", entrypoint: ["sh"] };
-  const newsOf = (event: string): string => JSON.stringify({ news: { events: [{ event, atMs: 1 }], more: 0 } });
-  const evictable = (about: string): string | undefined => refusal("container", { payload, isLostIfEvicted: true }, about, 4);
-  assert.deepEqual(['{"isPod":true}', '{"isPod":true,"takeover":{}}', ""].map(evictable), ["lost_if_evicted", undefined, undefined]);
-  assert.equal(refusal("shell", { inputs: { month: "11" } }), "inputs");
-  assert.deepEqual([refusal("container", { payload }), refusal("own", { payload })], ["payload.entrypoint", undefined]);
-  assert.equal(refusal("container", { payload: { image: "alpine", cwd: "/app" } }), "payload.cwd");
-  assert.equal(refusal("container", { payload: { ...payload, user: "app" } }, "", 3), "payload.user");
-  assert.equal(refusal("container", { payload, inputs: { month: "11" } }, "", 3), undefined);
-  assert.equal(refusal("shell", { payload: { command: "date", cwd: "/app" } }), undefined);
-  assert.deepEqual([refusal("http", {}, newsOf("warned")), refusal("http", {}, newsOf("failed"))], ["warnings", undefined]);
 });

@@ -69,7 +69,7 @@ test("a worker hands back a request that it may not send, but not for ever", asy
     target.close();
   });
   const url = `http://127.0.0.1:${(target.address() as AddressInfo).port}/`;
-  const run = (attempt: number) => executor.run(contextOf({ url }, { attempt, mayGiveBack: true }).context);
+  const run = (attempt: number) => executor.run(contextOf({ url }, { attempt }).context);
   const first = await run(1);
   assert.ok(!first.ok && first.isGivenBack);
   assert.match(first.error, /^on the worker w1: HTTP jobs may not reach 127\.0\.0\.1: .* httpAllowAddresses/);

@@ -313,7 +313,7 @@ test("https is verified against the trusted certificates, with the name of the U
   const strict = httpExecutor(opened);
   const untrusted = await strict.run(contextOf({ url: `https://localhost:${port}/` }).context);
   assert.match(untrusted.ok ? "it ran" : untrusted.error, /a CA that this node doesn't trust: .* http\.ca_file/);
-  const back = await handingBack(strict, "w1", system).run(contextOf({ url: `https://localhost:${port}/` }, { mayGiveBack: true }).context);
+  const back = await handingBack(strict, "w1", system).run(contextOf({ url: `https://localhost:${port}/` }).context);
   assert.ok(!back.ok && back.isGivenBack);
   assert.match(back.error, /^on the worker w1: .* NODE_EXTRA_CA_CERTS/);
   trusting.close?.();

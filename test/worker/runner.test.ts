@@ -40,10 +40,10 @@ test("the context names the attempt, and its end is reported with times and erro
   const { runner, system, rows } = runnerWith([executor]);
   const details = { payload: { a: 1 }, jobId: "j", deliverOnce: true };
   runner.start(startBatch([{ sequence: 5, token: 7, attempt: 3, type: "hand", details }, hand(6, 8)]));
-  const { signal, output, logger, save, progress: _, settings: __, ...seen } = executor.contexts[0] ?? assert.fail("not started");
+  const { signal, output, logger, save, progress: _, settings: __, stepHost: ___, ...seen } = executor.contexts[0] ?? assert.fail("not started");
   assert.deepEqual(seen, {
     executionId: "x-5", jobId: "j", attempt: 3, token: String(7 * 64 + 3), tokenCounter: 7, scheduledAtMs: 1_800_000_000_000,
-    payload: { a: 1 }, timeoutMs: 60_000, deliverOnce: true, mayGiveBack: undefined, stepHost: undefined,
+    payload: { a: 1 }, timeoutMs: 60_000, deliverOnce: true,
     namespace: "default", labels: {}, traceparent: undefined,
   });
   assert.equal(typeof save, "function");
@@ -172,7 +172,7 @@ test("a cancelled attempt ends as cancelled, unless it was done before it notice
 
 test("a handler that overruns its timeout is waited for, up to a limit or until its node leaves", async () => {
   const { runner, system, rows } = runnerWith([Object.assign(new HandMade(), { isHandler: true })]);
-  runner.start({ ...startBatch([hand(1, 1), { ...hand(2, 2), timeoutMs: 80_000 }]), mayOverrun: true });
+  runner.start(startBatch([hand(1, 1), { ...hand(2, 2), timeoutMs: 80_000 }]));
   system.advance(60_000 + limits.overrunMaxMs - 1);
   assert.deepEqual(rows(), []);
   system.advance(1);
@@ -183,17 +183,11 @@ test("a handler that overruns its timeout is waited for, up to a limit or until 
   assert.deepEqual(rows().map(brief), ["1/1 timeout", "2/2 timeout"]);
 });
 
-test("a run without a handler is handed back, if every member understands that", () => {
-  const { runner, rows } = runnerWith([]);
-  runner.start({ ...startBatch([hand(1, 1)]), mayGiveBack: true });
-  assert.deepEqual(rows().map(brief), ["1/1 not_started"]);
-});
-
-test("an unknown type fails with what to do, a throwing executor fails its attempt only", () => {
+test("an unknown type is handed back with what to do, a throwing executor fails its attempt only", () => {
   const throwing = { type: "throwing", validate: () => undefined, run: () => { throw new Error("at once"); } };
   const { runner, rows } = runnerWith([throwing]);
   runner.start(startBatch([{ ...hand(1, 1), type: "mail" }, { ...hand(2, 2), type: "throwing" }]));
-  assert.deepEqual(rows().map(brief), ["1/1 failed", "2/2 failed"]);
+  assert.deepEqual(rows().map(brief), ["1/1 not_started", "2/2 failed"]);
   assert.match(rows()[0]?.error ?? "", /no handler for job_type "mail" on this node: add its plugin/);
   assert.equal(rows()[1]?.error, "at once");
 });

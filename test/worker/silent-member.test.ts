@@ -22,7 +22,7 @@ function attached(answersChecks: boolean): (beatMs?: number) => number {
   return (firstBeatMs = limits.workerBeatMs) => {
     hasLeft = false;
     worker.connected();
-    worker.received({ kind: "welcome", clusterId: "c", servers: [] });
+    worker.received({ kind: "welcome", clusterId: "c", servers: [], takesTargets: true });
     for (let beats = 1; ; beats++) {
       system.advance(beats === 1 ? firstBeatMs : limits.workerBeatMs);
       worker.watch();

@@ -14,7 +14,7 @@ import { runnerWith, settled, startBatch, type Start } from "./fixtures.ts";
 const vault = new Vault();
 vault.take(["k".repeat(43)]);
 
-function running(handler: Handler, details: Start["details"] = {}, count = 1, takesSteps = true) {
+function running(handler: Handler, details: Start["details"] = {}, count = 1) {
   const { runner, system, rows, log } = runnerWith([handlerExecutor("job", handler)], 100, vault);
   const sent: ({ writes: readonly StepWrite[] } & PromiseWithResolvers<StoreVerdicts>)[] = [];
   log.storeSteps = (writes) => {
@@ -23,7 +23,7 @@ function running(handler: Handler, details: Start["details"] = {}, count = 1, ta
     return answer.promise;
   };
   const starts = Array.from({ length: count }, (_, i) => ({ sequence: i + 1, token: i + 1, type: "job", details }));
-  runner.start({ ...startBatch(starts), takesSteps });
+  runner.start(startBatch(starts));
   const outcomes = async (afterMs = 0): Promise<string[]> => {
     await settled();
     system.advance(afterMs);
@@ -51,10 +51,9 @@ test("large values are spread over several writes", async () => {
   );
 });
 
-test("no function runs before the run has room, or before all members support steps", async () => {
+test("no function runs before the run has room", async () => {
   const keys: string[] = [];
   const handler: Handler = ({ step }) => Promise.all(["a", "b"].map((name) => step(name, ({ key }) => keys.push(key))));
-  assert.deepEqual(await running(handler, {}, 1, false).outcomes(), ["not_started"]);
   const { sent, outcomes } = running(handler, { steps: { key: "root", stored: [], mustAsk: true } }, 2);
   await outcomes();
   assert.deepEqual([keys.length, sent[0]?.writes.map(({ step }) => step)], [0, [undefined, undefined]]);
@@ -75,8 +74,12 @@ test("a step that a shutdown cuts off isn't stored, and a handler that swallows 
   const { runner, sent, outcomes } = running(async ({ step, signal }) => {
     for (const name of ["a", "b"]) await step(name, () => once(signal, "abort").then(() => signal.throwIfAborted())).catch(() => undefined);
   });
-  await runner.giveBack();
-  assert.deepEqual([await outcomes(), sent], [["not_started"], []]);
+  const leaving = runner.giveBack();
+  await outcomes();
+  for (const { resolve } of sent) resolve([]);
+  await leaving;
+  const stored = sent.flatMap(({ writes }) => writes.filter(({ step }) => step?.kind !== "fault"));
+  assert.deepEqual([await outcomes(), stored], [["not_started"], []]);
 });
 
 test("a suspended handler is garbage collected, even if its context is kept", async () => {

@@ -14,7 +14,6 @@ import type { RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import type { GuardOptions } from "../../src/worker/guard.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { TargetProbes } from "../../src/worker/http/target-probes.ts";
-import { siftForOlder } from "../../src/worker/remote/older-workers.ts";
 import { WorkerSession, type SessionMessage } from "../../src/worker/session.ts";
 import { DetailsWriter } from "../../src/worker/startdetails.ts";
 import type { StartBatch } from "../../src/worker/types.ts";
@@ -32,7 +31,7 @@ function sender(t: TestContext, resolve: GuardOptions["resolve"] = () => undefin
   executor.open?.({ setOffered: () => undefined, endedTokens: async () => undefined, cannotReach: (targets) => reports.push(targets) });
   t.after(() => executor.close?.());
   const send = async (url: string, more: Partial<RunContext> = {}): Promise<RunOutcome> =>
-    executor.run(contextOf({ url }, { mayGiveBack: true, waitsForTarget: true, ...more }).context);
+    executor.run(contextOf({ url }, { waitsForTarget: true, ...more }).context);
   return { system, executor, reports, send };
 }
 
@@ -46,7 +45,7 @@ async function listening(t: TestContext, handle: http.RequestListener): Promise<
 function waitingStart(targetWaitMs: number | undefined): StartBatch {
   const writer = new DetailsWriter(1);
   writer.add({ jobId: "reading", specJson: specBytes(spec(at(0), { jobType: "http", targetWaitMs }, { payload: { url: TARGET } })) });
-  return { ...startBatch([{ sequence: 1, token: 1, type: "http", timeoutMs: 1_000 }]), mayGiveBack: true, details: writer.take("x") };
+  return { ...startBatch([{ sequence: 1, token: 1, type: "http", timeoutMs: 1_000 }]), details: writer.take("x") };
 }
 
 test("a passing lookup failure leaves the request unsent, but a name that doesn't exist fails", async (t) => {
@@ -115,25 +114,15 @@ test("a target is probed at least once a minute, until it answers or no run has 
   }
 });
 
-test("H59g: a node repeats its report, but sends none before state version 7", () => {
-  for (const [to, expected] of [[6, 0] as const, [7, 2] as const]) {
-    const machine = new Machine();
-    const sent: SessionMessage[] = [];
-    const io = { toLeader: (message: SessionMessage) => sent.push(message) > 0, start: () => undefined, stop: () => undefined };
-    const session = new WorkerSession({ node: "n", incarnation: 1, slots: 1, tags: [] }, machine.state, io);
-    machine.entry([{ kind: "raiseVersion", to }]);
-    session.sessionOpened("n", 1, machine.up("n"));
-    session.cannotReach([TARGET], 0);
-    for (const nowMs of [1, targetLimits.reportMs]) session.tick(nowMs, 0);
-    const reports = sent.filter(({ kind }) => kind === "targets").map((each) => decodeWorkerMessage(encodeWorkerMessage(each)));
-    assert.deepEqual(
-      reports,
-      Array.from({ length: expected }, () => ({ kind: "targets", session: 1, targets: [TARGET] })),
-    );
-  }
-});
-
-test("H59g: an older worker's member hands the run back, and says why", () => {
-  assert.match(siftForOlder(waitingStart(MINUTE_MS), "w1", 0, 6).givenBack?.texts?.join() ?? "", /doesn't support wait_for_target/);
-  assert.equal(siftForOlder(waitingStart(undefined), "w1", 0, 6).givenBack, undefined);
+test("a node repeats its report", () => {
+  const machine = new Machine();
+  const sent: SessionMessage[] = [];
+  const io = { toLeader: (message: SessionMessage) => sent.push(message) > 0, start: () => undefined, stop: () => undefined };
+  const session = new WorkerSession({ node: "n", incarnation: 1, slots: 1, tags: [] }, machine.state, io);
+  session.sessionOpened("n", 1, machine.up("n"));
+  session.cannotReach([TARGET], 0);
+  for (const nowMs of [1, targetLimits.reportMs]) session.tick(nowMs, 0);
+  const reports = sent.filter(({ kind }) => kind === "targets").map((each) => decodeWorkerMessage(encodeWorkerMessage(each)));
+  const report = { kind: "targets", session: 1, targets: [TARGET] };
+  assert.deepEqual(reports, [report, report]);
 });

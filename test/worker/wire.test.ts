@@ -32,11 +32,10 @@ const starts: fc.Arbitrary<StartBatch> = fc
   .tuple(
     fc.array(fc.tuple(sequence, token, fc.nat({ max: 9 }), timeMs, fc.nat({ max: 1 }), timeMs, bytes), { minLength: 1, maxLength: 20 }),
     timeMs,
-    fc.boolean(),
   )
-  .map(([rows, notAfterMs, mayGiveBack]) => batchOf(rows, notAfterMs, mayGiveBack));
+  .map(([rows, notAfterMs]) => batchOf(rows, notAfterMs));
 
-function batchOf(rows: readonly Start[], notAfterMs = 5, mayGiveBack = true): StartBatch {
+function batchOf(rows: readonly Start[], notAfterMs = 5): StartBatch {
   const column = (at: 0 | 1 | 3 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
   const [sequences, tokens, scheduledAtMs, timeoutsMs] = [column(0), column(1), column(3), column(5)];
   let end = 0;
@@ -44,7 +43,6 @@ function batchOf(rows: readonly Start[], notAfterMs = 5, mayGiveBack = true): St
   return {
     count: rows.length,
     notAfterMs,
-    mayGiveBack,
     typeNames: ["noop", "http"],
     sequences,
     tokens,

@@ -1,9 +1,7 @@
 // Commands in the Raft log are audited automatically. Membership, leadership, clock and backup actions aren't, so this module writes an
 // audit record before each of them.
-// (R1) If an older member doesn't support audit records, the action runs without a record.
 // (R2) An admin may need a stale backup when quorum is lost. If the audit write fails, the backup proceeds and is logged locally.
 
-import { PawlError } from "../../base/errors.ts";
 import { isObject } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -18,11 +16,7 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
   const write = async (call: Call<unknown, unknown>): Promise<void> => {
     const { origin } = call;
     const key = origin.key && `${origin.key}#record`;
-    // An older leader doesn't know cluster:backup.
-    const needed = permission === "cluster:backup" && call.caller.rights.may("cluster:admin", "*") ? "cluster:admin" : permission;
-    await backend
-      .change({ kind: "record", action: audit, target: targetOf(row, call), permission: needed }, { ...origin, key })
-      .catch(ignoreUpgradePending);
+    await backend.change({ kind: "record", action: audit, target: targetOf(row, call), permission }, { ...origin, key });
   };
   return {
     ...row,
@@ -35,11 +29,6 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
       return row.handle(call);
     },
   };
-}
-
-/** Rethrows the error unless it means that an older member doesn't support the change yet (R1). */
-export function ignoreUpgradePending(error: unknown): void {
-  if (!(error instanceof PawlError) || error.code !== "upgrade_pending") throw error;
 }
 
 /** Waits a limited time for an audit write, and logs a warning if the write fails (R2). */

@@ -17,5 +17,5 @@ export function superseding(row: Route, backend: Backend): Route {
 
 /** A cluster that can't record the copy still takes the retry, as it always has. */
 function ignoreUnrecorded(error: unknown): void {
-  if (!(error instanceof PawlError) || (error.code !== "upgrade_pending" && error.code !== "capacity")) throw error;
+  if (!(error instanceof PawlError) || error.code !== "capacity") throw error;
 }

@@ -1,7 +1,6 @@
 // The routes behind `pawl apply`. The state machine rechecks each step (H25). Steps are idempotent, so they need no Idempotency-Key.
 
 import { PawlError } from "../../base/errors.ts";
-import { supports } from "../../base/state-versions.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
 import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../protocol/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
@@ -40,7 +39,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
         const { answer, headers } = await read(backend, origin, request, query.consistency);
         const { row, stateVersion, items, cursor = null } = answer;
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
-        const features = !supports(stateVersion, "applyFeatures") ? [] : [...schemas.applyFeatures];
+        const features = [...schemas.applyFeatures];
         const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
         return { body: { ...body, state_version: stateVersion }, headers };
       },

@@ -3,11 +3,9 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
-import { supports } from "../../base/state-versions.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { scheduleSetName } from "../../definition/managers.ts";
 import { isTimed, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
-import { upgradePending } from "../../jobs/versions.ts";
 import type { ChangeOrigin, StepChange } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { ApplyItem } from "../../protocol/apply.ts";
@@ -105,12 +103,10 @@ async function reconcile(context: ApplyContext, items: ApplyItem[], release: num
   const { answer } = await read(backend, caller, { kind: "managed_set", set, limit: limits.applyPageMax }, "linearizable");
   const { version: plannedOn = 0, release: present = 0, outdated } = answer.row ?? {};
   const begin = { kind: "manage_begin", begin: { set, plannedOn, release } } as const;
-  const tooNew = upgradePending(answer.stateVersion, begin);
-  if (tooNew !== undefined) throw tooNew;
   const wanted = new Set(items.map(({ name }) => name));
   const unwanted = answer.items.filter(({ id }) => !wanted.has(id)).map(({ kind, id }) => ({ kind, name: id }));
   if (release < present) {
-    const isNews = supports(answer.stateVersion, "scheduleRollbacks") && outdated?.release !== release;
+    const isNews = outdated?.release !== release;
     // The record is only for the health check, so an old process starts even if it can't be made.
     if (isNews && (await plan(context, [...items, ...unwanted]).catch(ignoreErrors()))?.length !== 0) {
       await backend.change({ ...begin, begin: { ...begin.begin, isOutdated: true } }, origin).catch(ignoreErrors());

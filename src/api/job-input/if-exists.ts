@@ -61,26 +61,9 @@ function declaring(known: Known, jobType: string): Known {
   return { jobTypes: () => [jobType], validatePayload: (...checked) => known.validatePayload(...checked) };
 }
 
-/**
- * Submits a copy of the batch, because the core takes ownership of the bytes. If an older member doesn't support `if_exists` yet,
- * `if_exists=keep` falls back to a plain create.
- */
-export async function submitBatch(
-  backend: Backend,
-  batch: Uint8Array,
-  mode: CreateMode | undefined,
-  origin: ChangeOrigin,
-): Promise<BulkReply> {
-  try {
-    return await backend.bulk(mode === undefined ? batch.slice() : withMode(batch, mode), origin);
-  } catch (error) {
-    if (mode?.ifExists !== "keep" || !isModeTooNew(error)) throw error;
-    return backend.bulk(batch.slice(), origin);
-  }
-}
-
-export function isModeTooNew(error: unknown): boolean {
-  return error instanceof PawlError && error.code === "upgrade_pending" && error.field === "if_exists";
+/** Submits a copy of the batch, because the core takes ownership of the bytes. */
+export function submitBatch(backend: Backend, batch: Uint8Array, mode: CreateMode | undefined, origin: ChangeOrigin): Promise<BulkReply> {
+  return backend.bulk(mode === undefined ? batch.slice() : withMode(batch, mode), origin);
 }
 
 export type AcceptedJob = { readonly status: ExistingJob["status"]; readonly job_id: string; readonly receipt?: string };

@@ -21,7 +21,7 @@ export function checkInputs({ inputs, jobType, payload, when }: InputContext): v
   if (!hasFields(payload)) refuse("inputs become fields of the payload, so the payload must be an object");
 }
 
-/** Returns undefined if there are no values, so the trigger keeps a format that older members understand. */
+/** Returns undefined if there are no values. */
 export function givenInputs(inputs: InputValues = {}): InputValues | undefined {
   refuse(valueProblem(inputs));
   return Object.keys(inputs).length === 0 ? undefined : inputs;

@@ -66,7 +66,7 @@ async function erasePage(backend: Backend, request: Request, selected: Selected)
   const reply = { status: "erased" as const, erased, refused, ...gapsIn(answer, new Set(erased)), erasure_id: null, cursor };
   if (body.dry_run === true) return { ...reply, dry_run: true };
   const isUrgent = body.now === true;
-  if (jobs.length === 0) return isUrgent && cursor === null ? { ...reply, ...(await hurry(backend, request, answer)) } : reply;
+  if (jobs.length === 0) return isUrgent && cursor === null ? { ...reply, ...(await hurry(backend, request)) } : reply;
   const traces = answer.traces?.length ? { traces: answer.traces } : {};
   return { ...reply, erasure_id: (await backend.change({ kind: "erase", jobs, isUrgent, ...traces }, origin)).index };
 }
@@ -87,17 +87,15 @@ function gapsIn({ plans, left = [], warnings = [] }: ErasurePlans, erased: Reado
 type Hurried = Partial<Pick<schemas.Erased, "erasure_id" | "wipe_id">>;
 
 /** The jobs may match no more because they were erased earlier, or have expired. Callers may repeat this until `erasure_id` is null. */
-async function hurry(backend: Backend, { caller, origin }: Request, { canWipeAlone }: ErasurePlans): Promise<Hurried> {
+async function hurry(backend: Backend, { caller, origin }: Request): Promise<Hurried> {
   const allowed = caller.rights.where("jobs:erase");
   // An Idempotency-Key gets a caller this far without the permission.
   if (allowed?.size === 0) return {};
   const pending = visibleTo(caller, (await read(backend, "itself", { kind: "erasures" })).answer.erasures);
   const newest = pending.findLast(({ jobs }) => jobs > 0);
   const change = { kind: "erase", jobs: [], isUrgent: true } as const;
-  if (newest !== undefined && (!newest.isWiping || (canWipeAlone === true && pending.at(-1)?.isUrgent !== true)))
-    await backend.change(change, origin);
+  if (newest !== undefined && (!newest.isWiping || pending.at(-1)?.isUrgent !== true)) await backend.change(change, origin);
   if (newest !== undefined) return { erasure_id: newest.index };
-  if (canWipeAlone !== true) return {};
   const wipe = pending.at(-1) ?? (await backend.change({ ...change, wipesAlone: true, askedIn: allowed && [...allowed] }, origin));
   return { wipe_id: wipe.index };
 }

@@ -40,8 +40,8 @@ export function clusterHealthRoutes(backend: Backend, connections: Connections):
         const member = members.find((each) => each.id === id);
         if (member === undefined) throw new PawlError("unknown_member", `${id} is not a member, and only members report their settings`);
         if (settings !== undefined) return { body: settings };
-        if (member.healthy) throw new PawlError("upgrade_pending", `${id} hasn't reported its settings; it may need a newer Pawl`);
-        throw new PawlError("unavailable", `${id} is unreachable, so its settings are unknown`);
+        const why = member.healthy ? "hasn't reported yet" : "is unreachable";
+        throw new PawlError("unavailable", `${id} ${why}, so its settings are unknown`);
       },
     }),
   ];

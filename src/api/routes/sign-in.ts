@@ -2,7 +2,6 @@
 
 import { COPIES_HEADER } from "../../base/call-copies.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
-import { supports } from "../../base/state-versions.ts";
 import { formatInstant } from "../../base/time.ts";
 import { permissions } from "../../jobs/access.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -11,7 +10,7 @@ import type { Credential, Requester } from "../access/authentication.ts";
 import * as forms from "../../protocol/access.ts";
 import { adminLogoutsIn, withoutLogin } from "../access/login-tokens.ts";
 import type { LogIn, LoginParts } from "../access/login-route.ts";
-import { ignoreUpgradePending, waitForAudit, type Warn } from "../access/audited-actions.ts";
+import { waitForAudit, type Warn } from "../access/audited-actions.ts";
 import { grantsOf } from "../access/principals.ts";
 import { updatePrincipal, editableFields, changeWithRetry, trustedOrigin } from "../access/principal-changes.ts";
 import * as answers from "../answers.ts";
@@ -154,7 +153,7 @@ async function endLogin(
     const present = adminLogoutsIn(state);
     const value = { ...present, ...withoutLogin(present, login, system.wallMs()) };
     return { kind: "set", name: settingNames.adminLogouts, what: "logout", value, from: state.adminLogouts };
-  }).catch(ignoreUpgradePending);
+  });
 }
 
 function describeCaller({ name, number, rights, via, expiresAtMs }: Requester, { callers: { people } }: SignInParts): object {
@@ -176,5 +175,5 @@ async function withNode(backend: Backend, caller: object): Promise<Result> {
   const { selfId, version } = backend.memberApi();
   const { cluster } = (await read(backend, "itself", { kind: "cluster" }, "stale")).answer;
   const node = { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };
-  return { body: { ...caller, ...node }, headers: supports(cluster.stateVersion ?? 0, "callCopies") ? { [COPIES_HEADER]: "1" } : {} };
+  return { body: { ...caller, ...node }, headers: { [COPIES_HEADER]: "1" } };
 }

@@ -109,8 +109,7 @@ export class TakeCalls {
       throw new PawlError("conflict", "this call names a token that this cluster never issued; start again with a new instance");
     }
     if (verdict.kind !== "refused") return verdict;
-    // A pending upgrade would normally be a 409, which makes a worker exit. Report "unavailable" instead, so that the worker waits.
-    throw new PawlError(verdict.code === "upgrade_pending" ? "unavailable" : verdict.code, verdict.text);
+    throw new PawlError(verdict.code, verdict.text);
   }
 
   private send({ id, ended }: Request, message: CallMessage): Promise<CallVerdict> {

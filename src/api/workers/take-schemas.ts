@@ -138,7 +138,7 @@ const attempt = Type.Object({
   scheduled_at: text, timeout_ms: Type.Integer({ minimum: 0 }), at_most_once: Type.Boolean(),
   last_attempt: optional(Type.Enum(["always", "unless_step"], { description: "A failure is final, always or unless a step is stored" })),
   checkpoint: optional(Type.Unknown()),
-  namespace: optional(Type.String({ description: "Only older members leave it out" })),
+  namespace: text,
   labels: optional(Type.Record(text, text)),
   traceparent: optional(text),
   inputs: optional(Type.Record(text, text)),
@@ -165,7 +165,7 @@ export const takeResponse = Type.Object({
     }),
   ),
   leave: Type.Boolean({ description: "A worker that is leaving can exit" }),
-  features: optional(Type.Array(text, { description: "Newer request fields that every member accepts" })),
+  features: Type.Array(text, { description: "Optional request fields that the member accepts" }),
   valid_for_ms: optional(Type.Integer({ description: "How long after you sent the call its attempts are guaranteed to be yours" })),
 });
 

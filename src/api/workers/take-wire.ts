@@ -74,6 +74,9 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
   };
 }
 
+/** What every response offers. Workers wait for a name before they use its fields. */
+const FEATURES = ["progress", "steps", "overrun", "workflows", "keep_open", "hooks", "light_types", "large_values", "current_step", "move"];
+
 function declaresSteps({ features }: TakeBody): boolean {
   return features?.includes("steps") === true;
 }
@@ -200,7 +203,7 @@ export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "t
     cancel: taken.cancel.map((counter) => tokenText(counter, SHARD)),
     leave: taken.mayLeave,
     ...(taken.timedOut && { timed_out: taken.timedOut.map(({ token, error }) => ({ token: tokenText(token, SHARD), error })) }),
-    ...(taken.features && { features: [...taken.features] }),
+    features: FEATURES,
     ...(taken.steps && { steps: taken.steps.map(sentVerdict) }),
     ...(starts && { valid_for_ms: starts.notAfterMs }),
   };

@@ -15,10 +15,11 @@ import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
-import { OFFER_HEADER, olderVersionIn, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
+import { OFFER_HEADER, siftForOlder, STATE_VERSION_HEADER } from "../../worker/remote/older-workers.ts";
 import { requests, welcomeFlags } from "../../worker/remote/requests.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
+import type { StartBatch } from "../../worker/types.ts";
 import type { Access } from "../access/access.ts";
 import { need } from "../access/authentication.ts";
 import type { Backend } from "../backend.ts";
@@ -29,11 +30,11 @@ import { PREFIX } from "../registry.ts";
 import { parseHello, parseOffer } from "./hello.ts";
 import { parseTargets, serveRequest, validResults } from "./socket-requests.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
-import { supports, type Behaviour } from "../../base/state-versions.ts";
+import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../../base/state-versions.ts";
 import { jsonOrText } from "../../handler/values.ts";
-import { EVERY_TARGET } from "../../definition/targets.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
+const TOO_OLD = `this worker is older than ${OLDEST_SERVED_RELEASE}, which the cluster no longer works with; upgrade Pawl on the worker`;
 const CONNECTIONS = 2 ** 48 - 1;
 /** RFC 6455 close codes: "going away" and "policy violation". */
 const code = { leaving: 1001, refused: 1008 } as const;
@@ -47,8 +48,8 @@ class WorkerConnection {
   /** The attempts that this worker may report on, by execution sequence number (S2). */
   readonly attempts = new Map<number, Attempt>();
   isAttached = false;
-  olderVersion: number | undefined;
-  hasSteps = false;
+  /** The highest state version that its build understands. */
+  stateVersion = 0;
   /** The number of its token. */
   by = 0;
   isProxied = false;
@@ -63,10 +64,6 @@ class WorkerConnection {
     this.id = id;
     this.socket = socket;
     this.heardAtMs = nowMs;
-  }
-
-  supports(behaviour: Behaviour): boolean {
-    return this.olderVersion === undefined || supports(this.olderVersion, behaviour);
   }
 }
 
@@ -127,6 +124,8 @@ export class WorkerSockets {
     const caller = this.access.ofHeaders(headers, peer.remoteAddress ?? "");
     if (headers.origin !== undefined || caller.isBrowser) throw new PawlError("forbidden", "a browser can't be a worker");
     need(caller, "worker:run", "*");
+    // With this code, the worker logs the message and tries other members, which lets it finish its runs during an upgrade.
+    if (!(Number(headers[STATE_VERSION_HEADER]) >= OLDEST_SERVED_STATE_VERSION)) throw new PawlError("upgrade_pending", TOO_OLD);
     if (this.isClosing) throw new PawlError("unavailable", "this node is stopping; try another node");
     this.door.needReady();
     if (!this.connections.attached(peer)) throw new PawlError("overloaded", "this node is at its worker limit; use another node");
@@ -138,9 +137,8 @@ export class WorkerSockets {
 
   private begin(socket: WebSocket, headers: IncomingMessage["headers"], by: number): void {
     const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
-    conn.olderVersion = olderVersionIn(headers[STATE_VERSION_HEADER]);
+    conn.stateVersion = Number(headers[STATE_VERSION_HEADER]);
     conn.by = by;
-    conn.hasSteps = headers[STEPS_HEADER] === "1";
     conn.isProxied = FORWARDED_FOR in headers;
     conn.offer = jsonOrText(String(headers[OFFER_HEADER] ?? "{}"));
     const bootId = String(headers["pawl-boot-id"] ?? "");
@@ -185,16 +183,8 @@ export class WorkerSockets {
       conn.isAttached = true;
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
-      const offer = {
-        ...hello.offer,
-        ...parseOffer(conn.offer),
-        bootId: conn.bootId,
-        ...(conn.hasSteps && { steps: true }),
-        ...(conn.supports("largeValues") && { largeValues: true }),
-      };
-      this.tell({ kind: "hello", connection, hello: { ...hello, offer, mayOverrun: conn.supports("overrunningHandlers") } });
-      const ignoresWaits = offer.types.includes("http") && !conn.supports("targetWaits");
-      return ignoresWaits ? this.tell({ kind: "targets", connection, targets: [EVERY_TARGET] }) : undefined;
+      const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, steps: true, largeValues: true } as const;
+      return this.tell({ kind: "hello", connection, hello: { ...hello, offer } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
@@ -247,34 +237,25 @@ export class WorkerSockets {
     if (conn === undefined) return;
     if (message.kind === "refused") return this.refuse(conn, message.refusal);
     if (message.kind === "welcome") {
-      conn.followsMembers = !conn.isProxied && conn.supports("memberLists");
+      conn.followsMembers = !conn.isProxied;
       const servers = conn.isProxied ? [] : this.servers; // (S5)
       return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers, ...welcomeFlags });
     }
-    if (message.kind === "start") return conn.olderVersion === undefined ? this.start(conn, message) : this.startOlder(conn, message);
+    if (message.kind === "start") return this.start(conn, message.batch);
     if (message.kind === "forget") this.forget(conn, new Set(message.tokens));
     this.send(conn, message);
   }
 
-  private startOlder(conn: WorkerConnection, message: Extract<ToWorker, { kind: "start" }>): void {
-    const { starts, givenBack } = siftForOlder(message.batch, conn.worker, this.system.wallMs(), conn.olderVersion);
+  private start(conn: WorkerConnection, assigned: StartBatch): void {
+    const { starts: batch, givenBack } = siftForOlder(assigned, conn, this.system.wallMs());
     if (givenBack !== undefined) this.tell({ kind: "results", connection: conn.id, batch: givenBack });
-    if (starts.count > 0) this.start(conn, { ...message, batch: starts });
-  }
-
-  private start(conn: WorkerConnection, { batch }: Extract<ToWorker, { kind: "start" }>): void {
+    if (batch.count === 0) return;
     for (let i = 0; i < batch.count; i++) {
       conn.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map() });
     }
     const details = withOpenSecrets(batch.details, (...secret) => this.door.openSecret(...secret));
     const leftMs = Math.max(0, batch.notAfterMs - this.system.monotonicMs());
-    const takesSteps = conn.hasSteps && batch.takesSteps;
-    const mayOverrun = conn.supports("overrunningHandlers") && batch.mayOverrun;
-    const hasWorkflows = conn.supports("workflows") && batch.hasWorkflows;
-    this.send(conn, {
-      kind: "start",
-      batch: { ...batch, details, takesSteps, mayOverrun, hasWorkflows, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) },
-    });
+    this.send(conn, { kind: "start", batch: { ...batch, details, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
   }
 
   private forget({ attempts }: WorkerConnection, tokens: ReadonlySet<number>): void {

@@ -21,6 +21,8 @@ export type MachineFacts = {
   readonly hasNewerFormat: boolean;
   /** The newest state version that the folder's executable reads, if that executable isn't installed yet. */
   readonly stateVersionMax?: number | undefined;
+  /** The installed Pawl, or its hold, is too old to work with the folder's. */
+  readonly isTooOld?: boolean;
   /** The machine holds the state version, and its folder doesn't, or holds a newer one. */
   readonly releasesHold?: boolean;
   readonly files: "none" | "members" | "restart";

@@ -33,7 +33,6 @@ export async function observe(
   return { views, cluster: { leader, server: access.server, members: status.members, nodes: members, missingLink } };
 }
 
-/** Asks the followers themselves, because older versions don't report their links to the leader. */
 function missingLinkIn({ members }: Cluster, views: DeployFacts["views"]): ClusterFacts["missingLink"] {
   const followers = members.filter(({ role, state }) => role === "voter" && state === "up").map(({ id }) => id);
   for (const from of followers) {

@@ -8,6 +8,7 @@
 // (D5) Every node trusts a new CA before any node uses it, and uses it before any node drops the old one.
 
 import { PawlError } from "../../base/errors.ts";
+import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../../base/state-versions.ts";
 import { joinWithAnd } from "../../base/values.ts";
 import { hasSameIds } from "../install/file-changes.ts";
 import { awaitsResync, hasDone, isUp } from "./facts.ts";
@@ -54,7 +55,14 @@ function checkVersions({ machines, views }: DeployFacts, goal: Goal): void {
     const hint = "Run `pawl cluster init` with the newer Pawl to update the folders, or add --downgrade to roll back";
     throw new PawlError("conflict", `the folders have an older Pawl than ${joinWithAnd(newer)}. ${hint}`);
   }
-  // Only newer members report the state version. Without their word, assume that it has been raised.
+  const tooOld = idsOf(machines.filter(({ isTooOld, isRunning }) => isTooOld && isRunning));
+  if (tooOld.length > 0) {
+    const what = `a Pawl older than ${OLDEST_SERVED_RELEASE}, or a hold below ${OLDEST_SERVED_STATE_VERSION}`;
+    const through = `First deploy ${OLDEST_SERVED_RELEASE} without such a hold, using that release's \`pawl\``;
+    const stopped = `Or stop every member's service, and add --only ${goal.planned.join(",")}`;
+    throw new PawlError("conflict", `the new version can't run beside ${what}, as on ${joinWithAnd(tooOld)}. ${through}. ${stopped}`);
+  }
+  // If no member responds, assume that the state version has been raised.
   const reported = [...views.values()].flatMap(({ stateVersion }) => stateVersion ?? []);
   const isUnreadable = ({ hasNewerFormat, isRunning, stateVersionMax = 0 }: MachineFacts): boolean =>
     hasNewerFormat && isRunning && (reported.length === 0 || Math.max(...reported) > stateVersionMax);

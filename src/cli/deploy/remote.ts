@@ -5,6 +5,7 @@ import { X509Certificate, createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
+import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../../base/state-versions.ts";
 import { orElse } from "../../base/values.ts";
 import { keys } from "../../config/keys.ts";
 import { variableOf } from "../../config/place.ts";
@@ -28,8 +29,6 @@ type Files = ReadonlyMap<string, string>;
 
 const IDENTITY = `${places.data}/identity.json`;
 const FILES = [places.settings, places.environment, places.token, places.receipt, IDENTITY, `${TLS}/ca.pem`, `${TLS}/node.pem`];
-/** Executables without `install --describe` support at most this state version, and restart for a new member list. */
-const LAST_UNDESCRIBED = 3;
 /**
  * If the executable was replaced without a restart, prints a path to the deleted one that the node still runs. Never run that path, because
  * any user's process can look like the node.
@@ -58,7 +57,8 @@ export class Remote {
   private readonly newCa: string | undefined;
   private manager: ManagerKind = "systemd";
   private program: Pick<MachineFacts, "executable" | "hasNewerFormat" | "stateVersionMax"> = { executable: "same", hasNewerFormat: false };
-  private restartsForMembers = false;
+  /** The highest state versions of the installed executable and of the folder's. */
+  private stateVersions = { installed: Infinity, wanted: 0 };
   private serviceText = "";
 
   constructor(shell: RootShell, source: RemoteSource) {
@@ -104,6 +104,8 @@ export class Remote {
     };
     const change = this.changeOf(files);
     const isReplaced = !(await this.succeeds(`test -e ${uploads.program}`));
+    const held = heldVersionIn(files.get(places.environment));
+    const { installed, wanted } = this.stateVersions;
     return {
       id: source.machine.id,
       server: source.server,
@@ -115,7 +117,8 @@ export class Remote {
       isRunning: await this.succeeds(managers[manager].isRunning.join(" ")),
       hasMoved: change === "restart" && entry !== undefined && entry !== ownEntry(this.read("pawl.toml")),
       ...(isReplaced ? { executable: "same", hasNewerFormat: false } : this.program),
-      releasesHold: heldVersionIn(files.get(places.environment)) < heldVersionIn(this.read("environment")),
+      isTooOld: !isReplaced && wanted > OLDEST_SERVED_STATE_VERSION && Math.min(installed, held) < OLDEST_SERVED_STATE_VERSION,
+      releasesHold: held < heldVersionIn(this.read("environment")),
       files: change,
       needsCertificate,
       trusts: newCa === undefined || ca === undefined || ca === newCa ? "new" : ca.includes(newCa) ? "both" : "old",
@@ -155,9 +158,12 @@ export class Remote {
     const installer = isNeeded ? uploads.program : "pawl";
     const wanted = await this.buildOf(installer);
     if (wanted === undefined) throw this.refusal("the executable doesn't run there; build it for that machine's processor and C library");
-    this.restartsForMembers = wanted.stateVersion <= LAST_UNDESCRIBED;
+    if (wanted.stateVersion < OLDEST_SERVED_STATE_VERSION) {
+      throw this.refusal(`its folder has Pawl ${wanted.version}; deploy that with the \`pawl\` of ${OLDEST_SERVED_RELEASE}`);
+    }
     if (!isNeeded) return installer;
     const installed = current === "" ? undefined : await this.buildOf(current);
+    this.stateVersions = { installed: installed?.stateVersion ?? Infinity, wanted: wanted.stateVersion };
     const order = installed === undefined ? 1 : compareBuilds(wanted, installed);
     const wasReplaced = `grep -q ${hash} ${REPLACED_FILE} && ! sha256sum < ${places.program} | grep -q ${hash}`;
     const isOlder = order < 0 || (order === 0 && (await this.succeeds(wasReplaced)));
@@ -172,7 +178,7 @@ export class Remote {
 
   private async buildOf(program: string): Promise<Build | undefined> {
     const text = await this.shell.run(`{ "${program}" install --describe || "${program}" --version || :; } 2> /dev/null`);
-    const [, version, stateVersion = LAST_UNDESCRIBED] = /^(\d\S*)(?: (\d+))?$/.exec(text) ?? [];
+    const [, version, stateVersion = 0] = /^(\d\S*)(?: (\d+))?$/.exec(text) ?? [];
     return version === undefined ? undefined : { version, stateVersion: Number(stateVersion) };
   }
 
@@ -189,7 +195,7 @@ export class Remote {
     const kinds = Object.entries(wanted).map(([file, text]) => {
       const { kind } = fileChange(text, files.get(file), (each) => hashOf(each) === receipt[file]);
       if (kind === "conflict") throw this.refusal(editConflict(file).message);
-      return kind === "members" && this.restartsForMembers ? "restart" : kind;
+      return kind;
     });
     if (receipt["pending"] !== undefined || kinds.includes("restart")) return "restart";
     return kinds.includes("members") ? "members" : "none";

@@ -13,7 +13,6 @@ import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { removalOf } from "../../jobs/views/bodies.ts";
-import { supports } from "../../base/state-versions.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Read } from "./slices.ts";
@@ -114,7 +113,7 @@ export function planScrub(
 
 /** Jobs leave blocks all the time, so a search for all that have left might never end. */
 function hasRemoved(state: State, key: string, value: Uint8Array): boolean {
-  if (!key.startsWith(coldKeys.definitionBlocks) || !supports(state, "oneRemoval")) return scrubbedRow(state, key, value) !== undefined;
+  if (!key.startsWith(coldKeys.definitionBlocks)) return scrubbedRow(state, key, value) !== undefined;
   const isRemoved = (jobId: string): boolean => {
     const ended = findEnded(state, jobId);
     return ended === undefined ? findJob(state, jobId) === 0 : removalOf(state, ended) !== undefined;

@@ -2,7 +2,6 @@
 // takes them, and any other reports them. An erased job matches no label, so the relatives that stay get a trace of that label.
 
 import { PawlError } from "../../base/errors.ts";
-import { supports } from "../../base/state-versions.ts";
 import { mayHaveUnlabeled } from "../../jobs/apply/applyleftovers.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
 import { settingsOf } from "../../jobs/definition.ts";
@@ -48,17 +47,15 @@ export async function planErasures(sources: ErasureSources, jobIds: readonly str
   const theirs = relatives.flatMap(({ plan }) => plan ?? []);
   // The selected jobs go last, because only they lead to the others.
   if (isCut && !scope.isDryRun && theirs.some(({ jobs }) => jobs.length > 0)) return { plans: theirs, isCut };
-  const isUpgraded = supports(state, "oneRemoval");
   const staying = relatives.filter(({ plan }) => !plan?.jobs.length);
   if (scope.label !== undefined && mayHaveUnlabeled(state)) warnings.add(UNLABELED);
   const hasLost = scope.label !== undefined && state.segments.list().some(({ lost }) => lost.length > 0);
   return {
     plans: [...theirs, ...plans],
     left: scope.isThorough ? [] : [...traced, ...staying].map(({ jobId, relation }) => ({ jobId, reason: relation ?? "past_keep" })),
-    traces: isUpgraded ? staying.flatMap((each) => traceOfRelative(state, each, scope) ?? []) : [],
+    traces: staying.flatMap((each) => traceOfRelative(state, each, scope) ?? []),
     warnings: [...warnings, ...(hasLost ? [LOST] : []), ...(isCut ? [TOO_MANY] : [])],
     tracesFrom,
-    canWipeAlone: isUpgraded,
   };
 }
 
@@ -140,7 +137,7 @@ async function findTraced(
 ): Promise<{ traced: Traced[]; tracesFrom?: number | undefined }> {
   const { label, tracesFrom: from } = scope;
   const traced: Traced[] = [];
-  if (label === undefined || from === undefined || !supports(state, "oneRemoval")) return { traced };
+  if (label === undefined || from === undefined) return { traced };
   const segments = state.segments.list().filter(({ number, untilMs }) => untilMs === undefined && number >= segmentOf(from));
   let places: number[] = [];
   let tracesFrom: number | undefined;

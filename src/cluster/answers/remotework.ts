@@ -1,6 +1,6 @@
 // Fetches the output of executions that run on other nodes, and forwards heartbeats to those executions.
 // - Every request for output gets exactly one response. If the peer is disconnected or busy, that response is `isAway`.
-// - The number of open requests to each peer is limited. A peer rejects excess requests, and older versions even exit.
+// - The number of open requests to each peer is limited. A peer rejects excess requests.
 // - Heartbeats aren't acknowledged. If this node has no link to the peer, the heartbeat's sender is told to try another node.
 
 import type { OutputErasure, OutputLeft } from "../../worker/types.ts";
@@ -13,7 +13,7 @@ type Io = { readonly post: (message: CoreToFace) => void; readonly send: (to: st
 
 type LogsRequest = Extract<FaceToCore, { kind: "logs" }>;
 
-/** Both messages have an optional fourth element, which older versions ignore: the attempt in a request, a busy flag in a response. */
+/** Both messages have an optional fourth element: the attempt in a request, a busy flag in a response. */
 const REQUEST = "logs?";
 const RESPONSE = "logs!";
 

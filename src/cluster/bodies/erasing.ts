@@ -3,7 +3,6 @@
 // - Confirmations aren't stored. A member that was resynced after it confirmed may have fetched the data again from one that hadn't wiped
 //   yet. So it takes two polls in a row that all members confirm.
 
-import { supports } from "../../base/state-versions.ts";
 import { sharedRows } from "../../jobs/apply/applyerasures.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { ErasureView } from "../../jobs/erasure-commands.ts";
@@ -38,7 +37,7 @@ export class Erasing {
 
   take(from: string, frame: Extract<BodyFrame, { kind: "ask_wiped" | "wiped" }>): void {
     if (frame.kind === "ask_wiped") {
-      const waits = supports(this.parts.state, "freeingSpace") ? this.waits.get(this.parts.self) : undefined;
+      const waits = this.waits.get(this.parts.self);
       return void this.parts.send(from, { kind: "wiped", poll: frame.poll, index: this.wipedIndex, waits });
     }
     this.waits.set(from, frame.waits);

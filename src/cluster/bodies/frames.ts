@@ -1,4 +1,4 @@
-// What members say to each other about the bodies of finished jobs. Nothing is sent before state version 5, which has no segments.
+// What members say to each other about the bodies of finished jobs.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Range, Ranges } from "../../base/ranges.ts";
@@ -16,7 +16,7 @@ export type BodyFrame =
   | { readonly kind: "wiped"; readonly poll: number; readonly index: number; readonly waits?: string | undefined }
   | ({ readonly kind: "report" } & HoldingsReport);
 
-/** From state version 6. While a member `isRepairing` a file, it doesn't know what it lacks. */
+/** While a member `isRepairing` a file, it doesn't know what it lacks. */
 export type DamageReport = { readonly records: Ranges; readonly isRepairing: boolean };
 export type HoldingsReport = { readonly atMs: number; readonly missing: Ranges; readonly damage?: DamageReport };
 

@@ -5,7 +5,6 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Ranges } from "../../base/ranges.ts";
-import { supports } from "../../base/state-versions.ts";
 import { holdersView, judgeHolders, lostRecords, neededOf, type HolderReports } from "../../jobs/health/holders.ts";
 import { spanText, type HoldersView } from "../../jobs/health/holders-view.ts";
 import { bodiesIncomplete } from "../../jobs/views/bodies.ts";
@@ -45,8 +44,7 @@ export class Holdings {
       if (state.appliedIndex < index) continue;
       this.polls.delete(peer);
       const { missing, damage } = this.own();
-      if (supports(state, "lostHistory")) this.parts.send(peer, { kind: "report", atMs, missing, damage });
-      else if (!damage.isRepairing) this.parts.send(peer, { kind: "report", atMs, missing });
+      this.parts.send(peer, { kind: "report", atMs, missing, damage });
     }
     if (nowMs < this.askedAtMs + limits.holdingsAskMs || this.hasNothingToAsk || raft.status().role !== "leader") return;
     const isCalm = membersOf(this.parts).every((id) => id === this.parts.self || isWhole(this.reports.get(id)));
@@ -66,7 +64,7 @@ export class Holdings {
   /** Records can be lost only if this node lacks them too. */
   private get hasNothingToAsk(): boolean {
     const { state } = this.parts;
-    return state.segments.size === 0 && (!supports(state, "lostHistory") || isWhole(this.own()));
+    return state.segments.size === 0 && isWhole(this.own());
   }
 
   private ask(nowMs: number): void {
@@ -120,7 +118,7 @@ export class Holdings {
   async view(): Promise<HoldersView> {
     const { state } = this.parts;
     // Even without any bodies, another member may lack history.
-    const mustAsk = !this.hasNothingToAsk || (supports(state, "lostHistory") && state.lastOrdinal > 0);
+    const mustAsk = !this.hasNothingToAsk || state.lastOrdinal > 0;
     const reports = mustAsk ? await this.poll() : this.reported();
     if (!this.hasNothingToAsk) return holdersView(state, reports);
     const silent = reports.members.filter((id) => mustAsk && !reports.missing.has(id));

@@ -2,7 +2,6 @@
 // and it decides which holes in the history are still worth asking for (H48).
 
 import { intersection, rangeAt, type Range } from "../../base/ranges.ts";
-import { supports } from "../../base/state-versions.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import { givenUpRecords } from "../../jobs/lost-runs.ts";
 import { erasedNote, type Erasure } from "../../jobs/tables/erasures.ts";
@@ -62,9 +61,7 @@ export class FetchIntake implements FetchedHistory {
   }
 
   giveUp(hole: Range): void {
-    const { state, history } = this.parts;
-    if (supports(state, "lostHistory")) history.holes.passOver([hole]);
-    else history.holes.remove([hole]);
+    this.parts.history.holes.passOver([hole]);
   }
 
   batch(from: number, to: number): HistoryBatch {

@@ -4,7 +4,6 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Parts, Rewrite } from "../../base/parts.ts";
-import { supports } from "../../base/state-versions.ts";
 import { formatBytes } from "../../base/values.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import type { State } from "../../jobs/state.ts";
@@ -84,13 +83,12 @@ export class Wiper {
   }
 
   /**
-   * Spares them a snapshot (H53), unless the log moves past `segment` by itself. Followers wait too, since they may come to lead. Before
-   * state version 6, `--now` couldn't end the wait.
+   * Spares them a snapshot (H53), unless the log moves past `segment` by itself. Followers wait too, since they may come to lead.
    */
   private async waitForMembers(segment: number): Promise<void> {
     const { state, log, retention, system } = this.parts;
     const isDue = (each: Erasure): boolean => state.erasures.isDue(each, system.wallMs(), erasureLimits.logWaitMs);
-    while (supports(state, "oneRemoval") && log.segmentSpan.oldest <= segment && !this.unwiped.some(isDue)) {
+    while (log.segmentSpan.oldest <= segment && !this.unwiped.some(isDue)) {
       const silent = await this.rewriter.stoppable<string[]>((resolve) => void this.parts.silentMembers().then(resolve));
       const awaited = new Set([...silent, ...retention.behind(system.monotonicMs())]);
       if (awaited.size === 0) break;
@@ -101,11 +99,11 @@ export class Wiper {
   }
 
   private async rollLog(): Promise<void> {
-    const { state, log, retention, system } = this.parts;
+    const { log, retention, system } = this.parts;
     const graceEndMs = system.monotonicMs() + erasureLimits.logGraceMs;
     log.roll();
     while (log.isRolling) {
-      retention.isOverruled = supports(state, "oneRemoval") && system.monotonicMs() >= graceEndMs;
+      retention.isOverruled = system.monotonicMs() >= graceEndMs;
       await this.rewriter.checkpoint(erasureLimits.waitMs);
     }
     retention.isOverruled = false;

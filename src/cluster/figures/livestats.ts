@@ -1,6 +1,5 @@
 // Live cluster statistics, read from existing counters without scanning any tables.
 
-import { supports } from "../../base/state-versions.ts";
 import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
 import { lane, type State } from "../../jobs/state.ts";
@@ -11,7 +10,7 @@ import type { Assembled } from "../assemble.ts";
 export type StatsSource = { readonly replica: { readonly state: State }; readonly wheel: Assembled["wheel"] };
 
 export function liveStatsOf({ replica, wheel }: StatsSource): FiguresView {
-  const { live, events, jobs, version, deadLetters } = replica.state;
+  const { live, events, jobs, deadLetters } = replica.state;
   const count = (state: keyof typeof liveState): number => live.counts[liveState[state]] as number;
   return {
     running: count("running") + count("cancelling"),
@@ -22,7 +21,7 @@ export function liveStatsOf({ replica, wheel }: StatsSource): FiguresView {
     dueWaiting: dueWaiting(wheel),
     jobs: jobs.pool.count,
     failing: jobs.failing,
-    ...(supports(version, "deadLetters") && { deadLetters }),
+    deadLetters,
     started: events.counts[eventCode["execution.started"]] as number,
     lateMs: startDelayP99Ms(replica.state),
   };

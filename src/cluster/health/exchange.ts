@@ -1,9 +1,7 @@
 // The health messages between members. Each member sends its settings, free disk space and links to all others, so a new leader already has
-// them. Followers ask the leader for its judgement, so every member gives the same answer. Nothing is sent to builds that predate these
-// messages.
+// them. Followers ask the leader for its judgement, so every member gives the same answer.
 
 import type { DiskOutlook } from "../../base/freespace.ts";
-import { supports } from "../../base/state-versions.ts";
 import { isObject, orElse } from "../../base/values.ts";
 import { isStrained } from "../../jobs/health/bottlenecks.ts";
 import type { HealthReport, NodeSettings } from "../../jobs/health/facts.ts";
@@ -42,7 +40,6 @@ type Vitals = {
 };
 type Peer = {
   readonly version: string;
-  readonly isCapable: boolean;
   readonly upAtMs: number;
   /** When its vitals last dropped each link. */
   readonly unlinkedAtMs: Map<string, number>;
@@ -98,9 +95,8 @@ export class HealthExchange implements HealthSources {
     return others.filter((other) => other !== id && !links.includes(other) && sinceMs(other) <= settledMs);
   }
 
-  up(id: string, { version, capabilities }: LinkIdentity): void {
-    const isCapable = supports(capabilities.stateVersion, "healthReports");
-    this.peers.set(id, { version, isCapable, upAtMs: this.parts.system.monotonicMs(), unlinkedAtMs: new Map() });
+  up(id: string, { version }: LinkIdentity): void {
+    this.peers.set(id, { version, upAtMs: this.parts.system.monotonicMs(), unlinkedAtMs: new Map() });
     this.share();
   }
 
@@ -138,15 +134,13 @@ export class HealthExchange implements HealthSources {
     // Ignore small changes, so that idle members don't wake each other.
     const digest = JSON.stringify([disk?.bytes.toPrecision(3), disk?.inodes.toPrecision(3), this.links, disk?.forecast, this.strain]);
     for (const [id, peer] of this.peers) {
-      if (!peer.isCapable) continue;
       if (peer.vitals === undefined) parts.send(id, [VITALS_REQUEST]);
       if (peer.sent !== digest && this.sendVitals(id)) peer.sent = digest;
     }
   }
 
   private get links(): readonly string[] | undefined {
-    const state = this.parts.core()?.replica.state;
-    return state !== undefined && supports(state, "linkReports") ? [...this.peers.keys()] : undefined;
+    return this.parts.core() !== undefined ? [...this.peers.keys()] : undefined;
   }
 
   private sendVitals(to: string): boolean {
@@ -166,7 +160,7 @@ export class HealthExchange implements HealthSources {
   async report(core: Assembled, mayRetry = true): Promise<HealthReport> {
     const { replica, health } = core;
     const { leader = "" } = replica.raft.status();
-    const reply = replica.hasMajority && this.peers.get(leader)?.isCapable === true ? await this.ask(leader) : "declined";
+    const reply = replica.hasMajority && this.peers.has(leader) ? await this.ask(leader) : "declined";
     if (typeof reply === "object") return reply;
     if (mayRetry && leader !== (replica.raft.status().leader ?? "")) return this.report(core, false);
     await health.secrets.refresh();

@@ -1,23 +1,21 @@
 // What a member tells the leader about its own delays (H57). The core thread sends the beats, but the main thread runs the jobs.
 
-import { supports } from "../../base/state-versions.ts";
 import { delayOf, type SymptomMessage } from "../../dispatch/symptoms.ts";
-import type { State } from "../../jobs/state.ts";
 import { limits } from "../../limits.ts";
 import { fitnessLimits } from "../../limits/fitness.ts";
 import type { Freshness } from "../members/contact.ts";
 
-type Member = { readonly state: State; readonly freshness: Freshness };
+type Member = { readonly freshness: Freshness };
 
 /** Called with each beat. */
 export function ownSymptom(
-  { state, freshness }: Member,
+  { freshness }: Member,
   mainThread: MainThreadProbe | undefined,
   session: number,
   nowMs: number,
 ): SymptomMessage | undefined {
   const delay = delayOf(mainThread?.blockedMs(nowMs) ?? 0, nowMs - freshness.behindSinceMs);
-  return delay && supports(state, "symptoms") ? { kind: "symptom", session, symptom: delay.kind, forMs: delay.forMs } : undefined;
+  return delay && { kind: "symptom", session, symptom: delay.kind, forMs: delay.forMs };
 }
 
 export class MainThreadProbe {

@@ -66,7 +66,7 @@ export class Lookout {
     const from = state.settings.get(settingNames.trouble);
     const reported = from === "" ? [] : (JSON.parse(from) as Trouble[]);
     const known = new Set(reported.map(({ name }) => name));
-    const found = troublesOf(report, reported, state.version, nowMs - this.electedAtMs < 2 * healthLimits.stuckMs);
+    const found = troublesOf(report, reported, nowMs - this.electedAtMs < 2 * healthLimits.stuckMs);
     this.since = new Map(found.map(({ name }) => [name, this.since.get(name) ?? nowMs]));
     const persistent = found.filter(
       (each) => known.has(each.name) || nowMs - (this.since.get(each.name) as number) >= patienceMs(each, pace.troubleMs),

@@ -1,7 +1,6 @@
 // Decides when finished one-off jobs are archived to disk. A job is normally archived by the log entry that ends it. Under peak load,
 // archiving is delayed to leave the CPU free for starting jobs. The delay is limited, so that the job table can't keep growing.
 
-import { supports } from "../../base/state-versions.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { limits } from "../../limits.ts";
@@ -40,7 +39,7 @@ export class Archiving {
   command(nowMs: number, results: number): Extract<Command, { kind: "archive" }> | undefined {
     if (results >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
     const backlog = this.isReady(nowMs) ? this.pace.archiveJobs : 0;
-    if (!supports(this.state, "archiving") || results + backlog === 0 || !this.isTime(nowMs)) return undefined;
+    if (results + backlog === 0 || !this.isTime(nowMs)) return undefined;
     if (Number.isFinite(this.diskPace?.stepBytes)) {
       const most = backlog && Math.min(backlog, jobsPerEntry(this.state, this.state.jobs.pool.firstParked(), this.diskPace));
       return most === 0 ? undefined : { kind: "archive", most };

@@ -15,7 +15,6 @@ import type { DeskIo } from "../../dispatch/desk.ts";
 import { beginEntry } from "../../jobs/command.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
-import { retryBeyondLast } from "../../jobs/alertretry.ts";
 import { countedAttempts } from "../../jobs/steps.ts";
 import { upgradePending } from "../../jobs/versions.ts";
 import type { Waits } from "../../jobs/views.ts";
@@ -228,8 +227,7 @@ export class Leadership {
     const { silent } = founding;
     const absent = silent.join(", ");
     if (absent !== "") this.alarm(`starting the cluster without ${absent} (no contact yet); run this version of Pawl or newer there`);
-    const raise: Command[] = to > state.version ? [{ kind: "raiseVersion", to }] : [];
-    this.desk.putBack([bootstrap(state, this.system), ...raise], undefined);
+    this.desk.putBack([bootstrap(state, this.system), { kind: "raiseVersion", to }], undefined);
     return true;
   }
 
@@ -285,10 +283,8 @@ export class Leadership {
   }
 
   private retryAt(slot: number, waitMs: number): number {
-    const { live } = this.state;
-    const beyond = retryBeyondLast(this.state, slot);
-    const tries = beyond === undefined ? countedAttempts(this.state, slot) : (live.attempt[slot] as number);
-    return retryAt(beyond ?? this.state.classOfLive(slot).retry, tries, this.clock.read().nowMs, this.system.random(), waitMs);
+    const tries = countedAttempts(this.state, slot);
+    return retryAt(this.state.classOfLive(slot).retry, tries, this.clock.read().nowMs, this.system.random(), waitMs);
   }
 
   /** When the next entry may be proposed; Infinity when only something new can make one (L2). */
@@ -323,8 +319,7 @@ export class Leadership {
 
   /** What is due and does not start, and why. */
   waits(onNoNode?: OnNoNode, onSlotWait?: OnSlotWait): Waits {
-    const silent = this.state.version > 3 ? this.desk.silent : undefined;
-    const { leaving, fitness } = this.desk;
+    const { leaving, silent, fitness } = this.desk;
     return { ...this.planner.waits(this.clock.read().nowMs, onNoNode, onSlotWait), leaving, silent, unfit: fitness.unfit };
   }
 
@@ -458,7 +453,7 @@ export class Leadership {
     const starts = hasDue ? Math.min(most, this.members.diskPace?.startsMax(nowMs) ?? most) : most;
     const planned = reading.trusted && starts > 0 ? this.plan(out, reading.nowMs, nowMs, starts, results) : undefined;
     // Nothing can be ahead of a new job if nothing is due, and no entry in flight can make anything due (H29).
-    const isClear = !hasDue && this.proposals.entriesInFlight === 0 && this.state.version > 3;
+    const isClear = !hasDue && this.proposals.entriesInFlight === 0;
     if (isClear && changeBytes > 0 && this.wheel.nextWakeMs() > reading.nowMs) {
       out.command({ kind: "startNew", most, ...this.planner.pools.forNewJobs() });
     }
@@ -516,11 +511,11 @@ export class Leadership {
   private change(out: EntryWriter, waiting: Waiting<Plannable>, clockMs: number): void {
     try {
       const { change } = waiting;
-      const refusal = change.kind === "grow" ? growthRefusal(this.members, change.jobs) : upgradePending(this.state.version, change);
+      const refusal = change.kind === "grow" ? growthRefusal(this.members, change.jobs) : upgradePending(this.state, change);
       if (refusal) throw refusal;
-      const key = keyForLog(this.state, waiting.key);
+      const key = keyForLog(waiting.key);
       const isKnown = (): boolean => key !== undefined && seenKey(this.state, key) !== undefined;
-      const judged = this.state.version === 1 ? undefined : judge(this.state, change, isKnown);
+      const judged = judge(this.state, change, isKnown);
       const { settle, command } = planChange(this.state, this.book, change, key, clockMs, this.servedSinceMs);
       if (settle) out.command({ kind: "plan", items: settle });
       out.command(judged === undefined ? command : { kind: "as", ...judged, command }, waiting);

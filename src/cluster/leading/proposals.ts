@@ -10,6 +10,7 @@ import type { KeyUse } from "../../jobs/command.ts";
 import type { Reply } from "../../jobs/reply.ts";
 import type { Change, ChangeReply, MembershipRequest } from "../../jobs/views.ts";
 import { isOperatorsHalt } from "../../jobs/tables/setting-room.ts";
+import { upgradePending } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { Plannable } from "../../planner/changes.ts";
 
@@ -48,8 +49,8 @@ type InFlight = {
 };
 type Forwarded = { readonly waiting: Waiting; readonly leader: string };
 
-/** Why a change is not taken at all; and what it is where members are older. */
-type Judge = { refusal(change: Change | Order): PawlError | undefined; fitted?(change: Change | Order): Change | Order };
+/** Why a change is not taken at all. */
+type Judge = { refusal(change: Change | Order): PawlError | undefined };
 const anything: Judge = { refusal: () => undefined };
 
 export class Proposals {
@@ -69,12 +70,10 @@ export class Proposals {
   private orders = 0;
 
   private readonly space: Judge;
-  private readonly gate: Judge;
 
-  /** `space` and `gate` say why a change is not taken at all. `birth` is higher than that of any replica that this node was before. */
-  constructor(birth: number, space: Judge = anything, gate: Judge = anything) {
+  /** `space` says why a change is not taken at all. `birth` is higher than that of any replica that this node was before. */
+  constructor(birth: number, space: Judge = anything) {
     this.space = space;
-    this.gate = gate;
     this.birth = birth;
   }
 
@@ -101,9 +100,9 @@ export class Proposals {
     const room = change.kind === "supersede" || (change.kind === "set" && isOperatorsHalt(change.name)) ? 2 : 1;
     const full = this.queue.length >= room * limits.proposalsWaitingMax || this.queueBytes + bytes > room * limits.proposalsWaitingMaxBytes;
     if (full) return answer(new PawlError("overloaded", "too many changes are waiting; retry shortly"));
-    const refusal = this.space.refusal(change) ?? this.gate.refusal(change);
+    const refusal = this.space.refusal(change);
     if (refusal) return answer(refusal);
-    this.push({ change: this.gate.fitted?.(change) ?? change, key, bytes, dueAtMs: nowMs + limits.proposalTimeoutMs, answer, tries: 0 });
+    this.push({ change, key, bytes, dueAtMs: nowMs + limits.proposalTimeoutMs, answer, tries: 0 });
   }
 
   /** Whether an operator's word on the clock waits: it counts before the clock is read. */
@@ -282,6 +281,11 @@ export class Proposals {
     this.inFlight = [];
     this.forwarded.clear();
   }
+}
+
+/** The node that takes a change must refuse a new feature itself, because a leader of the last release would drop it in silence. */
+export function pendingUpgradeOf(state: Parameters<typeof upgradePending>[0], change: Change | Order): PawlError | undefined {
+  return isOrder(change) ? undefined : upgradePending(state, change);
 }
 
 function isOrder(change: Change | Order): change is Order {

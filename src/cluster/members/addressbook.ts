@@ -44,6 +44,10 @@ export class Whereabouts {
     return this.linked.get(id)?.identity;
   }
 
+  unlinked(members: ReadonlySet<string>): string[] {
+    return [...members].filter((id) => id !== this.self.id && !this.linked.has(id));
+  }
+
   /** Returns undefined until the member's address has been confirmed. */
   placeOf(id: string, isAlone: boolean): Reached | undefined {
     const { self } = this;

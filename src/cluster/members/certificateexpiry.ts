@@ -1,6 +1,5 @@
 // Tracks when each member's certificate expires. The date is kept for disconnected members, since expiry may be why they can't connect.
 
-import { supports } from "../../base/state-versions.ts";
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
@@ -24,9 +23,8 @@ export class CertificateTerms {
     for (const id of this.linked) this.tell(id);
   }
 
-  /** Tells a newly connected peer when this node's certificate expires, if the peer's version understands the message. */
-  up(id: string, stateVersion: number): void {
-    if (!supports(stateVersion, "certificateNotices")) return;
+  /** Tells a newly connected peer when this node's certificate expires. */
+  up(id: string): void {
     this.linked.add(id);
     this.tell(id);
   }

@@ -8,12 +8,12 @@
 
 import { digest } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
-import { supports } from "../../base/state-versions.ts";
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { Change } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
+import { isOutdated } from "../../migrations/outdated-state.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { System } from "../../system.ts";
 
@@ -99,7 +99,7 @@ export class ClusterKey {
 
   private look(): void {
     const replica = this.parts.keeper();
-    if (replica === undefined || replica.state.clusterId === "" || !supports(replica.state, "secrets")) return;
+    if (replica === undefined || replica.state.clusterId === "" || isOutdated(replica.state)) return;
     const setting = replica.state.settings.get(settingNames.key);
     if (setting !== "" && setting === this.settled && this.offered === undefined && this.awaited === undefined) return;
     const { fingerprint: active, forgotten = [] } = readKeySetting(replica);
@@ -127,9 +127,6 @@ export class ClusterKey {
   renew(step: "replace" | "drop_earlier", done: Done): void {
     const replica = this.parts.keeper();
     const active = replica && readKeySetting(replica).fingerprint;
-    if (replica !== undefined && !supports(replica.state, "secrets")) {
-      return done(new PawlError("upgrade_pending", "there is no cluster key until every member runs the same newer version of Pawl"));
-    }
     if (replica === undefined || !active || this.offered !== undefined) {
       return done(new PawlError("unavailable", "the members are still agreeing on a key; retry shortly"));
     }

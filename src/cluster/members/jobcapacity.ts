@@ -4,7 +4,6 @@
 // (R2) A new member with too little capacity is never promoted, because it would exit and the cluster would lose a voter.
 
 import { PawlError } from "../../base/errors.ts";
-import { supports } from "../../base/state-versions.ts";
 import { CAPACITY_SETTING, roomIn } from "../../jobs/capacity.ts";
 import type { State } from "../../jobs/state.ts";
 import type { Capabilities } from "../../net/identity.ts";
@@ -12,12 +11,12 @@ import type { Raft } from "../../raft/raft.ts";
 
 export type RoomParts = {
   readonly self: string;
-  readonly state: Pick<State, "capacity" | "jobsMax" | "version">;
+  readonly state: Pick<State, "capacity" | "jobsMax">;
   readonly raft: Pick<Raft, "membership">;
   capabilitiesOf(id: string): Capabilities | undefined;
 };
 
-/** Returns how many jobs a member can hold, or undefined if it is disconnected or its version can't raise the job limit. */
+/** Returns how many jobs a member can hold, or undefined if it is disconnected. */
 function roomOf({ self, state, capabilitiesOf }: RoomParts, id: string): number | undefined {
   return id === self ? roomIn(state.capacity) : capabilitiesOf(id)?.jobRoom;
 }
@@ -32,30 +31,13 @@ export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undef
   if (jobs <= parts.state.jobsMax) return undefined;
   const { voters, learners } = parts.raft.membership().membership;
   const lacking = [...new Set([...voters.flat(), ...learners])].sort().filter((id) => (roomOf(parts, id) ?? 0) < jobs);
-  if (lacking.length > 0)
-    return capacityError(
-      lacking.map((id) => describeShortfall(parts, id)),
-      jobs,
-    );
-  if (supports(parts.state, "growth")) return undefined;
-  return new PawlError("upgrade_pending", "the cluster is still finishing its upgrade; try again in a few seconds");
-}
-
-export function oldLeaderRefusal(leader: string, capabilities: Capabilities | undefined, jobs: number): PawlError | undefined {
-  if (capabilities?.jobRoom !== undefined) return undefined;
-  return capacityError([describeUnknown(leader, capabilities)], jobs);
+  if (lacking.length === 0) return undefined;
+  const reasons = lacking.map((id) => describeShortfall(parts, id));
+  const next = `Set ${CAPACITY_SETTING} to at least ${jobs} on each, and restart them one at a time`;
+  return new PawlError("conflict", `every member needs room for ${jobs} jobs, but ${reasons.join(", ")}. ${next}`);
 }
 
 function describeShortfall(parts: RoomParts, id: string): string {
   const room = roomOf(parts, id);
-  return room === undefined ? describeUnknown(id, parts.capabilitiesOf(id)) : `${id} has room for ${room}`;
-}
-
-function describeUnknown(id: string, capabilities: Capabilities | undefined): string {
-  return capabilities === undefined ? `${id} is unreachable` : `${id} needs a newer Pawl`;
-}
-
-function capacityError(reasons: readonly string[], jobs: number): PawlError {
-  const next = `Set ${CAPACITY_SETTING} to at least ${jobs} on each, and restart them one at a time`;
-  return new PawlError("conflict", `every member needs room for ${jobs} jobs, but ${reasons.join(", ")}. ${next}`);
+  return room === undefined ? `${id} is unreachable` : `${id} has room for ${room}`;
 }

@@ -8,7 +8,6 @@
 import { ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Ranges } from "../../base/ranges.ts";
-import { introducedIn } from "../../base/state-versions.ts";
 import { TOKEN_FLOOR_END, tokenFloorAt } from "../../base/token.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
 import type { Command, RestoredCommand } from "../../jobs/command.ts";
@@ -16,6 +15,7 @@ import { PAUSED_BY_RESTORE } from "../../jobs/lineage.ts";
 import type { Capacity } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { MemberAddresses } from "../../jobs/views.ts";
+import { RAISE_TO_SERVED } from "../../migrations/outdated-state.ts";
 import { encodeMembership } from "../../raft/membership.ts";
 import type { Entry } from "../../raft/types.ts";
 import type { Disk, Soon } from "../../storage/disk.ts";
@@ -35,7 +35,6 @@ export type Heir = {
   readonly lostBodies?: Ranges;
   /** Takes rows as they are, even if they differ from their checkpoint. */
   readonly acceptDamage?: boolean | undefined;
-  readonly heldVersion?: number | undefined;
 };
 
 /** A disk that no node uses. */
@@ -54,11 +53,9 @@ export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: 
   // First, because the restore itself may finish jobs.
   if (heir.lostBodies?.length) out.raw(encodeCommand({ kind: "giveUpBodies", key: undefined, ranges: heir.lostBodies }));
   out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor }));
-  // Older states need a newer version to be paused. The leader raises it further: a service's hold isn't in this command's environment.
-  if (paused === true) {
-    out.raw(encodeCommand({ kind: "raiseVersion", to: Math.min(introducedIn.sharedKeysSince, heir.heldVersion ?? Infinity) }));
-    out.raw(encodeCommand(haltOf("restored with --paused", atMs)));
-  }
+  // The leader raises it further: a service's hold isn't in this command's environment.
+  out.raw(encodeCommand(RAISE_TO_SERVED));
+  if (paused === true) out.raw(encodeCommand(haltOf("restored with --paused", atMs)));
   return [
     { index, term, kind: "membership", data: membership },
     { index: index + 1, term, kind: "command", data: out.take() },

@@ -1,11 +1,10 @@
 // After damage was accepted, derives the counts and lists of finished jobs again from the rows that are left, and checkpoints them (H10).
 
 import { hashText } from "../../base/checksum.ts";
-import { supports } from "../../base/state-versions.ts";
 import { decodeRow } from "../../jobs/definition.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import { isListedByStatus, noteRow, storedEnded } from "../../jobs/tables/endedrows.ts";
+import { isListedByStatus, recountEnded, storedEnded } from "../../jobs/tables/endedrows.ts";
 import { limits } from "../../limits.ts";
 import { COLD } from "../../storage/copies/row-ledger.ts";
 import { unsealed } from "../../storage/quarantine.ts";
@@ -48,9 +47,7 @@ async function recount(stored: Stored<Tally>): Promise<void> {
     const row = decodeRow(value);
     const byStatus = coldKeys.endedBy(row.status, jobId);
     if (isListedByStatus(row.status) && cold.get(byStatus, "once") === undefined) cold.put(byStatus, new Uint8Array(0));
-    if (row.place !== undefined) segments.relist(jobId, row.place, row.endedAtMs);
-    else if (supports(state, "bodyFiles")) segments.unplaced++;
-    if (supports(state, "endedCounts")) noteRow(state, row);
+    recountEnded(state, jobId, row);
   });
   endedCounts.flush();
   segments.flush();

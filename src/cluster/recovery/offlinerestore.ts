@@ -26,7 +26,6 @@ import { mend } from "./mend.ts";
 import { Tally, outlookOf } from "./outlook.ts";
 import type { Outlook } from "./outlook.ts";
 import { openStored } from "./stored.ts";
-import { supports } from "../../base/state-versions.ts";
 import type { SharedObject } from "../../base/backup-address.ts";
 import { beside, lostObjects } from "../../storage/copies/backup-objects.ts";
 import { readObject } from "../../storage/copies/shared-object.ts";
@@ -67,7 +66,7 @@ export async function restoreBackup(
   allAtOnce(state.checkRows());
   checkClock(heir.atMs, Math.max(state.clockMs, backup.header.takenAtMs));
   const term = verified.appliedTerm + 1;
-  const lacksBodies = backup.header.withoutBodies === true && supports(state, "bodyFiles");
+  const lacksBodies = backup.header.withoutBodies === true;
   const lostBodies = lacksBodies ? [{ from: 0, to: Number.MAX_SAFE_INTEGER }] : lost.flatMap(({ places }) => places);
   const entries = beginning({ ...heir, lostBodies }, "restore", verified.appliedIndex + 1, term);
   await new Promise<void>((resolve, reject) => disk.files.sync(bodies.flush(), (error) => (error ? reject(error) : resolve())));

@@ -39,8 +39,6 @@ export type SnapshotParts = {
   readonly tables: readonly PagedTable[];
   readonly versions: Versions;
   readonly retention: Pick<SenderIo, "checks">;
-  /** Whether every member can read compressed chunks. */
-  compresses?(): boolean;
 };
 
 export type SnapshotIo = {
@@ -88,7 +86,7 @@ export class Snapshots {
       try {
         const chunk = await made.next();
         endIndex ??= chunk?.end?.index;
-        return chunk && (this.parts.compresses?.() === true ? compressChunk(encodeChunk(chunk)) : encodeChunk(chunk));
+        return chunk && compressChunk(encodeChunk(chunk));
       } catch (error) {
         if (!(error instanceof PawlError) || error.code === "quarantined") io.failed(error);
         throw error;

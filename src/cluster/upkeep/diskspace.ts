@@ -5,9 +5,8 @@
 // (S2) It ends by itself when space has been freed, a good deal above where it began, so that it does not flicker.
 
 import { scaleOf, shortageOf, unlimitedSpace } from "../../base/freespace.ts";
-import type { DiskForecast, DiskOutlook, DiskStep, FreeSpace } from "../../base/freespace.ts";
+import type { DiskForecast, DiskStep, FreeSpace } from "../../base/freespace.ts";
 import { messageOf, PawlError } from "../../base/errors.ts";
-import { supports } from "../../base/state-versions.ts";
 import type { Change } from "../../jobs/views.ts";
 import { diskReserve, diskReserveEnd, limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -142,17 +141,14 @@ export class DiskSpace {
   }
 
   /** What this node says in its beats. */
-  report(state: { readonly version: number }, reclaimer?: { readonly isBehind: boolean }): boolean | DiskStep {
-    return this.isLow && supports(state, "diskSteps") ? [this.ownStepBytes, reclaimer?.isBehind === true, this.isExhausted] : this.isLow;
+  report(reclaimer?: { readonly isBehind: boolean }): false | DiskStep {
+    return this.isLow && [this.ownStepBytes, reclaimer?.isBehind === true, this.isExhausted];
   }
 
   /** What another node says of its disk, with each beat to its leader. */
-  heard(node: string, low: boolean | DiskStep): void {
-    if (low === false) return void this.told.delete(node);
+  heard(node: string, step: false | DiskStep): void {
+    if (step === false) return void this.told.delete(node);
     const atMs = this.parts.system.monotonicMs();
-    // Without reports, a smaller step leaves a margin for a member that is slower than this one. It may be of an earlier release, which
-    // gives no room back, so it counts as exhausted.
-    const step: DiskStep = low === true ? [this.ownStepBytes / 4, false, true] : low;
     const before = step[1] && this.isShort(node) ? this.told.get(node) : undefined;
     this.told.set(node, { step, atMs, keptUpAtMs: before?.keptUpAtMs ?? atMs });
   }
@@ -177,14 +173,6 @@ export class DiskSpace {
     const told = this.told.get(id);
     return told !== undefined && this.parts.system.monotonicMs() - told.atMs < limits.diskToldMaxMs;
   }
-}
-
-/** What a member tells the others of its disk. A sole member tells only itself, so it needs no state version for the size. */
-export function outlookOf(
-  state: { readonly version: number }, { sizeBytes, ...free }: FreeSpace, forecast: DiskForecast | undefined, isAlone: boolean,
-): DiskOutlook {
-  const hasSize = isAlone || supports(state, "diskSizes");
-  return { ...free, ...(supports(state, "diskForecasts") && { forecast }), ...(hasSize && { sizeBytes }) };
 }
 
 function full(why: string): PawlError {

@@ -5,7 +5,7 @@
 //   need are carried back into the state. If this node lacks one, only its segment stays, until the next round.
 
 import { hasExpired } from "../../jobs/apply/applybodies.ts";
-import { needsRecount } from "../../jobs/apply/recount.ts";
+import { needsRecount } from "../../migrations/recount.ts";
 import type { Command } from "../../jobs/command.ts";
 import { decodeRow } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";

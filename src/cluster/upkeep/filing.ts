@@ -1,6 +1,5 @@
 // Paces the rounds of filing-round.ts on the leader (H52). A round has one entry under way at a time, and ends if that is lost.
 
-import { supports } from "../../base/state-versions.ts";
 import { untracedOf } from "../../jobs/apply/applyleftovers.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { filingLimits } from "../../limits/filing.ts";
@@ -45,7 +44,7 @@ export class Filing {
     if (nowMs < this.dueAtMs && !isHurried) return;
     this.dueAtMs = nowMs + this.turnMs;
     if (this.isReading || diskPace?.mayFile === false) return;
-    const isReady = supports(state, "filing") && state.segments.unplaced <= 0 && untracedOf(state) === undefined;
+    const isReady = state.segments.unplaced <= 0 && untracedOf(state) === undefined;
     if (isReady && this.goOn((this.round ??= this.begin(clock())), nowMs)) return;
     const restMs = ((this.round?.surveyTurns ?? 0) * this.turnMs) / filingLimits.searchShare;
     this.dueAtMs = nowMs + Math.max(pace.filingMs, Math.min(restMs, erasureLimits.recheckMaxMs));

@@ -1,7 +1,6 @@
 // Goes through the list of what finished jobs have left in the state, on the leader (H50). A new row is due with a timed segment, so the
 // list is read only then, or when the first row that was seen is due.
 
-import { supports } from "../../base/state-versions.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys, dueTimeIn } from "../../jobs/tables/cold.ts";
@@ -35,7 +34,7 @@ export class LeftoversExpiry {
 
   tick(nowMs: number, clock: () => number): void {
     const { state } = this.parts;
-    if (this.isReading || nowMs < this.restUntilMs || state.endedJobs + state.lastOrdinal === 0 || !supports(state, "oneRemoval")) return;
+    if (this.isReading || nowMs < this.restUntilMs || state.endedJobs + state.lastOrdinal === 0) return;
     this.restUntilMs = nowMs + (1_000 * limits.forgetKeysMax) / limits.forgetKeysPerSecond;
     const plan = planTraces(state);
     if (plan !== undefined) this.io.propose({ kind: "trace", plan });

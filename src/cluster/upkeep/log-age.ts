@@ -2,7 +2,6 @@
 // segment, and rolls if that is still on disk a period later. So a busy member keeps its tail for those who are away.
 // This goes by the wall clock, because a stopped member's log ages too. A wrong clock costs only an early roll.
 
-import { supports } from "../../base/state-versions.ts";
 import { readHeader, type Command } from "../../jobs/command.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { RaftLog } from "../../storage/log.ts";
@@ -10,7 +9,7 @@ import type { System } from "../../system.ts";
 import type { Checkpointer } from "./checkpointer.ts";
 
 type LogAgeParts = {
-  readonly state: { readonly version: number; readonly appliedIndex: number };
+  readonly state: { readonly appliedIndex: number };
   readonly log: Pick<RaftLog, "oldestCommand" | "segmentSpan" | "roll" | "isRolling">;
   readonly checkpointer: Pick<Checkpointer, "hurry">;
   readonly system: Pick<System, "wallMs">;
@@ -31,8 +30,8 @@ export class LogAge {
   /** Called in every turn. Only a leader has a `desk`. */
   tick(nowMs: number, desk: { add(command: Command): void } | undefined): void {
     const { state, log, checkpointer, system } = this.parts;
-    // A member that is still joining can take no checkpoint. During an upgrade, the member that is down needs the tail.
-    if (nowMs < this.lookAtMs || state.appliedIndex === 0 || !supports(state, "oneRemoval")) return;
+    // A member that is still joining can take no checkpoint.
+    if (nowMs < this.lookAtMs || state.appliedIndex === 0) return;
     this.lookAtMs = nowMs + erasureLimits.pollMs;
     if (Math.abs(system.wallMs() - this.noted.atMs) >= erasureLimits.logAgeMs) {
       const { oldest, newest } = log.segmentSpan;

@@ -4,7 +4,6 @@
 // (P2) A lost step is harmless, because the operation's row records where to resume.
 // The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
 
-import { supports } from "../../base/state-versions.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 import { backfilling } from "../../jobs/apply/applyoperations.ts";
 import type { Command } from "../../jobs/command.ts";
@@ -282,7 +281,7 @@ export class OperationRunner {
           return false;
         }
         const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
-        const isKept = operation.isDry === true && supports(state, "deletedDependantCounts") && selector.isKeptForFollowers(job);
+        const isKept = operation.isDry === true && selector.isKeptForFollowers(job);
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true && operation.action !== "wake") jobs.push(job);
         if (isDeleting) partial.deleted.add(job);
@@ -304,7 +303,7 @@ export class OperationRunner {
   private addRelatives(partial: PartialStep, selector: JobSelector, job: number, max: number): boolean {
     const { runs, deleted } = partial;
     const { deletionOrder: order } = selector;
-    const isChild = this.state.ties.has(job, "parent") && supports(this.state, "families");
+    const isChild = this.state.ties.has(job, "parent");
     for (const each of isChild ? [...selector.deletedAncestors(job), job] : [job]) {
       if (deleted.has(each)) continue;
       if (order !== undefined && this.state.jobs.has(each, jobFlags.followed)) {
@@ -393,7 +392,7 @@ function isCrowded(state: State, { select, backfill }: OperationRow): boolean {
   if (used <= state.capacity.liveMax * limits.operationLiveShare) return false;
   const isKnown = backfill !== undefined && state.jobs.pool.has(backfill.job);
   const space = isKnown ? state.classOf(backfill.job).space : state.groups.spaces.get(select.namespace ?? "");
-  if (!supports(state, "lifeCycleRules") || (space ?? select.namespace) === undefined) return true;
+  if ((space ?? select.namespace) === undefined) return true;
   const own = space === undefined ? 0 : rowsUsedBy(state, space);
   return !hasRunRoomIn(state, space, own + 1);
 }

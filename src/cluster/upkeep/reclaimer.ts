@@ -1,7 +1,6 @@
 // Gives back the room of old copies while a disk is low, and paces the work that makes them (H49). A payload that moves to a body or to a
 // dead letter is written at once. Its old copy stays in a block, a file of values or a table, until that is rewritten.
 
-import { supports } from "../../base/state-versions.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
@@ -184,7 +183,7 @@ export class Reclaimer {
   }
 
   private mayScrub(lead: Lead): boolean {
-    return this.leading?.lead === lead && supports(this.parts.state, "oneRemoval") && this.mayWork;
+    return this.leading?.lead === lead && this.mayWork;
   }
 
   /** Blocks are replicated, so only an entry can rewrite them. */

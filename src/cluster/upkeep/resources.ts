@@ -1,12 +1,12 @@
 // Publishes this node's capacity, which the state machine checks before starting a run. The node rechecks its capacity periodically, so
 // that changes are published and failed writes are retried.
 
-import { supports } from "../../base/state-versions.ts";
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { Change } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
+import { isOutdated } from "../../migrations/outdated-state.ts";
 import type { System, Timer } from "../../system.ts";
 import type { CoreOptions } from "../port.ts";
 
@@ -31,9 +31,9 @@ export function keepOffer(
     timer = undefined;
     const replica = getReplica();
     if (replica === "ended") return;
-    const isReady = replica !== undefined && replica.state.clusterId !== "" && supports(replica.state, "nodeOffers");
+    const isReady = replica !== undefined && replica.state.clusterId !== "" && !isOutdated(replica.state);
     if (!isReady) return pollLater();
-    const value = withdrawn.length > 0 && supports(replica.state, "pods") ? { ...offer, withdrawn } : offer;
+    const value = withdrawn.length > 0 ? { ...offer, withdrawn } : offer;
     if (replica.state.settings.get(name) === JSON.stringify(value)) return pollLater(limits.settledLookMs);
     // Wait for the node's new session, so that at-boot jobs are matched against the node's current tags.
     if (offer?.bootId !== undefined && replica.state.nodes.incarnationOf(node) !== incarnation) return pollLater();

@@ -11,8 +11,6 @@ import { messageOf } from "../alertretry.ts";
 import type { State } from "../state.ts";
 import type { AlertRow } from "../tables/alerts.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
-import { definitionOf } from "../tables/definitionrows.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 
 const COMPLETED = endings.indexOf("completed");
@@ -51,7 +49,7 @@ export function noteUnsent(state: State, job: number, news: News | undefined, ho
 }
 
 /** Puts events back in the queue. The delay grows with their age, so an alert that keeps failing backs off. */
-function putBack(state: State, job: number, news: News, error: string): void {
+export function putBack(state: State, job: number, news: News, error: string): void {
   const { alerts, jobs, clockMs } = state;
   if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countEvents(news));
   const { toldAtMs, spec } = alerts.rows.get(job) as AlertRow;
@@ -70,16 +68,4 @@ export function takeNow(state: State, job: number): News | undefined {
   state.armJob(job);
   state.jobs.rows.touch(job);
   return state.alerts.take(job, state.clockMs);
-}
-
-/** On the upgrade to state version 3, moves the events of failed messages from their dead letters back to their alerts. */
-export function recoverMessages(state: State): void {
-  for (const job of state.alerts.rows.keys()) {
-    const letter = state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
-    const news = letter && messageOf(state, letter.sequence);
-    if (letter === undefined || news === undefined) continue;
-    // Only the last failed message can be recovered. The state has just a count of the earlier failures, so report that count.
-    const earlier = letter.failures > 1 ? `; the alert's history has ${letter.failures - 1} more that failed and aren't resent` : "";
-    putBack(state, job, news, letter.error + earlier);
-  }
 }

@@ -24,19 +24,16 @@ import { applyManageBegin, applyManageStep, withManager } from "./applymanaged.t
 import { applyStoreSteps } from "./applysteps.ts";
 import { applySave } from "./checkpoints.ts";
 import { goOnTelling, leaveIfDone } from "./executions.ts";
-import { recoverMessages } from "./alert-messages.ts";
 import { applyBegin, applyFinish, applyStep } from "./applyoperations.ts";
 import { applyRestored } from "./applyrestored.ts";
 import { applyLowerClock, applyRedue } from "./applyclock.ts";
 import { applyDropHistory, applyForget } from "./applyretention.ts";
 import { applyBeginWipe, applyEndWipe, applyErase, applyScrubRows } from "./applyerasures.ts";
-import { applyCarryBody, applyDropBodies, applyFreeSpace, applyGiveUpBodies, applyGiveUpHistory, applyMoveBodies } from "./applybodies.ts";
+import { applyCarryBody, applyDropBodies, applyFreeSpace, applyGiveUpBodies, applyGiveUpHistory } from "./applybodies.ts";
 import { archiveFinished } from "../tables/endedrows.ts";
-import { storeGoneWorker } from "../tables/gone-workers.ts";
 import { keysAreFull, rememberKey, seenKey, turnKeys } from "../tables/keys.ts";
 import { applySupersede } from "../tables/call-copies.ts";
 import { roomOf, SHARED_ROOM } from "../tables/setting-room.ts";
-import { settingNames } from "../tables/settings.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -46,20 +43,19 @@ import { applyRestart, applySkip, applyTriggerWith } from "./applyonerun.ts";
 import { applyCopies } from "./applycopies.ts";
 import { endParents } from "./everynode.ts";
 import { applyForgetKeys } from "./forget-keys.ts";
-import { applyUnshare } from "./reclass.ts";
-import { applyRecount } from "./recount.ts";
+import { applyRecount } from "../../migrations/recount.ts";
 import { applyRecreate } from "./recreate.ts";
 import { applyStartNew } from "./startnew.ts";
 import { supports } from "../../base/state-versions.ts";
-import { cancelDeletedRetries } from "./deleted-runs.ts";
 import { applySummarize } from "../families/summarize.ts";
 import { applyWake, applyWakeJob } from "./wake.ts";
 import { applyTend } from "../families/descendants.ts";
 import { applySignal } from "./signals.ts";
 import { applyAnyCancel } from "./final-cancel.ts";
-import { applyDropLeftovers, applyTrace, noteUntraced } from "./applyleftovers.ts";
+import { applyDropLeftovers, applyTrace } from "./applyleftovers.ts";
 import { applyFile } from "./applyfiling.ts";
-import { noteUnfiled } from "../tables/unfiled.ts";
+import { applyMoveBodies, applyUnshare } from "../../migrations/old-rows.ts";
+import { applyRaiseVersion } from "../../migrations/raise-version.ts";
 
 /** Reply of each command of the entry, by position; undefined for commands that nobody waits for. */
 export type Replies = readonly (Reply | undefined)[];
@@ -184,22 +180,6 @@ function applyUpkeep(state: State, index: number, kind: number, body: ByteReader
   if (kind === commandKind.notice) return applyNotice(state, body);
   if (kind === commandKind.mark) return state.watcher.marked?.(body.u48(), state.hash());
   unreachable(kind as never);
-}
-
-function applyRaiseVersion(state: State, to: number): void {
-  const from = state.version;
-  if (from === 1) state.hasFirstJobs = state.jobs.pool.count > 0;
-  state.raiseVersion(to);
-  state.completions.turn(state);
-  if (!supports(from, "sharedRoom") && supports(to, "sharedRoom")) {
-    state.settings.storeApart();
-    for (const row of state.nodes.rows) storeGoneWorker(state, row);
-  }
-  if (!supports(from, "oneRemoval") && supports(to, "oneRemoval")) noteUntraced(state);
-  if (!supports(from, "filing") && supports(to, "filing")) noteUnfiled(state);
-  if (from < 3 && to >= 3) recoverMessages(state);
-  if (from === 4 && supports(to, "sharedKeysSince")) state.settings.put(settingNames.sharedKeysSince, String(state.clockMs));
-  if (!supports(from, "lifeCycleRules") && supports(to, "lifeCycleRules")) cancelDeletedRetries(state);
 }
 
 /** An operator must be able to pause whoever uses up the keys, or revoke their token. An application's own settings don't count. */

@@ -1,4 +1,4 @@
-// Applies the commands that move, drop and give up the bodies of finished jobs (H34). None of them reads a body.
+// Applies the commands that carry, drop and give up the bodies of finished jobs (H34). None of them reads a body.
 
 import { ByteWriter, type ByteReader } from "../../base/bytes.ts";
 import type { Ranges } from "../../base/ranges.ts";
@@ -7,13 +7,11 @@ import { giveUpRecords } from "../lost-runs.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
-import { findEnded, moveEnded, storedEnded } from "../tables/endedrows.ts";
+import { findEnded } from "../tables/endedrows.ts";
 import type { Segment } from "../tables/segments.ts";
 import { findJob } from "./applychanges.ts";
-import { applyDropHistory, expireEnded, hasAged } from "./applyretention.ts";
+import { applyDropHistory } from "./applyretention.ts";
 import type { EarlyRemoval } from "../space.ts";
 
 export function hasExpired(state: State, { day, untilMs }: Segment): boolean {
@@ -32,15 +30,6 @@ export function applyFreeSpace(state: State, body: ByteReader, index: number): R
   if (freeing.what === "bodies") state.segments.dropEarly(freeing.ranges);
   else applyDropHistory(state, freeing.throughDay + 1);
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
-}
-
-export function applyMoveBodies(state: State, body: ByteReader): void {
-  for (const jobId of JSON.parse(body.string()) as string[]) {
-    const ended = storedEnded(state, jobId);
-    if (ended === undefined || ended.place !== undefined) continue;
-    if (hasAged(state, ended)) expireEnded(state, jobId, ended);
-    else moveEnded(state, jobId, ended, findDeadLetter(state, jobId) !== undefined || findDeleted(state, jobId) !== 0);
-  }
 }
 
 /** The row goes with its job, so it is written only while that job is still there. */

@@ -1,11 +1,10 @@
 // Takes a job's leftovers out of the state when its `keep` ends (H50). Apply can't read the history, so the leader names the runs.
 
 import type { ByteReader } from "../../base/bytes.ts";
-import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
 import { union } from "../../base/ranges.ts";
 import { decodeAbout, encodeAbout, hasResult, ownPlaces, withoutValues } from "../about.ts";
-import { firstPlaceOf, segmentOf } from "../bodies.ts";
+import { segmentOf } from "../bodies.ts";
 import { decodeDefinition, type Definition, type Ended } from "../definition.ts";
 import type { LeftoversPlan, TracePlan } from "../erasure-commands.ts";
 import type { State } from "../state.ts";
@@ -132,15 +131,8 @@ export function untracedOf({ settings }: State): { readonly from: number; readon
 
 /** Whether there may be jobs whose `keep` took their labels before state version 6, so that they have no traces. */
 export function mayHaveUnlabeled(state: State): boolean {
-  if (!supports(state, "oneRemoval")) return state.segments.mayHaveDroppedTimed(state.historyFromDay);
   const day = state.settings.get(settingNames.unlabeledDay);
   return day !== "" && Number(day) >= state.historyFromDay;
-}
-
-export function noteUntraced({ segments, settings, historyFromDay, clockMs }: State): void {
-  if (segments.mayHaveDroppedTimed(historyFromDay)) settings.put(settingNames.unlabeledDay, String(Math.floor(clockMs / DAY_MS)));
-  const last = segments.list().findLast(({ untilMs }) => untilMs !== undefined);
-  if (last !== undefined) settings.put(settingNames.untraced, JSON.stringify({ from: 0, to: firstPlaceOf(last.number) + last.count }));
 }
 
 /** Files only grow, so each job gets a new place with its trace. */

@@ -5,7 +5,6 @@ import { decodeDefinition, settingsOf, type Ended } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
-import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 import { cancelLive } from "./executions.ts";
 
@@ -30,12 +29,4 @@ export function unstoppedAttempts({ jobs, live }: State, job: number): number[] 
     if (live.state[slot] === liveState.running) slots.push(slot);
   }
   return slots;
-}
-
-/** Earlier state versions retried the runs of deleted jobs. The upgrade ends those that are still waiting. */
-export function cancelDeletedRetries(state: State): void {
-  const { jobs, live } = state;
-  for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
-    if (live.awaitsAttempt(slot) && jobs.has(live.job[slot] as number, jobFlags.deleted)) cancelLive(state, slot);
-  }
 }

@@ -1,7 +1,6 @@
 // Links a group's summary to its items afresh (H33). It then waits for those that are unfinished, and runs once with their newest outcomes.
 
 import type { ByteReader } from "../../base/bytes.ts";
-import { supports } from "../../base/state-versions.ts";
 import { countingEnds, type ClassSpec, type UpstreamSpec } from "../../definition/spec.ts";
 import { classText } from "../../definition/stored.ts";
 import { limits } from "../../limits.ts";
@@ -50,7 +49,7 @@ function findSummary(state: State, jobId: string): Summary | Reply {
 
 /** Doesn't look for expired items, because a list would have to read a thousand jobs for each summary. */
 export function canSummarize(state: State, jobId: string): boolean {
-  return supports(state, "groupActions") && !("kind" in findSummary(state, jobId));
+  return !("kind" in findSummary(state, jobId));
 }
 
 export function applySummarize(state: State, body: ByteReader, index: number): Reply {

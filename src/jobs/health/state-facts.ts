@@ -1,6 +1,5 @@
 // Reads health facts from the replicated state. It uses counters and small tables only, so its cost doesn't depend on the number of jobs.
 
-import { supports } from "../../base/state-versions.ts";
 import { splitScheduleSet } from "../../definition/managers.ts";
 import { ownerOf } from "../../definition/queues.ts";
 import { limits } from "../../limits.ts";
@@ -8,7 +7,6 @@ import { healthLimits } from "../../limits/health.ts";
 import { typesInUse } from "../apply/applysettings.ts";
 import { books } from "../auditrecord.ts";
 import { knownTypes } from "../tables/settings.ts";
-import { rulesOf } from "../versions.ts";
 import { durableMax } from "../capacity.ts";
 import type { State } from "../state.ts";
 import { liveRowsUsed, stepsObstacle } from "../steps.ts";
@@ -83,17 +81,15 @@ function longestHolds(state: State): NonNullable<HealthFacts["holds"]> {
 /** The cluster-wide limits at which the state machine refuses a change. */
 function limitUses(state: State): LimitUse[] {
   const { jobs, jobsMax, capacity, classes, schedules, everyNode, keys } = state;
-  const sharesKeys = !supports(state, "perCustomer");
-  const classesMax = classes.most - (sharesKeys && supports(state, "classReserve") ? limits.classesWithoutKeysReserve : 0);
   const use = (what: string, used: number, max: number, command: string): LimitUse => ({ what, used, max, command });
   const vital = [
     use("jobs", jobs.pool.count, jobsMax, "pawl cluster grow --help"),
     {
       ...use("unfinished runs", liveRowsUsed(state), capacity.liveMax, "pawl queue ls"),
-      ...(supports(state, "lifeCycleRules") && { effect: "new runs depend on a reserve that the fullest namespaces can't use" }),
+      effect: "new runs depend on a reserve that the fullest namespaces can't use",
     },
     use("unfinished runs with steps", state.steps.total.runs, durableMax(capacity), "pawl namespace ls"),
-    use(`combinations of ${sharesKeys ? "concurrency key and " : ""}policies`, classes.size, classesMax, "pawl job ls"),
+    use("combinations of policies", classes.size, classes.most, "pawl job ls"),
     use("different schedules", schedules.size, schedules.most, "pawl job ls"),
     { ...use("concurrency keys with a rate to remember", keys.rates.size, keyTimesMax(jobsMax), "pawl job ls"), effect: "others wait" },
     use("idempotency keys per hour", state.keysInGeneration, limits.keysPerGenerationMax, "pawl audit ls"),
@@ -110,22 +106,17 @@ function limitUses(state: State): LimitUse[] {
     use("secrets", state.secrets, limits.secretsMax, "pawl secret ls"),
     use("users and tokens", state.principals.rows.size, limits.principalsMax, "pawl token ls"),
     use("company users", companyUsers(state), limits.companyUsersMax, "pawl user ls"),
-    use("connected members and workers", connectedNodes(state), rulesOf(state.version).nodesMax, "pawl node ls"),
+    use("connected members and workers", connectedNodes(state), limits.nodeNamesMax, "pawl node ls"),
     use("job types", knownTypesInUse(state), limits.jobTypesMax, "pawl job types"),
     {
       ...use("running bulk operations", state.operations.running, limits.operationsMax, "pawl operation ls"),
-      ...(supports(state, "sharedRoom") && { effect: "only callers who have none can start one" }),
+      effect: "only callers who have none can start one",
     },
     {
       ...use("upstream runs that wait for a join", state.links.extraEnds, limits.extraEndsMax, "pawl job ls"),
       effect: "joins merge the oldest",
     },
-    use(
-      supports(state, "sharedRoom") ? "queue and namespace settings" : "queue and node settings",
-      state.settings.used,
-      limits.settingsMax,
-      "pawl queue ls",
-    ),
+    use("queue and namespace settings", state.settings.used, limits.settingsMax, "pawl queue ls"),
     use("apply names", setCount(state), limits.applyNamesMax, "pawl apply --help"),
   ];
 }
@@ -139,10 +130,10 @@ function connectedNodes({ nodes }: State): number {
   return nodes.rows.filter(({ session, worker }) => session !== 0 || worker === undefined).length;
 }
 
-/** From state version 5, an unused type gives up its place when another needs it. */
+/** An unused type gives up its place when another needs it. */
 function knownTypesInUse(state: State): number {
   const known = knownTypes(state.settings);
-  if (known.length < healthLimits.nearShare * limits.jobTypesMax || !supports(state, "sharedRoom")) return known.length;
+  if (known.length < healthLimits.nearShare * limits.jobTypesMax) return known.length;
   const used = typesInUse(state);
   return known.filter((type) => used.has(type)).length;
 }
@@ -153,8 +144,7 @@ function fullQuotas(state: State): NonNullable<HealthFacts["fullQuotas"]> {
     const { name: namespace, jobs, most, stepQuota } = space;
     // A quota of 0 turns something off on purpose.
     if (most > 0 && jobs >= most) full.push({ namespace, what: "jobs" });
-    if (space.runs > 0 && supports(state, "lifeCycleRules") && !hasRunRoomIn(state, space))
-      full.push({ namespace, what: "unfinished runs" });
+    if (space.runs > 0 && !hasRunRoomIn(state, space)) full.push({ namespace, what: "unfinished runs" });
     const obstacle = stepQuota && stepsObstacle(state, space);
     if (obstacle !== "runs" && obstacle !== "bytes") continue;
     const usage = state.steps.usageOf(namespace);

@@ -1,7 +1,6 @@
 // Turns health findings into the problems that the `cluster` alert reports. An alert in any namespace receives them, so their texts never
 // have private names. Only an alert in the problem's own namespace may get a text that does.
 
-import { supports } from "../../base/state-versions.ts";
 import { formatInstant } from "../../base/time.ts";
 import { healthLimits } from "../../limits/health.ts";
 import type { Trouble } from "../tables/settings.ts";
@@ -14,14 +13,13 @@ const SILENT: ReadonlySet<string> = new Set(["no_majority", "disk_stalled", "pau
  * `known` lists the problems that were already reported. They keep their text, because PagerDuty finds an incident by it. A leader that
  * `isNew` hasn't watched long enough to know which runs are stuck.
  */
-export function troublesOf(report: HealthReport, known: readonly Trouble[], version: number, isNew = false): Trouble[] {
-  if (!supports(version, "healthReports")) return report.findings.flatMap((finding) => original(finding, report) ?? []);
+export function troublesOf(report: HealthReport, known: readonly Trouble[], isNew = false): Trouble[] {
   const problems = report.findings.filter((finding) => finding.class !== "note" && !SILENT.has(finding.code) && !finding.isPlanned);
   const byName = new Map(known.map((trouble) => [trouble.name, trouble]));
   const found = new Map<string, Trouble>();
   for (const group of Map.groupBy(problems, ({ code }) => code).values()) {
     const fullSize = found.size + healthLimits.alertedMax;
-    for (const trouble of group.map((finding) => troubleOf(finding, report, version))) {
+    for (const trouble of group.map((finding) => troubleOf(finding, report))) {
       const { name, text } = trouble;
       if (found.has(name) || (found.size >= fullSize && !byName.has(name))) continue;
       found.set(
@@ -50,19 +48,18 @@ function numbered(text: string, taken: ReadonlySet<string>): string {
   return candidate;
 }
 
-function troubleOf(finding: Finding, report: HealthReport, version: number): Trouble {
+function troubleOf(finding: Finding, report: HealthReport): Trouble {
   const { code, text, nodeId, subject, privacy } = finding;
   if (code === "clock_wrong") return { name: `clock/${nodeId}`, text };
-  if (privacy === undefined) return original(finding, report) ?? { name: `${code}/${subject ?? nodeId ?? ""}`, text };
+  if (privacy === undefined) return memberTrouble(finding, report) ?? { name: `${code}/${subject ?? nodeId ?? ""}`, text };
   const { namespace, redacted, named } = privacy;
-  if (named === undefined || !supports(version, "namedProblems")) return { name: `${code}/${namespace}/${redacted}`, text: redacted };
+  if (named === undefined) return { name: `${code}/${namespace}/${redacted}`, text: redacted };
   return { name: `${code}/${namespace}/${named}`, text: redacted, own: { namespace, text: named } };
 }
 
-/** The four problems that earlier state versions report. Their names are stored, and receivers may match their texts. */
-function original({ code, nodeId: id }: Finding, { members }: HealthReport): Trouble | undefined {
+/** These names are stored, and a receiver finds an open incident by its text, so both differ from the finding's. */
+function memberTrouble({ code, nodeId: id }: Finding, { members }: HealthReport): Trouble | undefined {
   if (code === "member_unreachable") return { name: `away/${id}`, text: `node ${id} is unreachable` };
-  if (code === "clock_wrong") return { name: `clock/${id}`, text: `the clock of node ${id} is off` };
   if (code === "disk_full") return { name: `disk/${id}`, text: `the disk of node ${id} is nearly full` };
   const end = code === "certificate_expires" ? members.find((member) => member.id === id)?.certificate : undefined;
   return end && { name: `certificate/${id}`, text: `${end.file} of node ${id} expires at ${formatInstant(end.expiresAtMs)}` };

@@ -102,6 +102,13 @@ export function isListedByStatus(status: string): boolean {
   return status !== "completed";
 }
 
+/** Of a stored row, after the lists and counts were cleared. */
+export function recountEnded(state: State, jobId: string, row: Parameters<typeof noteRow>[1]): void {
+  if (row.place !== undefined) state.segments.relist(jobId, row.place, row.endedAtMs);
+  else if (supports(state, "bodyFiles")) state.segments.unplaced++;
+  if (supports(state, "endedCounts")) noteRow(state, row);
+}
+
 /** Of a job that was in the table until now (E2). */
 export function addEnded(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job: number): void {
   const { jobId } = definition;

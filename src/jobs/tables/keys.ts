@@ -1,7 +1,6 @@
 // Owns: Idempotency-Keys in the replicated state. A key is looked up before any other check of its command (H11a), kept for 24 hourly
 // generations of leaders' monotonic time, and refused when a generation is full: never evicted (H11b, c).
 
-import { supports } from "../../base/state-versions.ts";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import type { ErrorCode } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -26,15 +25,15 @@ export function turnKeys(state: State): void {
 }
 
 /**
- * The key as the leader writes it into the log. From state version 3 on it has two scopes: it is stored under the caller's name, and also
- * looked up under their number, which is the only scope that older members know. An outbox row's key is stored for all callers,
+ * The key as the leader writes it into the log. It has two scopes: it is stored under the caller's name, and also
+ * looked up under their number, under which version 2 stored it. An outbox row's key is stored for all callers,
  * because whoever waits for its result may have another token than its sender.
  */
-export function keyForLog({ version }: State, key: KeyUse | undefined): KeyUse | undefined {
-  if (key?.sharedScope !== undefined && supports(version, "orderedChanges")) {
+export function keyForLog(key: KeyUse | undefined): KeyUse | undefined {
+  if (key?.sharedScope !== undefined) {
     return { scope: [key.sharedScope, key.nameScope ?? [], key.scope].flat().join(SCOPE_SEPARATOR), bodyHash: key.bodyHash };
   }
-  if (key?.nameScope === undefined || version <= 2) return key;
+  if (key?.nameScope === undefined) return key;
   return { scope: `${key.nameScope}${SCOPE_SEPARATOR}${key.scope}`, bodyHash: key.bodyHash };
 }
 

@@ -31,9 +31,8 @@ export type Selection = {
   readonly namespace?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly prefix?: string | undefined;
-  /** The search filter requires state version 3, because an older leader would ignore the filter and select every job. */
   readonly search?: string | undefined;
-  /** The next three filters also need state version 3. `due` filters on the next due time, as `start_time` does in a job list. */
+  /** `due` filters on the next due time, as `start_time` does in a job list. */
   readonly lastStatus?: string | undefined;
   readonly owner?: string | undefined;
   readonly due?: { readonly fromMs?: number | undefined; readonly toMs?: number | undefined } | undefined;

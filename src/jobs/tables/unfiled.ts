@@ -25,11 +25,6 @@ export function noteFiling(state: State, progress: Partial<FilingProgress>): voi
   state.settings.put(settingNames.filing, JSON.stringify({ ...filingProgress(state), ...progress }));
 }
 
-/** Called by the upgrade. */
-export function noteUnfiled(state: State): void {
-  if (state.endedJobs + state.lastSequence > 0) noteFiling(state, { oldSequence: state.lastSequence, oldAfter: coldKeys.ended("") });
-}
-
 export function listJob(state: State, jobId: string): void {
   if (supports(state, "filing")) state.cold.put(coldKeys.unfiledJob(jobId), NO_BYTES);
 }

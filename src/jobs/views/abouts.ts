@@ -2,7 +2,6 @@
 
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
-import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, hasResult, KEPT, valuesOf, withoutValues, type About, type UpstreamRun } from "../about.ts";
 import { settingsOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
@@ -38,7 +37,7 @@ export function extrasOf(state: State, sequence: number, jobId?: string): Extras
   if (about?.isErased) return { ...about, resultOmitted: whyRemoved("erased"), removal: "erased" };
   if (about?.hadResult !== undefined)
     return { ...about, resultOmitted: about.hadResult ? whyRemoved("expired") : undefined, removal: "expired" };
-  if (jobId === undefined || !supports(state, "bodyFiles")) return withValues(state, about);
+  if (jobId === undefined) return withValues(state, about);
   const ended = findEnded(state, jobId);
   const filed = about === undefined ? filedDetails(state, jobId, sequence, ended) : undefined;
   if (filed !== undefined) return typeof filed === "string" ? { atMs: 0, resultOmitted: whyRemoved(filed), removal: filed } : filed;
@@ -108,13 +107,13 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const { after, news, inputs } = ((isMadeDue || mayHaveInputs) && extrasOf(state, live.sequence[slot] as number)) || {};
   const checkpoint = checkpointOf(state, slot)?.text;
   const steps = stepsAtStart(state, slot);
-  const hasDetails = supports(state, "failureDetails") && !BUILT_IN_TYPES.has(state.classOfLive(slot).jobType);
+  const hasDetails = !BUILT_IN_TYPES.has(state.classOfLive(slot).jobType);
   const lastAttempt = hasDetails ? lastAttemptOf(state, slot) : undefined;
   if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? isPod ?? lastAttempt) === undefined) return "";
   const upstream = after && upstreamRuns(state, definition, after, recordOf, { withErrors: hasDetails, isNeeded: true });
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
-  const clockMs = news !== undefined && supports(state, "countedAlertEvents") ? state.clockMs : undefined;
+  const clockMs = news !== undefined ? state.clockMs : undefined;
   return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative, lastAttempt });
 }
 

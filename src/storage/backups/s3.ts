@@ -6,7 +6,7 @@ import { ignoreErrors } from "../../base/fallbacks.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import { NAME_PREFIX, parseName } from "./names.ts";
 import { S3Client, type S3Request, type StoreOptions } from "./s3-client.ts";
-import { layoutInEndpoint, type S3Layout } from "./s3-layout.ts";
+import { layoutInEndpoint, type S3Layout } from "../../migrations/s3-layout.ts";
 import { S3Upload, type S3Target } from "./s3-upload.ts";
 import { childText, childrenOf } from "./s3-xml.ts";
 import type { BackupStore, StoreFile } from "./store.ts";

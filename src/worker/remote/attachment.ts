@@ -10,6 +10,7 @@
 //      may retry the others sooner (dispatch/unconfirmed.ts).
 
 import { unowned } from "../../definition/steps.ts";
+import { OLDEST_SERVED_RELEASE } from "../../base/state-versions.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import type { HeldAttempt } from "../../jobs/attach.ts";
 import { limits } from "../../limits.ts";
@@ -17,7 +18,12 @@ import { silenceLimits } from "../../limits/silence.ts";
 import type { System } from "../../system.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { AttachRefusal, MemberFrame, WorkerFrame, WorkerHello } from "./messages.ts";
-import { requests, type RequestFrame, type WelcomeFlags } from "./requests.ts";
+import { type RequestFrame } from "./requests.ts";
+
+const MEMBER_TOO_OLD: AttachRefusal = {
+  code: "invalid",
+  text: `the cluster has a member that is older than ${OLDEST_SERVED_RELEASE}; upgrade the members before the workers`,
+};
 
 export type AttachmentIo = {
   send(frame: WorkerFrame): void;
@@ -53,7 +59,6 @@ export class Attachment {
   private readonly currentSteps = new Map<number, RequestFrame>();
   /** The targets that this worker can't reach, which each new member must hear too. */
   private targets: RequestFrame | undefined;
-  private flags: WelcomeFlags = {};
   private cluster: string | undefined;
   private turn = 0;
   private newest = 0;
@@ -140,10 +145,10 @@ export class Attachment {
   received(frame: MemberFrame): void {
     switch (frame.kind) {
       case "welcome":
+        if (frame.takesTargets !== true) return this.received({ kind: "refused", refusal: MEMBER_TOO_OLD });
         this.isWelcome = true;
         this.heardAtMs = this.system.monotonicMs();
         this.belongsTo(frame.clusterId);
-        this.flags = frame;
         for (const each of [...this.newestProgress.values(), ...this.currentSteps.values()]) this.ask(each);
         if (this.targets !== undefined) this.ask(this.targets);
         return this.io.welcomed(frame.clusterId, frame.servers);
@@ -194,14 +199,13 @@ export class Attachment {
     if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // confirm the starts at once (T6)
   }
 
-  /** Sends a request. Returns false if the worker isn't attached to a member that supports it, or has abandoned its attempt. */
+  /** Sends a request. Returns false if the worker isn't attached to a member, or has abandoned its attempt. */
   ask(request: RequestFrame): boolean {
-    const { needs } = requests[request.kind];
     const frame = this.withoutAbandoned(request);
     if (frame?.kind === "progress") this.newestProgress.set(frame.token, frame);
     if (frame?.kind === "currentStep") this.currentSteps.set(frame.token, frame);
     if (frame?.kind === "targets") this.targets = frame;
-    if (frame === undefined || (needs !== undefined && !(this.isWelcome && this.flags[needs]))) return false;
+    if (frame === undefined || (frame.kind !== "save" && !this.isWelcome)) return false;
     this.io.send(frame);
     return true;
   }

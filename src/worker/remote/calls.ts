@@ -10,20 +10,6 @@ import type { AttachRefusal } from "./messages.ts";
 /** `birth` is a hash of the worker's `instance`. */
 export type CallingWorker = Pick<AttachFields, "node" | "birth" | "slots" | "lostAfterMs" | "tags" | "offer">;
 
-/** What a response offers to workers, each with the feature of the state that it needs. */
-export const callFeatures = [
-  ["progress", "progress"],
-  ["steps", "steps"],
-  ["overrun", "overrunningHandlers"],
-  ["workflows", "workflows"],
-  ["keep_open", "callsKeptOpen"],
-  ["hooks", "abilities"],
-  ["light_types", "lightTypes"],
-  ["large_values", "largeValues"],
-  ["current_step", "currentSteps"],
-  ["move", "symptoms"],
-] as const;
-
 export const callOutcomes = ["completed", "failed", "timeout", "declined", "interrupted", "snoozed"] as const;
 
 export type CallResult = {
@@ -98,7 +84,6 @@ export type CallVerdict =
       readonly mayLeave: boolean;
       /** Those of `cancel` that have timed out, and that the cluster waits for. */
       readonly timedOut?: readonly TimedOut[];
-      readonly features?: readonly string[];
       /** One for each of the call's steps. */
       readonly steps?: readonly StepVerdict[] | undefined;
     }

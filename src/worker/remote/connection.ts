@@ -10,7 +10,6 @@ import { WebSocket, type ClientOptions } from "ws";
 import { backoffMs } from "../../base/backoff.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { WorkerOffer } from "../../jobs/attach.ts";
-import { PODS_PENDING } from "../../jobs/pods.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { USER_AGENT } from "../../base/user-agent.ts";
 import { limits } from "../../limits.ts";
@@ -33,7 +32,7 @@ export type MemberConnectionOptions = {
   readonly system: System;
   /**
    * Returns the worker's pool and the job types that it can't run at the moment. Called for each connection. These fields are sent in a
-   * header, because older members would reject them in the hello message.
+   * header, because members of 0.7.0 would reject them in the hello message.
    */
   readonly offer?: () => Pick<WorkerOffer, "pool" | "withdrawn">;
   /** Lets tests substitute a fake connection. */
@@ -139,15 +138,13 @@ export class MemberConnection {
       return this.later(server, messageOf(error));
     }
     this.socket = socket;
-    let readsOffer = false;
-    socket.on("upgrade", ({ headers }) => (readsOffer = OFFER_HEADER in headers));
     const { isTryingRemembered } = this;
     this.timer = this.options.system.after(silenceLimits.nextDialMs, () => this.dialNext(socket));
     socket.on("open", () => {
       if (this.socket !== socket && !this.slow.has(socket)) return;
       this.keepOnly(socket);
       this.isTryingRemembered = isTryingRemembered;
-      this.opened(server, readsOffer);
+      this.user.connected(server);
     });
     socket.on("message", (data: Buffer) => this.socket === socket && this.user.received(data));
     socket.on("pong", (data) => this.socket === socket && (String(data) === CHECK ? this.user.checked?.() : this.user.answered?.()));
@@ -181,15 +178,6 @@ export class MemberConnection {
     this.slow.clear();
     this.socket = kept;
     for (const socket of others) socket?.terminate();
-  }
-
-  /**
-   * A worker in a pool doesn't attach to an older member. That member would ignore the pool, so if the worker died, its pods would be
-   * treated as lost instead of being adopted.
-   */
-  private opened(server: string, readsOffer: boolean): void {
-    if (readsOffer || this.options.offer?.().pool === undefined) this.user.connected(server);
-    else this.refused(PODS_PENDING);
   }
 
   private answered(server: string, status: number, body: string): void {

@@ -45,7 +45,7 @@ function refusedByTemplate(error: string, context: RunContext, system: Pick<Syst
 }
 
 function handedBackOrFailed(error: string, context: RunContext, system: Pick<System, "random">): RunOutcome {
-  if (context.mayGiveBack !== true || context.attempt > limits.unfitGivenBackMax) return failedWith(error);
+  if (context.attempt > limits.unfitGivenBackMax) return failedWith(error);
   return handedBack(error, limits.unfitGivenBackMs, system);
 }
 

@@ -12,13 +12,11 @@ export const UPGRADE_DROPPED =
 export type WorkerHello = Omit<AttachFields, "connection" | "replaces"> & {
   /** The cluster that the worker was last attached to. The attempts in `held` belong to that cluster. */
   readonly cluster?: string | undefined;
-  /** Whether it reports a timeout only once the handler has ended. The member works this out from the worker's version. */
-  readonly mayOverrun?: boolean | undefined;
 };
 
 export type AttachRefusal = {
   /** "conflict" means that another worker now owns this name, along with the work assigned to the name. */
-  readonly code: "conflict" | "capacity" | "upgrade_pending" | "overloaded" | "invalid" | "forbidden";
+  readonly code: "conflict" | "capacity" | "overloaded" | "invalid" | "forbidden";
   readonly text: string;
 };
 
@@ -66,14 +64,14 @@ export type OutputFrame = {
   readonly attempt: number;
   readonly stream: OutputStream;
   readonly data: Uint8Array;
-  /** The job's `keep_output`. Members before state version 3 can't decode this field, but they have no jobs that set it. */
+  /** The job's `keep_output`. */
   readonly keepMs?: number;
 };
 
 export type MemberFrame =
-  /** `servers` lists the API addresses of all members, or none behind a proxy. The flags say which newer frames this member accepts. */
+  /** `servers` lists the API addresses of all members, or none behind a proxy. */
   | ({ readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[] } & WelcomeFlags)
-  /** The members have changed since the welcome. Workers before state version 4 can't decode this frame. */
+  /** The members have changed since the welcome. */
   | { readonly kind: "members"; readonly servers: readonly string[] }
   | { readonly kind: "refused"; readonly refusal: AttachRefusal }
   | Lease

@@ -15,19 +15,16 @@ const findings = { kind: "findings", code: 25, fields: {} as { findings?: AlertF
 const stored = { kind: "stored", code: 26, fields: {} as { refused?: StoreVerdicts | undefined } } as const;
 const ended = { kind: "ended", code: 27, fields: {} as { found?: EndedTokens | undefined } } as const;
 
-/**
- * `code` is a frame's first byte, and `fields` only carries a type. Older members disconnect a worker whose frame they don't know, so a
- * request is sent only if the member's welcome has the flag that it `needs`.
- */
+/** `code` is a frame's first byte, and `fields` only carries a type. */
 export const requests = {
-  save: { code: 5, needs: undefined, reply: saved, fields: {} as { executionId: string; token: number } & SavedProgress },
-  investigate: { code: 7, needs: "investigates", reply: findings, fields: {} as { executionId: string; withinMs: number } },
-  progress: { code: 9, needs: "takesProgress", reply: undefined, fields: {} as ProgressReport },
-  steps: { code: 10, needs: "takesSteps", reply: stored, fields: {} as { writes: readonly StepWrite[] } },
-  pod: { code: 11, needs: "takesPods", reply: saved, fields: {} as { write: PodWrite } },
-  tokens: { code: 12, needs: "takesPods", reply: ended, fields: {} as { tokens: readonly string[] } },
-  currentStep: { code: 13, needs: "takesCurrentStep", reply: undefined, fields: {} as StepReport },
-  targets: { code: 14, needs: "takesTargets", reply: undefined, fields: {} as { targets: readonly string[] } },
+  save: { code: 5, reply: saved, fields: {} as { executionId: string; token: number } & SavedProgress },
+  investigate: { code: 7, reply: findings, fields: {} as { executionId: string; withinMs: number } },
+  progress: { code: 9, reply: undefined, fields: {} as ProgressReport },
+  steps: { code: 10, reply: stored, fields: {} as { writes: readonly StepWrite[] } },
+  pod: { code: 11, reply: saved, fields: {} as { write: PodWrite } },
+  tokens: { code: 12, reply: ended, fields: {} as { tokens: readonly string[] } },
+  currentStep: { code: 13, reply: undefined, fields: {} as StepReport },
+  targets: { code: 14, reply: undefined, fields: {} as { targets: readonly string[] } },
 } as const;
 
 export type RequestKind = keyof typeof requests;
@@ -40,8 +37,14 @@ export type RequestFrame = { [Kind in RequestKind]: { readonly kind: Kind; reado
 export type ReplyFrame = {
   [Kind in RequestKind]: { readonly kind: Reply<Kind>["kind"]; readonly id: number } & ReplyFields<Kind>;
 }[RequestKind];
-export type WelcomeFlags = { readonly [Flag in NonNullable<(typeof requests)[RequestKind]["needs"]>]?: true };
 
-export const welcomeFlags: WelcomeFlags = Object.fromEntries(
-  Object.values(requests).flatMap(({ needs }) => (needs ? [[needs, true]] : [])),
-);
+/** A worker of 0.7.0 sends a request only if its member's welcome has the flag for it. Older members lack `takesTargets`. */
+export const welcomeFlags = {
+  investigates: true,
+  takesProgress: true,
+  takesSteps: true,
+  takesPods: true,
+  takesCurrentStep: true,
+  takesTargets: true,
+} as const;
+export type WelcomeFlags = Partial<typeof welcomeFlags>;

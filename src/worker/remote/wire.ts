@@ -28,12 +28,9 @@ function byCode(codes: Readonly<Record<string, number>>): [number, string][] {
 }
 
 const START_FRAME_BYTES = 262_144;
-const MAY_GIVE_BACK = 1;
-/** Set the flags below only for workers that know them. Older workers test whether the whole flags byte equals 1. */
-const TAKES_STEPS = 2;
 const IS_ADOPTION = 4;
-const MAY_OVERRUN = 8;
-const HAS_WORKFLOWS = 16;
+/** These bits tell a worker of 0.7.0 that it may hand attempts back, store steps, outlast a timeout and run workflows. */
+const USUAL_FLAGS = 1 | 2 | 8 | 16;
 
 export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
   const out = new ByteWriter(64);
@@ -172,13 +169,7 @@ function decodeResults(items: Uint8Array): ResultBatch {
 function startFrames(batch: StartBatch): Uint8Array[] {
   const frames: Uint8Array[] = [];
   const out = new ByteWriter(4096);
-  const { mayGiveBack, takesSteps, isAdoption, mayOverrun, hasWorkflows } = batch;
-  const flags =
-    (mayGiveBack ? MAY_GIVE_BACK : 0) |
-    (takesSteps ? TAKES_STEPS : 0) |
-    (isAdoption ? IS_ADOPTION : 0) |
-    (mayOverrun ? MAY_OVERRUN : 0) |
-    (hasWorkflows ? HAS_WORKFLOWS : 0);
+  const flags = USUAL_FLAGS | (batch.isAdoption ? IS_ADOPTION : 0);
   const begin = (): void => {
     out.u8(kinds.start);
     out.f64(batch.notAfterMs);
@@ -220,11 +211,7 @@ function decodeStarts(input: ByteReader): StartBatch {
   return {
     count: starts.length,
     notAfterMs,
-    mayGiveBack: (flags & MAY_GIVE_BACK) !== 0,
-    ...((flags & TAKES_STEPS) !== 0 && { takesSteps: true }),
     ...((flags & IS_ADOPTION) !== 0 && { isAdoption: true }),
-    ...((flags & MAY_OVERRUN) !== 0 && { mayOverrun: true }),
-    ...((flags & HAS_WORKFLOWS) !== 0 && { hasWorkflows: true }),
     typeNames,
     sequences: Float64Array.from(starts, ({ sequence }) => sequence),
     tokens: Float64Array.from(starts, ({ token }) => token),

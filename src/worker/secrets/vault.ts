@@ -36,7 +36,7 @@ export class Vault {
   needKey(): Key {
     const [key] = this.keys;
     if (key !== undefined) return key;
-    const why = "not every member has the cluster key yet: all members must be reachable and run the same newer version of Pawl";
+    const why = "not every member has the cluster key yet: all members must be reachable";
     throw new PawlError("upgrade_pending", `${why}; \`pawl cluster status\` shows which are missing`);
   }
 

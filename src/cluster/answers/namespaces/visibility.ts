@@ -4,7 +4,6 @@
 // (V1) Counts and pages of lists include only visible items (`within`). Events are filtered after paging, so their pages can be short.
 
 import { PawlError } from "../../../base/errors.ts";
-import { supports } from "../../../base/state-versions.ts";
 import type { JobSpec } from "../../../definition/spec.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
@@ -51,7 +50,7 @@ export function narrowed(state: State, query: Query, response: Answer): Answer {
 
 /** A scan in id order can stop at any job, so its cursor may name one that the caller can't see. */
 export function withCursorMarked(state: State, { kind, reader = 0 }: Query, response: Answer): MarkedAnswer {
-  if (reader === 0 || !supports(state, "sealedCursors")) return response;
+  if (reader === 0) return response;
   const cursor = "page" in response ? response.page.cursor : "cursor" in response ? response.cursor : undefined;
   const scansJobs = ["jobs", "job_counts", "suggestions", "operation_preview"].includes(kind);
   if (cursor === undefined || !(kind === "dead_letters" || (scansJobs && /^[egk]:/.test(cursor)))) return response;
@@ -105,7 +104,7 @@ function withSearchRights<Asked extends Query>(state: State, query: Asked): Aske
   const rights = reader === 0 ? everything : rightsOf(state, reader);
   // Filtering runs by their job would reveal its definition to a caller who may read only the runs.
   const readable = rights.where("jobs:read");
-  const search = searchBy(filter.search, rights, supports(state, "searchByWords"));
+  const search = searchBy(filter.search, rights, true);
   return { ...query, filter: { ...filter, ...search, definitionsIn: readable && [...readable] } };
 }
 

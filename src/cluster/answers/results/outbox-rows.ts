@@ -1,7 +1,6 @@
 // Decides whether an outbox row has been applied, for a caller who waits for the result of that row's run.
 
 import { HOUR_MS } from "../../../base/duration.ts";
-import { supports } from "../../../base/state-versions.ts";
 import type { OutboxRow, Receipt } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
@@ -16,12 +15,12 @@ export function isRecent(state: State, { writtenAtMs }: OutboxRow): boolean {
 
 /** A row from before the upgrade may have been sent with a key that only its sender can look up. */
 function hasSharedKey(state: State, { writtenAtMs }: OutboxRow): boolean {
-  return supports(state, "orderedChanges") && writtenAtMs >= Number(state.settings.get(settingNames.sharedKeysSince));
+  return writtenAtMs >= Number(state.settings.get(settingNames.sharedKeysSince));
 }
 
 /** Returns the receipt that the row's sender got. Undefined means that the job's current run is the one to wait for. */
 export function receiptOfRow(state: State, jobId: string, row: OutboxRow): Receipt | "unsent" | undefined {
-  const key = keyForLog(state, row.key);
+  const key = keyForLog(row.key);
   const reply = key && seenKey(state, { scope: key.scope });
   if (reply?.kind === "done" && reply.existing?.[0]?.status === "kept") return undefined;
   if (reply?.kind === "done")

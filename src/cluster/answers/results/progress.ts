@@ -2,7 +2,6 @@
 // A report can arrive before this member has applied its attempt's start, so the fencing token is checked when progress is read.
 
 import { hashText } from "../../../base/checksum.ts";
-import { supports } from "../../../base/state-versions.ts";
 import { parseExecutionId } from "../../../base/token.ts";
 import type { OutcomeView, LiveReport } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -43,7 +42,6 @@ export class ProgressBoard {
 
   /** Takes a report from this node's handlers or workers. */
   report(report: LiveReport): void {
-    if ("step" in report && !supports(this.state, "currentSteps")) return;
     if (this.keep(report, true)) this.share(keyOf(report));
   }
 
@@ -87,7 +85,7 @@ export class ProgressBoard {
   }
 
   private share(key: string): void {
-    if (this.broadcast === undefined || !supports(this.state, "progress")) return;
+    if (this.broadcast === undefined) return;
     this.unsent.add(key);
     if (this.timer === undefined) this.flush();
   }

@@ -1,7 +1,6 @@
 // Looks up finished jobs in the index of each segment, by label, owner, type, queue or namespace. Lists are in id order, and the index is
 // in order of time. So a few matches are read and sorted, but for many it is cheaper to go through the rows until a page fills.
 
-import { supports } from "../../../base/state-versions.ts";
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
 import { segmentOf, termOf } from "../../../jobs/bodies.ts";
 import type { Ended } from "../../../jobs/definition.ts";
@@ -25,7 +24,7 @@ const ROWS_PER_MATCH = 8;
 /** Returns undefined if the index can't help. `wanted` is how many jobs the caller will take. */
 export async function lookUp(state: State, read: Read, filter: JobFilter, wanted: number): Promise<Lookup | undefined> {
   const { endedJobs, segments } = state;
-  if (!supports(state, "bodyFiles") || segments.unplaced > 0 || segments.size === 0) return undefined;
+  if (segments.unplaced > 0 || segments.size === 0) return undefined;
   const fewMax = Math.min(limits.lookupSortedMax, Math.max(wanted, Math.sqrt((wanted * endedJobs) / ROWS_PER_MATCH)));
   let test: Lookup | undefined;
   for (const { terms, isTrait } of choicesFor(filter)) {

@@ -1,7 +1,6 @@
 // Counts the jobs of a list: first those in the table, then those that had left it before, so that a job that moves counts once (H42e).
 
-import { supports } from "../../../base/state-versions.ts";
-import { hasExactCounts } from "../../../jobs/apply/recount.ts";
+import { hasExactCounts } from "../../../migrations/recount.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isAt } from "../../../jobs/places.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -73,8 +72,7 @@ async function countByScan(counting: Counting, cursor: string | undefined, isFil
   if (isKept) await addKeptFinished(counting);
   const passed = new Uint8Array(state.jobs.rows.rowCount()).fill(1, 0, Number(position.slice("n:".length)) + 1);
   const next = await scanTable(counting, position, passed);
-  // An older member that began a count without a filter has added the finished jobs.
-  if (!isFiltered || !mayHaveEnded(filter) || (next !== undefined && !canExtendCursors(state))) return next;
+  if (!isFiltered || !mayHaveEnded(filter)) return next;
   const [upTo, nowMs] = [Math.max(Number(ordinal), state.lastOrdinal), Math.max(Number(lookedAtMs), state.clockMs)];
   const deletions = state.recentDeletions.after(Number(beganAtMs));
   const ahead = deletions.filter(({ job, atMs }) => atMs > Number(lookedAtMs) && passed[job] === 0);
@@ -119,11 +117,6 @@ async function addDeparted(counting: Counting, passed: Uint8Array, after: number
   });
 }
 
-/** Older members read only a list's cursors. */
-function canExtendCursors(state: State): boolean {
-  return supports(state, "bodyFiles");
-}
-
 function addKept({ tables, filter, counts }: Counting): void {
   for (const tally of tables.tallies().filter(({ place }) => isAt(place, filter))) {
     counts.total += tally.jobs - tally.deleted;
@@ -157,5 +150,5 @@ async function scanFinished({ state, jobs, read, filter, counts }: Counting, cur
     },
     skipsLater: true,
   });
-  return next !== undefined && Number.isFinite(asOfMs) && canExtendCursors(state) ? `${next}/${asOfMs}` : next;
+  return next !== undefined && Number.isFinite(asOfMs) ? `${next}/${asOfMs}` : next;
 }

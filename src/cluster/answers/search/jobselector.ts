@@ -24,7 +24,6 @@ import { byLabels, labelTerms } from "../../../jobs/views/filters.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 import type { JobSpec } from "../../../definition/spec.ts";
 import { hookedJobId } from "../../../base/abilities.ts";
-import { supports } from "../../../base/state-versions.ts";
 import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
 import { DeletionOrder } from "./deletion-order.ts";
@@ -64,7 +63,7 @@ export class JobSelector {
     this.operation = operation;
     this.rights = rights;
     this.walk = new DefinitionWalk(state);
-    const isOrdered = operation.action === "cancel" && operation.dependants !== "cancel" && supports(state, "groupActions");
+    const isOrdered = operation.action === "cancel" && operation.dependants !== "cancel";
     this.deletionOrder = isOrdered ? new DeletionOrder(state, (job) => job < (operation.end ?? Infinity) && this.changes(job)) : undefined;
     this.filter = {
       // A recurring job never has the status of its run, so `fits` looks at the runs themselves.
@@ -77,7 +76,7 @@ export class JobSelector {
       ...searchBy(search, rights, operation.byWords),
       isWide: operation.select.isWide,
       countedAs: operation.select.countedAs && [operation.select.countedAs],
-      withDeleted: operation.select.deleted === true || (operation.running === "cancel" && supports(state, "families")),
+      withDeleted: operation.select.deleted === true || operation.running === "cancel",
       lastStatus: lastStatus as JobFilter["lastStatus"],
       owner,
       startFromMs: due?.fromMs,

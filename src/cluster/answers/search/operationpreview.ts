@@ -50,7 +50,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
   const { state } = sources;
   const { kind, action, select, dependants, final, reader = 0 } = query;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
-  const operation = { action, select, dependants, final, byWords: selectsByWords(state, query), index: state.appliedIndex };
+  const operation = { action, select, dependants, final, byWords: selectsByWords(query), index: state.appliedIndex };
   if (query.isLiteral === true) operation.byWords = undefined;
   const counts = { total: 0, refused: 0, paused: 0, managed: 0, ...(action === "trigger" && { repeated: 0 }) };
   const effects: CancelEffects = {};

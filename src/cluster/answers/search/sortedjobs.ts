@@ -3,7 +3,6 @@
 // (O1) A page has no jobs until its scan is complete. A scan that runs out of time is saved, and the empty page's cursor names it. A node
 //      that doesn't have that scan starts it again, so a cursor works on every node.
 
-import { supports } from "../../../base/state-versions.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { Kept } from "../../../base/kept.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -76,10 +75,9 @@ export class SortedJobs {
       if (after === undefined || compare(position, after) > 0) first.add(position);
     };
     if (isByName(sort)) {
-      const namesRows = supports(this.state, "rowsInCursors");
       return {
         active: (job, search) =>
-          void offer({ id: search.definitionOf(job).jobId, rank: 0, job: namesRows && jobs.has(job, jobFlags.deleted) ? job : 0 }),
+          void offer({ id: search.definitionOf(job).jobId, rank: 0, job: jobs.has(job, jobFlags.deleted) ? job : 0 }),
         ended: ({ jobId }) => offer({ id: jobId, rank: 0, job: 0 }),
       };
     }

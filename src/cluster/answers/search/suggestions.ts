@@ -1,7 +1,6 @@
 // Completes labels and owners. Archived jobs are read in the order of their places, so that each frame is unpacked once. A body may be
 // that of a job which was since erased or replaced, so the job's row confirms each value before it is offered (H54).
 
-import { supports } from "../../../base/state-versions.ts";
 import type { SpecSettings } from "../../../definition/spec.ts";
 import { decodeDefinition, settingsOf, type Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -34,7 +33,7 @@ export async function suggest({ state, jobs }: Sources, read: Read, query: Extra
   };
   const offer = (spec: SpecSettings): void => newsIn(spec).forEach((text) => values.add(text));
   const [part, place] = cursorOf(cursor, "n", "f", "g", "e", "p");
-  const hasFiles = supports(state, "endedCounts") && state.segments.unplaced <= 0 && !state.bodies.hasHoles;
+  const hasFiles = state.segments.unplaced <= 0 && !state.bodies.hasHoles;
   const sink: JobSink = {
     active: (job, table) => {
       const definition = table.definitionOf(job);

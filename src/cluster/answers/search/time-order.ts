@@ -3,7 +3,7 @@
 
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
 import { untracedOf } from "../../../jobs/apply/applyleftovers.ts";
-import { hasExactCounts } from "../../../jobs/apply/recount.ts";
+import { hasExactCounts } from "../../../migrations/recount.ts";
 import { termOf } from "../../../jobs/bodies.ts";
 import { decodeRow } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";

@@ -1,14 +1,13 @@
 // Counts jobs by whether they can run on time. Ordinary jobs come from the kept counts (H42), and are judged by their class. Only the
 // others are looked at, in short steps.
 
-import { supports } from "../../../base/state-versions.ts";
 import { countingEnds } from "../../../definition/spec.ts";
 import { countedAs } from "../../../jobs/counted.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isStopped } from "../../../jobs/refresh.ts";
 import type { State } from "../../../jobs/state.ts";
 import { pauseOf, type ShardClass } from "../../../jobs/tables/classes.ts";
-import { isFailure, jobFlags } from "../../../jobs/tables/jobtable.ts";
+import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { jobConditions, type JobCondition } from "../../../jobs/views/heldbackview.ts";
 import { jobStatus } from "../../../jobs/views/show.ts";
 import { eligibleNodes } from "../../../jobs/views/waiting.ts";
@@ -94,7 +93,7 @@ export class JobCensus {
   }
 
   private conditionOf(job: number): Condition {
-    const { jobs, everyNode, alerts, version } = this.state;
+    const { jobs, everyNode, alerts } = this.state;
     const isPaused = jobs.has(job, jobFlags.paused) && !jobs.has(job, jobFlags.held);
     if (jobStatus(this.state, job) === "paused") return "paused";
     const condition = this.conditionOfClass(this.state.classOf(job));
@@ -104,7 +103,7 @@ export class JobCensus {
     if (condition === "without_node" && waitedMs >= 0 && !everyNode.copies.has(job)) return "stranded";
     // A paused one-off job's run continues, so it can still lack a node.
     if (isPaused) return "paused";
-    if (!supports(version, "deadLetters") ? isFailure(jobs.lastEnding(job)) : jobs.has(job, jobFlags.dead)) return "failing";
+    if (jobs.has(job, jobFlags.dead)) return "failing";
     if (jobs.has(job, jobFlags.held)) return "idle";
     if (isStopped(this.state, job)) return "never_due";
     if (jobs.has(job, jobFlags.follows) ? alerts.rows.has(job) : !this.hasRun(job)) return "idle";

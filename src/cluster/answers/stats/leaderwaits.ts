@@ -1,5 +1,5 @@
 // Asks the leader how many runs are waiting. Requests are throttled and shared between callers. The result is undefined if the leader
-// doesn't respond in time. A leader on an older version never responds.
+// doesn't respond in time.
 // (W2) Many teams may poll for their own counts, so the leader caches the result. The longer it took to compute, the longer it is kept.
 
 import type { Waits } from "../../../jobs/views.ts";

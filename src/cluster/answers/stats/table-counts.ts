@@ -14,7 +14,6 @@ import { countOfJob, countOfRun } from "../../../jobs/counted.ts";
 import { RowHeap, type HeapColumns } from "../../../base/row-heap.ts";
 import type { System } from "../../../system.ts";
 import type { Slices } from "../slices.ts";
-import { supports } from "../../../base/state-versions.ts";
 
 /** A row's cell is `number * CELLS + kind`, plus the flags below, or 0 if it is unused. The number is an index in `byNumber`. */
 const kinds = { idle: 0, scheduled: 1, due: 2, paused: 3, queued: 4, running: 5, retrying: 6, sleeping: 7 } as const;
@@ -362,9 +361,7 @@ function spacesKnownUpTo({ hasFirstJobs, firstSpaces }: State): number {
 /** Whether the job has no run, no chain and no failure that needs attention. */
 export function standsAlone(state: State, job: number): boolean {
   const { jobs } = state;
-  if (jobs.liveHead[job] !== 0 || ((jobs.flags[job] as number) & (jobFlags.follows | jobFlags.followed | jobFlags.dead)) !== 0)
-    return false;
-  return !isFailure(jobs.lastEnding(job)) || supports(state, "deadLetters");
+  return jobs.liveHead[job] === 0 && ((jobs.flags[job] as number) & (jobFlags.follows | jobFlags.followed | jobFlags.dead)) === 0;
 }
 
 function flagsOf({ jobs }: State, job: number): number {

@@ -1,9 +1,9 @@
 // Warns about a cron expression that was stored under the legacy parser and would change meaning if it were saved again.
 
 import { PawlError } from "../base/errors.ts";
-import { parseFields } from "./expression.ts";
-import { sameTimes } from "./fields.ts";
-import { fieldsOf } from "./schedule.ts";
+import { parseFields } from "../schedule/expression.ts";
+import { sameTimes } from "../schedule/fields.ts";
+import { fieldsOf } from "../schedule/schedule.ts";
 import type { ScheduleSpec } from "../definition/spec.ts";
 
 /** Matches expressions that the old and new parsers might read differently. Only these need to go through both parsers. */

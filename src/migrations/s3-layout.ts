@@ -1,8 +1,8 @@
 // Finds a store's place when the endpoint already names a bucket, in its path or host. Releases up to 0.4.0 appended the bucket all the
 // same, so its name became a folder. A store that has its newest backup there stays there.
 
-import { parseEndpoint, type S3Address } from "../../base/backup-address.ts";
-import { orElse } from "../../base/values.ts";
+import { parseEndpoint, type S3Address } from "../base/backup-address.ts";
+import { orElse } from "../base/values.ts";
 
 /** `folders` are where the backups may be. A new store uses the first. */
 export type S3Layout = { readonly url: string; readonly bucket: string; readonly folders: readonly string[] };

@@ -4,8 +4,8 @@
 // - A job that hasn't been scanned yet has no namespace, and is counted only for callers who can see every namespace.
 // - If a new job reuses a job number, the old entry is ignored because its generation differs. The new job's class gives its namespace.
 
-import { denseColumn } from "../../base/sparse.ts";
-import { Space } from "./groups.ts";
+import { denseColumn } from "../base/sparse.ts";
+import { Space } from "../jobs/tables/groups.ts";
 
 const GENERATIONS = 0x10000;
 

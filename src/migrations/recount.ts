@@ -1,13 +1,13 @@
 // Counts the archived jobs again, a part in each entry, if their counts fall short (H54). The segments' lists name every row.
 
-import { DAY_MS } from "../../base/duration.ts";
-import { supports } from "../../base/state-versions.ts";
-import { limits } from "../../limits.ts";
-import { firstPlaceOf, segmentOf } from "../bodies.ts";
-import { decodeRow } from "../definition.ts";
-import type { State } from "../state.ts";
-import { coldKeys } from "../tables/cold.ts";
-import { noteRow } from "../tables/endedrows.ts";
+import { DAY_MS } from "../base/duration.ts";
+import { supports } from "../base/state-versions.ts";
+import { limits } from "../limits.ts";
+import { firstPlaceOf, segmentOf } from "../jobs/bodies.ts";
+import { decodeRow } from "../jobs/definition.ts";
+import type { State } from "../jobs/state.ts";
+import { coldKeys } from "../jobs/tables/cold.ts";
+import { noteRow } from "../jobs/tables/endedrows.ts";
 
 export function hasExactCounts(state: State): boolean {
   return supports(state, "endedCounts") && state.endedCounts.total === state.endedJobs;
