@@ -73,11 +73,6 @@ export function noSuchJob(jobId: string): PawlError {
   return new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id", reason: "no_such_job" });
 }
 
-/** Servers up to 0.5.0 send no reasons. */
-export function isUnknownField({ reason, message }: PawlError): boolean {
-  return reason === undefined ? message.includes("unknown") : reason === "unknown_field";
-}
-
 export class BugError extends Error {
   constructor(message: string) {
     super(message);

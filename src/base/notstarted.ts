@@ -15,14 +15,6 @@ export function wasNeverStarted({ attempt, losses, error }: RunCounts): boolean 
 
 export const NO_ROOM_FOR_STEPS = "no room for its steps yet";
 
-/**
- * Whether a worker handed the attempt back because the cluster must be upgraded before it supports steps. The only way to tell is to match
- * the worker's error message.
- */
-export function awaitsUpgrade({ losses, error = "" }: Omit<RunCounts, "attempt">): boolean {
-  return losses !== undefined && /\bmembers?\b.{0,40}\bupgraded\b/.test(error);
-}
-
 const UNSENT = "request not sent: ";
 /** Why else a node hands back a request: its circuit breaker is open, or it is a worker that is too old. */
 const HELD_BACK = [/^\S+ not attempted because \d+ connections in a row failed; /, /^the worker \S+ runs an older version of Pawl /];

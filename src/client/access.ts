@@ -5,7 +5,7 @@ import type * as schemas from "../protocol/access.ts";
 import type { Caller, ClientCall } from "./caller.ts";
 import { oidcCalls, type CompanyCalls } from "./oidc.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
-import type { AddedLater, Input, Override, Shape } from "../protocol/derive.ts";
+import type { Input, Override, Shape } from "../protocol/derive.ts";
 
 const API = "/api/v1";
 
@@ -18,7 +18,7 @@ export type NewAccessToken = Input<Shape<typeof schemas.tokenRequest>>;
 /** A newly created token. Its secret, `token`, is returned only once, and is null if the same request is sent again. */
 export type MadeToken = Shape<typeof schemas.createdToken>;
 export type LoggedIn = Shape<typeof answers.signedIn>;
-export type Me = AddedLater<Shape<typeof answers.me>, "may_everywhere">;
+export type Me = Shape<typeof answers.me>;
 export type AuditRecord = Override<
   Shape<typeof schemas.auditRecord>,
   { change?: Readonly<Record<string, readonly [before: unknown, after: unknown]>> }

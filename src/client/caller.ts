@@ -8,13 +8,14 @@ import { CALL_HEADER, callHeader } from "../base/call-copies.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import type { ErrorCode } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
+import { ignoreErrors } from "../base/fallbacks.ts";
 import { limits } from "../limits.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System } from "../system.ts";
-import { failureOf } from "./failure.ts";
+import { failureOf, mayBeTooNew, oldServerRefusal, problemOf } from "./failure.ts";
 import { HedgedTry, hedgingOf, provesNothingDone, type Hedging } from "./hedging.ts";
 import { RetryAfter } from "./retry-after.ts";
-import { watchOf } from "./silence.ts";
+import { CHECK_PATH, watchOf } from "./silence.ts";
 import { staleAnswerOf, stalePathOf } from "./stale-reads.ts";
 import type { StaleReads } from "./stale-reads.ts";
 import { TransportError, isUnreachable } from "./transport.ts";
@@ -36,8 +37,6 @@ export type ClientCall = {
   readonly repeatable?: boolean;
   readonly idempotencyKey?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** A path to read first, from the same server. If that server has no majority or is unavailable, the call moves on. */
-  readonly probe?: string;
   /** Of a long poll. */
   readonly waitMs?: number | undefined;
 };
@@ -88,6 +87,7 @@ export class Caller {
   private readonly options: CallerOptions;
   private turn = 0;
   private hasFailed = false;
+  private isNewEnough = false;
   private idStart: string | undefined;
   private ids = 0;
 
@@ -174,8 +174,7 @@ export class Caller {
   }
 
   private tryOnce<T>(call: ClientCall, sending: Sending<T>): Promise<T | PawlError> {
-    const { servers } = this.options;
-    const server = servers[this.turn % servers.length] as string;
+    const { server, options: { servers } } = this;
     const [watch, { hedging }] = [watchOf(this.options), sending];
     const { maybeDone } = sending;
     if (watch === undefined || hedging === undefined) return this.send(call, sending, server, call.signal);
@@ -209,10 +208,6 @@ export class Caller {
     if (maybeDone) sending.copy = Math.min(sending.copy + 1, silenceLimits.copyNumberMax);
     if (id !== undefined) headers[CALL_HEADER] = callHeader({ id, copy: sending.copy });
     if (call.headers !== undefined) Object.assign(headers, call.headers);
-    if (call.probe !== undefined) {
-      const probed = await this.send({ method: "GET", path: call.probe }, { read: textOf, retryAfter, copy: 0, maybeDone }, server, signal);
-      if (probed instanceof PawlError && worthRetrying.has(probed.code)) return probed;
-    }
     const [watch, sentAtMs] = [watchOf(this.options), system.monotonicMs()];
     try {
       const response = await transport.send({ server, method, path, headers, body, signal, ...(waitMs && { waitMs }) });
@@ -220,13 +215,29 @@ export class Caller {
       if (response.status < 300) return await read(response, maybeDone);
       const failure = failureOf(response.status, await textOf(response), call.change === true);
       retryAfter?.note(server, response, failure);
-      return failure;
+      return mayBeTooNew(failure) && path !== CHECK_PATH ? ((await this.refusalIfOld(signal, server)) ?? failure) : failure;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       if (signal?.aborted !== true || signal.reason === NO_RESPONSE) watch?.failed(server, sentAtMs, waitMs ?? 0, error.maybeSent);
       const outcome = call.change === true && error.maybeSent ? "unknown" : "rejected";
       return new PawlError("unavailable", error.message, { outcome, cause: error });
     }
+  }
+
+  /** Ordinary responses name no version, so this asks for it. Once a server has turned out to be new enough, it asks no more. */
+  async refusalIfOld(signal: AbortSignal | undefined, server: string = this.server): Promise<PawlError | undefined> {
+    if (this.isNewEnough) return undefined;
+    const request = this.send({ method: "GET", path: CHECK_PATH }, { read: textOf, copy: 0, maybeDone: false }, server, signal);
+    // A simulated cluster throws, because it lacks this route.
+    const me = await request.catch(ignoreErrors("unprocessable"));
+    if (typeof me !== "string") return undefined;
+    const refusal = oldServerRefusal(problemOf(me)["version"]);
+    this.isNewEnough = refusal === undefined;
+    return refusal;
+  }
+
+  private get server(): string {
+    return this.options.servers[this.turn % this.options.servers.length] as string;
   }
 
   /** Doubles from try to try and varies by half, so that clients that failed together do not come back together. */

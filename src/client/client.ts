@@ -209,13 +209,13 @@ function jobCalls(caller: Caller, json: Json, system: System) {
       get<Job>(jobId, queryOf(read)),
     /** Those of many jobs that there are, by their ids. */
     find: (jobIds: Iterable<string>, read: ReadOptions = {}): Promise<Map<string, Job>> =>
-      findAll(caller, json, jobIds, read),
+      findAll(caller, jobIds, read),
     /** Due times, oldest first: the newest past ones and the next ones, of each up to `limit`. */
     occurrences: async (jobId: string, given: SpanOptions & { readonly limit?: number | undefined } = {}): Promise<Occurrence[]> =>
       (await json<{ occurrences: Occurrence[] }>({ method: "GET", path: path(jobId, `/occurrences${queryOf(given)}`) })).occurrences,
     /** Why it did or did not run at a time, or will; without `at`, why it does not run now. */
     why: (jobId: string, given: WhyOptions = {}) => json<Why>({ method: "GET", path: path(jobId, `/why${queryOf(given)}`) }),
-    ...jobListCalls(caller, json),
+    ...jobListCalls(caller),
   };
 }
 
@@ -230,7 +230,7 @@ function signalCalls(json: Json) {
   };
 }
 
-function jobListCalls(caller: Caller, json: Json) {
+function jobListCalls(caller: Caller) {
   return {
     /** Submits many jobs, each on its own, and yields how far it is; what stops it is thrown, to go on from the last cursor. */
     import: (jobs: Iterable<NewJob> | AsyncIterable<NewJob>, options: ImportOptions = {}): AsyncGenerator<ImportProgress, void> =>
@@ -243,16 +243,13 @@ function jobListCalls(caller: Caller, json: Json) {
     page: (filter: JobFilter & PageOptions = {}) => page<ListedJob>(caller, `${API}/jobs`, filter),
     /** The definitions of all jobs that fit and have not ended, with their payloads, for `import`. Runs and their steps are left out. */
     export: (filter: JobFilter = {}) => {
-      return definitions(pages<Job>(caller, `${API}/jobs`, { ...filter, payload: true }), (ids) => findAll(caller, json, ids));
+      return definitions(pages<Job>(caller, `${API}/jobs`, { ...filter, payload: true }), (ids) => findAll(caller, ids));
     },
   };
 }
 
-function findAll(caller: Caller, json: Json, jobIds: Iterable<string>, read: ReadOptions = {}): Promise<Map<string, Job>> {
-  return findJobs(jobIds, {
-    several: (ids) => pages<Job>(caller, `${API}/jobs`, { ...read, job_ids: ids, limit: ids.length, payload: true }),
-    one: (jobId) => json<Job>({ method: "GET", path: `${API}/jobs/${encodeURIComponent(jobId)}${queryOf(read)}` }),
-  });
+function findAll(caller: Caller, jobIds: Iterable<string>, read: ReadOptions = {}): Promise<Map<string, Job>> {
+  return findJobs(jobIds, (ids) => pages<Job>(caller, `${API}/jobs`, { ...read, job_ids: ids, limit: ids.length, payload: true }));
 }
 
 /** Those that run after others come last, and are asked for again by then: there may be more of them than can be held whole. */

@@ -40,6 +40,17 @@ export function failureOf(status: number, body: string, isChange: boolean): Pawl
   });
 }
 
+/** Whether an old server's ignorance could be behind this failure. Every release refuses the routes, fields and values that it lacks. */
+export function mayBeTooNew({ code, message }: PawlError): boolean {
+  return code === "invalid" || (code === "not_found" && message.startsWith("there is no /"));
+}
+
+/** The refusal of a server that is older than 0.7.0, given the `version` that it reports. */
+export function oldServerRefusal(version: unknown): PawlError | undefined {
+  if (typeof version !== "string" || !/^0\.[0-6]\./.test(version)) return undefined;
+  return new PawlError("upgrade_pending", `the server runs Pawl ${version}, but 0.7.0 or later is needed; upgrade the members first`);
+}
+
 /** Pawl always sends `type`. A test double may leave it out, but other servers with a `code` have fields of their own. */
 function isPawls(problem: Readonly<Record<string, unknown>>): boolean {
   if (textOf(problem["type"])?.startsWith("urn:pawl:problem:") === true) return true;
@@ -55,7 +66,7 @@ function gatewayFailure(status: number, detail: string | undefined, isChange: bo
   return new PawlError(status === 504 ? "timeout" : "unavailable", message, { outcome: isChange ? "unknown" : "rejected", cause });
 }
 
-function problemOf(body: string): Readonly<Record<string, unknown>> {
+export function problemOf(body: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(body);
     return typeof value === "object" && value !== null ? { ...value } : {};

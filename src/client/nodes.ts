@@ -6,7 +6,6 @@ import { parseDuration } from "../base/time.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
 import type { NodeSetting, ReadOptions } from "./types.ts";
-import type { AddedLater } from "../protocol/derive.ts";
 
 type Deps = {
   readonly json: <T>(call: ClientCall) => Promise<T>;
@@ -17,9 +16,9 @@ type Deps = {
 export type NodeState = Node["state"];
 /**
  * `draining` says who drained the node. `offered` is the node's capacity, or null until the node reports it. `reserved` is the capacity in
- * use. Older servers omit these fields.
+ * use.
  */
-export type Node = AddedLater<Static<typeof answers.nodes>[number], "draining" | "offered" | "reserved" | "kind" | "types" | "version">;
+export type Node = Static<typeof answers.nodes>[number];
 
 /** `ahead` is the look-ahead period, up to PT1H. */
 export type DemandOptions = {

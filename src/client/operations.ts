@@ -43,13 +43,13 @@ export function operationCalls(json: <T>(call: ClientCall) => Promise<T>): Opera
   return {
     begin: (operation, options) =>
       json({ method: "POST", path: PATH, body: operation, change: true, idempotencyKey: options?.idempotencyKey }),
-    preview: ({ action, select, steps, force, large_values: isLarge, dependants, final }) =>
+    preview: ({ action, select, steps, force, large_values, dependants, final }) =>
       completed<OperationPreview>(
         (cursor) =>
           json({
             method: "POST",
             path: `${PATH}/preview`,
-            body: { action, select, steps, force: force || undefined, large_values: isLarge || undefined, dependants, final, cursor },
+            body: { action, select, steps, force, large_values, dependants, final, cursor },
           }),
         (known, part) => ({
           ...part,

@@ -10,7 +10,7 @@ import type { Alert } from "./alerts.ts";
 import type { Schedule } from "./times.ts";
 import type { Skip } from "./trigger-skip.ts";
 import type { JobCopies } from "./copies.ts";
-import type { AddedLater, Input, Override, Shape } from "../protocol/derive.ts";
+import type { Input, Override, Shape } from "../protocol/derive.ts";
 import type { clusterHealth, nodeSettings } from "../protocol/health.ts";
 
 export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./alerts.ts";
@@ -96,7 +96,6 @@ export type RefusedLine = { line: number; code: string; message: string; field?:
 /** Everything up to line `cursor`, with `bytes` of text, is done or refused; the other fields are what came with this step. */
 export type ImportProgress = { cursor: number; bytes: number; submitted: number; refused: number; errors: readonly RefusedLine[] };
 
-/** `queue` is absent in answers of a server that is older. */
 export type ListedJob = Override<Shape<typeof answers.jobs>[number], ShownFields & {
   /** The name under which `pawl apply` manages it. */
   managed_by?: string;
@@ -126,10 +125,8 @@ export type ListedJob = Override<Shape<typeof answers.jobs>[number], ShownFields
   recent?: readonly RecentRun[];
 }>;
 /** Of due times that became no execution the id is null. */
-export type RecentRun = Override<
-  AddedLater<NonNullable<Shape<typeof answers.job>["recent"]>[number], "took_ms">, { status: ExecutionStatus }
->;
-/** `schedule_text` is the schedule in a line of words; absent in answers of a server that is older. */
+export type RecentRun = Override<NonNullable<Shape<typeof answers.job>["recent"]>[number], { status: ExecutionStatus }>;
+/** `schedule_text` is the schedule in a line of words. */
 export type Job = ListedJob & {
   schedule_text?: string;
   payload: unknown;
@@ -152,7 +149,7 @@ export type JobGraph = Override<Shape<typeof answers.graph>, {
 export type DeadLetter = Shape<typeof answers.deadLetters>[number];
 export type DeadLetterFilter = Omit<Shape<typeof schemas.deadLettersQuery>, "cursor">;
 /** `count`: all dead letters that there are; of `errors` the most frequent, each with some of its jobs. */
-export type DeadLetterErrors = Shape<typeof answers.errors>;
+export type DeadLetterErrors = Override<Shape<typeof answers.errors>, { matching: number }>;
 export type Redriven = Shape<typeof answers.redriven>;
 /** A dead letter with stored steps needs `steps`: "resume" keeps them and their keys, and "fresh" starts over. */
 export type RedriveOptions = ChangeOptions & {
@@ -174,7 +171,7 @@ export type ExecutionStep = NonNullable<Execution["steps"]>[number];
 export type Occurrence = Override<Shape<typeof answers.occurrences>["occurrences"][number], { status: ExecutionStatus | "scheduled" }>;
 
 export type Changed<Status extends string> = { status: Status; job_id: string; managed_by?: string; warning?: string };
-/** `next_run` is an instant in UTC, `timezone` that of its schedule. Both are absent for a paused job, and when the server is older. */
+/** `next_run` is an instant in UTC, `timezone` that of its schedule. Both are absent for a paused job. */
 export type Submitted = Changed<"submitted"> & { next_run?: string; timezone?: string };
 export type Upserted = Override<Submitted, { status: "submitted" | Shape<typeof answers.existing>["status"]; receipt?: string }>;
 type IfExists = "keep" | "replace" | "keep_unfinished";
@@ -184,8 +181,7 @@ export type WokenExecution = Shape<typeof answers.executionWoken>;
 export type CancelledExecution = Shape<typeof answers.executionCancelled>;
 
 export type PreviewedSchedule = Omit<Schedule, "at"> & { after?: string; count?: number; job_id?: string };
-type PreviewResult = Static<typeof answers.previews>["results"][number];
-export type Preview = AddedLater<Extract<PreviewResult, { text: string }>, "text"> | Exclude<PreviewResult, { text: string }>;
+export type Preview = Static<typeof answers.previews>["results"][number];
 
 /** Who stopped new starts, when and why. */
 export type Halt = NonNullable<Shape<typeof answers.queue>["paused"]>;
@@ -204,10 +200,10 @@ export type OfNamespace = { readonly namespace?: string | undefined };
 /** What something waits for that is due. */
 export type WaitingFor = NonNullable<Shape<typeof answers.execution>["waiting_for"]>;
 /** Numbers are null where the node that was asked does not know them: of the others' progress only the leader does. */
-export type ClusterMember = AddedLater<Shape<typeof answers.cluster>["members"][number], "job_capacity">;
+export type ClusterMember = Shape<typeof answers.cluster>["members"][number];
 /** `peer` is "host:port"; a voter, which is the default, begins as a learner and is promoted when it has caught up. */
 export type NewMember = Shape<typeof schemas.newMember>;
-export type Cluster = Override<AddedLater<Shape<typeof answers.cluster>, "jobs" | "jobs_max" | "paused">, { members: ClusterMember[] }>;
+export type Cluster = Override<Shape<typeof answers.cluster>, { members: ClusterMember[] }>;
 export type ClusterHealth = Static<typeof clusterHealth>;
 export type NodeSetting = Static<typeof nodeSettings>[number];
 
@@ -262,15 +258,14 @@ export type Live = {
   readonly slots: number;
   readonly queued: number;
   readonly retrying: number;
-  /** Older servers don't send this. */
-  readonly sleeping?: number;
+  readonly sleeping: number;
   readonly due_waiting: number;
   readonly started_per_second: number | null;
   /** Of the last minute: how late all but one in a hundred started. */
   readonly late_p99_ms: number | null;
-  /** The same without jobs that a limit or a pause may have held back. Older servers send neither this nor the next two. */
-  readonly unheld_late_p99_ms?: number | null;
-  readonly waiting_by_reason?: Partial<Record<WaitingFor["reason"], number>> | null;
+  /** The same without jobs that a limit or a pause may have held back. */
+  readonly unheld_late_p99_ms: number | null;
+  readonly waiting_by_reason: Partial<Record<WaitingFor["reason"], number>> | null;
   /** Present while jobs are due that no node can run; up to ten are named. */
   readonly no_node?: { readonly count: number; readonly jobs: readonly { readonly job_id: string; readonly text: string }[] };
   readonly jobs: number;
@@ -284,14 +279,13 @@ export type Live = {
   >;
   /** Recurring jobs whose newest run failed, or ended nobody knows how. */
   readonly failing: number;
-  /** Failures that nobody has decided about; absent in answers of a server that is older. */
-  readonly dead_letters?: number;
+  /** Failures that nobody has decided about. */
+  readonly dead_letters: number;
   /** How many of the dead letters are children whose parent was told of the failure. */
   readonly dead_children?: number;
   readonly members: { readonly healthy: number; readonly all: number };
   readonly leader_id: string | null;
-  /** Older servers don't send this. */
   readonly health?: Pick<ClusterHealth, "class" | "problems"> & { readonly problem_count: number };
-  /** Nothing starts anywhere; absent in answers of a server that is older. */
-  readonly paused?: Halt | null;
+  /** Nothing starts anywhere. */
+  readonly paused: Halt | null;
 };

@@ -32,5 +32,5 @@ export class Advisor {
   };
 }
 
-/** The advisor is attached to a context's `supervise`, so that the context itself gains no field. */
+/** The key of a context's advisor, which is for the job library and not for users. */
 export const ADVISOR = Symbol.for("pawl.advisor");

@@ -11,7 +11,7 @@ export type AttemptContext = StepFunctions & {
   readonly executionId: string;
   readonly jobId: string;
   /** The job's namespace. */
-  readonly namespace?: string | undefined;
+  readonly namespace: string;
   /** The job's labels. Empty if it has none. */
   readonly labels: Readonly<Record<string, string>>;
   /** This run's inputs, which are also fields of the payload. Empty if the job has none. */
@@ -67,15 +67,11 @@ export function withSignalOf<Context extends object>(source: SignalSource, conte
 export const IS_LAST_ATTEMPT = Symbol.for("pawl.isLastAttempt");
 export type LastAttemptSource = { readonly [IS_LAST_ATTEMPT]?: (() => boolean) | undefined };
 
-function assignLastAttempt(this: object, value: unknown): void {
-  Object.defineProperty(this, "isLastAttempt", { value, writable: true, enumerable: true, configurable: true });
-}
-
-/** Adds `isLastAttempt`, which is a getter where a stored step can change it. Programs that are older than the field may assign it. */
+/** Adds `isLastAttempt`, which is a getter where a stored step can change it. */
 export function withLastAttemptOf<Context extends object>(
   { [IS_LAST_ATTEMPT]: get }: LastAttemptSource,
   context: Context,
 ): Context & { readonly isLastAttempt: boolean } {
   const plain = Object.assign(context, { isLastAttempt: false });
-  return get === undefined ? plain : Object.defineProperty(plain, "isLastAttempt", { get, set: assignLastAttempt });
+  return get === undefined ? plain : Object.defineProperty(plain, "isLastAttempt", { get });
 }

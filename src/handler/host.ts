@@ -23,8 +23,6 @@ export type StepDisplay = { readonly system: System; readonly show: (step: Runni
 export type StepHost = {
   readonly system: Pick<System, "monotonicMs">;
   readonly atStart: StepsAtStart | undefined;
-  /** Whether every member supports workflows, and with them faults and warnings. */
-  readonly hasWorkflows?: boolean | undefined;
   readonly display?: StepDisplay | undefined;
   /** Resolves once the step is stored, or with a refusal, which aborts the attempt's signal. Without arguments, it asks for room. */
   store(step: StepRecord | undefined, sync?: WorkflowSync): Promise<StoreVerdict>;

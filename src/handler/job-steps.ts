@@ -4,18 +4,8 @@
 
 import { stepLabel, type Snooze, type StepRecord } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
-import type { StepHost } from "./host.ts";
 import { errorJson } from "./step-errors.ts";
-import {
-  StepRuntime,
-  handled,
-  ignore,
-  promisesSettled,
-  untilUpgraded,
-  wakeOf,
-  type HandlerEnd,
-  type NumberedStep,
-} from "./step-runtime.ts";
+import { StepRuntime, handled, ignore, promisesSettled, wakeOf, type HandlerEnd, type NumberedStep } from "./step-runtime.ts";
 import type { StepContext } from "./step-types.ts";
 import { thrownText } from "./thrown.ts";
 
@@ -23,7 +13,7 @@ type Failure = { readonly name: string; readonly error: unknown; readonly durati
 
 export class JobSteps extends StepRuntime {
   private lateCalls = 0;
-  private mustAsk = this.options.host?.atStart?.mustAsk === true;
+  private mustAsk = this.options.host.atStart?.mustAsk === true;
   /** Resolves once the writes started by `prepare` are stored. No further step's function may run until then. */
   private prepared: Promise<void> | undefined;
   /**
@@ -70,7 +60,6 @@ export class JobSteps extends StepRuntime {
    * making calls after the attempt is over, because a loop that swallows every rejection would otherwise block the process.
    */
   private isSuspended(): boolean {
-    if (this.options.host === undefined && !this.hasEnded) this.suspension = untilUpgraded(this.options.attempt);
     const isSpinning = (this.halted !== undefined || this.hasEnded) && ++this.lateCalls > limits.stepsMax;
     if (this.suspension === undefined && !isSpinning) return false;
     this.end(this.ending ?? { value: undefined });
@@ -96,7 +85,7 @@ export class JobSteps extends StepRuntime {
     this.prepare(this.awaitedFailures().filter((failure) => !this.held.has(failure)));
     if (this.prepared !== undefined) await this.prepared;
     this.needRunning();
-    const { system } = this.options.host as StepHost;
+    const { system } = this.options.host;
     const startMs = system.monotonicMs();
     const elapsedMs = (): number => Math.round(system.monotonicMs() - startMs);
     let result: unknown;
@@ -140,7 +129,7 @@ export class JobSteps extends StepRuntime {
   }
 
   private async store(step: StepRecord | undefined): Promise<void> {
-    const refusal = await (this.options.host as StepHost).store(step);
+    const refusal = await this.options.host.store(step);
     if (refusal !== undefined && "code" in refusal) this.refused(refusal);
   }
 

@@ -1,6 +1,7 @@
 // Runs one attempt of a handler. `work`, `createWorker`, embedded nodes, plugins and tests all come through here, so a handler gets the
 // same context everywhere, and what it returns or throws means the same.
 
+import { assert } from "../base/errors.ts";
 import type { UpstreamRun } from "../jobs/about.ts";
 import { ADVISOR, Advisor, type HostAdvice } from "./advice.ts";
 import { IS_LAST_ATTEMPT, withSignalOf, type AttemptContext, type SignalSource } from "./context.ts";
@@ -14,7 +15,8 @@ import type { LastAttempt } from "../definition/steps.ts";
 
 /** An attempt, and the transport for its reports. Checkpoints, progress and results travel as JSON text. */
 export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
-  Pick<AttemptContext, "payload" | "jobId" | "namespace" | "traceparent" | "token" | "scheduledAtMs"> & {
+  Pick<AttemptContext, "payload" | "jobId" | "traceparent" | "token" | "scheduledAtMs"> & {
+    readonly namespace?: string | undefined;
     readonly labels?: AttemptContext["labels"] | undefined;
     readonly inputs?: AttemptContext["inputs"] | undefined;
     readonly upstream?: readonly UpstreamRun[] | undefined;
@@ -24,8 +26,7 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
     readonly heartbeat?: (() => void) | undefined;
     readonly save?: ((text: string) => void) | undefined;
     readonly progress?: ((text: string) => void) | undefined;
-    /** Returns undefined until every member supports steps. */
-    readonly stepHost?: (() => StepHost | undefined) | undefined;
+    readonly stepHost?: (() => StepHost) | undefined;
   };
 
 type Facts = { isLast: boolean; progress: string | undefined };
@@ -40,14 +41,21 @@ export async function runHandler(
   const advisor = new Advisor(host, worker);
   const { advise } = advisor;
   const facts: Facts = { isLast: host.lastAttempt !== undefined, progress: undefined };
-  const stepHost = (): StepHost | undefined =>
-    host.lastAttempt === "unless_step" ? onStored(host.stepHost?.(), () => void (facts.isLast = false)) : host.stepHost?.();
-  const steps = new AttemptSteps(() => ({ ...host, advise, signal: stop.signal, host: stepHost(), lastProgress: () => facts.progress }));
-  Object.assign(steps.supervise, { [ADVISOR]: advisor });
+  const stepHost = (): StepHost => {
+    assert(host.stepHost !== undefined, "an attempt that uses steps has a step host");
+    return host.lastAttempt === "unless_step" ? onStored(host.stepHost(), () => void (facts.isLast = false)) : host.stepHost();
+  };
+  const steps = new AttemptSteps(host, () => ({
+    ...host,
+    advise,
+    signal: stop.signal,
+    host: stepHost(),
+    lastProgress: () => facts.progress,
+  }));
   try {
-    const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps, facts, advise))));
+    const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps, facts, advisor))));
     if (steps.suspension !== undefined) return steps.suspension;
-    const warning = steps.warning(host.stepHost?.()?.atStart?.stored);
+    const warning = steps.warning(host.stepHost?.().atStart?.stored);
     if (host.keepsResult !== true || value === undefined) return warning === undefined ? { ok: true } : { ok: true, warning };
     const losses = new Losses("result", host.output, advise);
     const outcome = succeededWith(value, host, losses.replacer);
@@ -60,8 +68,7 @@ export async function runHandler(
   }
 }
 
-function onStored(host: StepHost | undefined, stored: () => void): StepHost | undefined {
-  if (host === undefined) return undefined;
+function onStored(host: StepHost, stored: () => void): StepHost {
   const store: StepHost["store"] = async (step) => {
     const refusal = await host.store(step);
     if (step !== undefined && refusal === undefined) stored();
@@ -74,19 +81,20 @@ function contextOf(
   host: HostedAttempt,
   { step, sleep, supervise, workflow }: AttemptSteps,
   facts: Facts,
-  advise: Advisor["advise"],
-): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown; [WORKFLOW]: unknown } {
-  const { payload, executionId, jobId, namespace, token, attempt, scheduledAtMs, traceparent, upstream, checkpoint, output } = host;
+  advisor: Advisor,
+): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown; [WORKFLOW]: unknown; [ADVISOR]: Advisor } {
+  const { payload, executionId, jobId, token, attempt, scheduledAtMs, traceparent, upstream, checkpoint, output } = host;
   const line = (level: string) => (message: string) => output.write("log", `${level} ${message}\n`);
   let losses: Losses | undefined;
   // oxfmt-ignore
   return {
-    payload, executionId, jobId, namespace, token, attempt, scheduledAtMs, step, sleep,
+    payload, executionId, jobId, token, attempt, scheduledAtMs, step, sleep,
+    namespace: host.namespace ?? "default",
     labels: { ...host.labels },
     inputs: { ...host.inputs },
     logger: { info: line("info"), warn: line("warn"), error: line("error") },
     heartbeat: () => host.heartbeat?.(),
-    save: (value) => host.save?.(checkpointText(value, (losses ??= new Losses("checkpoint", output, advise)).replacer)),
+    save: (value) => host.save?.(checkpointText(value, (losses ??= new Losses("checkpoint", output, advisor.advise)).replacer)),
     progress(value) {
       const text = (facts.progress = progressJson(value));
       host.heartbeat?.();
@@ -94,6 +102,7 @@ function contextOf(
     },
     [SUPERVISE]: supervise,
     [WORKFLOW]: workflow,
+    [ADVISOR]: advisor,
     ...(host.lastAttempt !== undefined && { [IS_LAST_ATTEMPT]: () => facts.isLast }),
     ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
     ...(traceparent !== undefined && { traceparent }),

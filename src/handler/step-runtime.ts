@@ -25,7 +25,7 @@ export type NumberedStep = StoredStep & { readonly position: number };
 export type Fault = { readonly name: string; readonly durationMs: number; readonly isReplayed?: boolean; readonly warning?: string };
 
 export type StepOptions = {
-  readonly host: StepHost | undefined;
+  readonly host: StepHost;
   readonly executionId: string;
   readonly attempt: number;
   readonly deliverOnce: boolean;
@@ -38,7 +38,6 @@ export type StepOptions = {
   readonly lastProgress?: () => string | undefined;
 };
 
-const UPGRADE_WAIT_MAX_MS = 90_000;
 const CAUSES_MAX = 20;
 const INSTANT = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
 /** Captured now, because Jest's fake timers replace it. */
@@ -96,8 +95,8 @@ export abstract class StepRuntime {
     this.options = options;
     this.settle = settle;
     this.hasEnded = hasEnded;
-    this.current = options.host?.display && new CurrentStep(options.host.display);
-    for (const step of options.host?.atStart?.stored ?? []) {
+    this.current = options.host.display && new CurrentStep(options.host.display);
+    for (const step of options.host.atStart?.stored ?? []) {
       this.stored.set(stepLabel(step.kind, step.name), { ...step, position: this.count++ });
       if (step.kind === "step" || step.kind === "failure") this.bytes += Buffer.byteLength(step.value);
     }
@@ -187,7 +186,7 @@ export abstract class StepRuntime {
   }
 
   protected keyOf(name: string): string {
-    return `${this.options.host?.atStart?.key ?? this.options.executionId}:${encodeURIComponent(name)}`;
+    return `${this.options.host.atStart?.key ?? this.options.executionId}:${encodeURIComponent(name)}`;
   }
 
   protected async runInside<Context>(name: string, run: (context: Context) => unknown, context: Context): Promise<unknown> {
@@ -208,12 +207,8 @@ export abstract class StepRuntime {
     const losses = new Losses(`value of step "${name}"`, this.options.output, this.options.advise);
     const value = this.orGiveUp(`step "${name}" returned a value that JSON can't hold`, () => jsonOf(result, losses));
     this.needRoom(name, Buffer.byteLength(value), 0);
-    // A later attempt may complete the run, so the cluster keeps the warning if it can.
-    if (losses.warning !== undefined && this.options.host?.hasWorkflows === true) {
-      return { name, kind: "step", value, durationMs, warning: losses.warning };
-    }
-    this.warning ??= losses.warning;
-    return { name, kind: "step", value, durationMs };
+    // A later attempt may complete the run, so the cluster keeps the warning.
+    return { name, kind: "step", value, durationMs, ...(losses.warning !== undefined && { warning: losses.warning }) };
   }
 
   protected refused({ message }: { readonly message: string }): never {
@@ -276,11 +271,6 @@ export function handled<T>(promise: Promise<T>): Promise<T> {
 export async function promisesSettled(): Promise<void> {
   await Promise.resolve();
   await new Promise((resolve) => nextTick(resolve));
-}
-
-export function untilUpgraded(attempt: number, leastMs = 0, what = "steps, sleep and uncounted retries"): Unfinished {
-  const waitMs = Math.max(Math.min(leastMs, limits.retryAfterMaxMs), Math.min(UPGRADE_WAIT_MAX_MS, attempt * limits.takeGivenBackMs));
-  return { ok: false, error: `waiting for all members to be upgraded, which ${what} need`, waitMs, isGivenBack: true };
 }
 
 export function wakeOf(until: unknown, field = "until"): Pick<Snooze, "forMs" | "untilMs"> {

@@ -6,34 +6,37 @@ import { stepLabel, type StoredStep } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import { IS_UNCOUNTED, WAIT_MS } from "./errors.ts";
 import { JobSteps } from "./job-steps.ts";
-import { handled, untilUpgraded, type HandlerEnd, type StepOptions, type StepRuntime, type Unfinished } from "./step-runtime.ts";
+import { handled, type HandlerEnd, type StepOptions, type StepRuntime, type Unfinished } from "./step-runtime.ts";
 import type { StepFunctions } from "./step-types.ts";
 import { thrownOutcome } from "./thrown.ts";
 import { WorkflowSteps } from "./workflow-steps.ts";
 import type { WorkflowStepOptions } from "./workflow-types.ts";
 
+type Attempt = Pick<StepOptions, "output" | "deliverOnce">;
+
 const NAMED_MAX = 3;
 
 /** A thin wrapper that creates the StepRuntime on first use, so that attempts without steps stay cheap. */
 export class AttemptSteps {
+  private readonly attempt: Attempt;
   private readonly options: () => StepOptions;
   private runtime: StepRuntime | undefined;
   /** Settles the innermost open call of `supervise`. */
   private settle: ((ending: HandlerEnd) => void) | undefined;
 
-  constructor(options: () => StepOptions) {
+  constructor(attempt: Attempt, options: () => StepOptions) {
+    this.attempt = attempt;
     this.options = options;
   }
 
   readonly step = ((name, run, options?: WorkflowStepOptions) => this.started().step(name, run, options)) as StepFunctions["step"];
   readonly sleep = ((name, until) => handled(this.started().sleep(name, until))) as StepFunctions["sleep"];
 
-  /** Until the cluster marks the run as a workflow, this returns undefined, and the attempt is handed back. */
-  readonly workflow = (): WorkflowSteps | undefined => {
+  /** A run is marked as a workflow only if its worker has declared the type as one. */
+  readonly workflow = (): WorkflowSteps => {
     const runtime = this.started();
     if (runtime instanceof WorkflowSteps) return runtime;
-    runtime.suspension = untilUpgraded(this.options().attempt, 0, "workflows");
-    return undefined;
+    throw new Error("this worker hasn't declared the job as a workflow; give it all the handlers that toHandlers returns");
   };
 
   /**
@@ -77,7 +80,7 @@ export class AttemptSteps {
     const skipped = this.unreached(stored);
     if (skipped === undefined) return this.runtime?.warning;
     const warning = `completed without reaching ${skipped}; an earlier attempt took another branch, or used other names`;
-    this.options().output.write("log", `warn ${warning}\n`);
+    this.attempt.output.write("log", `warn ${warning}\n`);
     return warning;
   }
 
@@ -96,14 +99,14 @@ export class AttemptSteps {
     if (fault === undefined) return outcome;
     const { host, output } = this.options();
     const { isReplayed, ...step } = fault;
-    const skipped = this.unreached(host?.atStart?.stored ?? []);
+    const skipped = this.unreached(host.atStart?.stored ?? []);
     if (skipped !== undefined) output.write("log", `warn didn't reach ${skipped}; names must be the same in every attempt\n`);
-    if (host?.hasWorkflows === true) await host.store({ ...step, kind: "fault", value: "" });
+    await host.store({ ...step, kind: "fault", value: "" });
     return isReplayed === true ? { ...outcome, error: `${outcome.error} (replayed: step "${step.name}" didn't run again)` } : outcome;
   }
 
   private outcomeOf(thrown: unknown): Unfinished {
-    const { output, host, attempt, deliverOnce } = this.options();
+    const { output, deliverOnce } = this.attempt;
     const outcome = thrownOutcome(thrown, output) as Unfinished;
     if (this.runtime instanceof WorkflowSteps && this.runtime.hasThrown) {
       const isRetry = orElse(() => WAIT_MS in (thrown as object), false);
@@ -112,14 +115,13 @@ export class AttemptSteps {
     if (!orElse(() => IS_UNCOUNTED in (thrown as object), false)) return outcome;
     const { error, waitMs = limits.takeGivenBackMs } = outcome;
     if (deliverOnce) return { ok: false, error: `an at-most-once job can't be retried, even with count: false: ${error}`, isFinal: true };
-    if (host === undefined) return untilUpgraded(attempt, waitMs);
     return { ok: false, error, snooze: { forMs: Math.min(waitMs, limits.sleepMaxMs) } };
   }
 
   private started(): StepRuntime {
     if (this.runtime !== undefined) return this.runtime;
     const options = this.options();
-    const workflow = options.host?.atStart?.workflow;
+    const workflow = options.host.atStart?.workflow;
     const settle = (ending: HandlerEnd): void => this.settle?.(ending);
     const hasEnded = this.settle === undefined;
     return (this.runtime = workflow ? new WorkflowSteps(options, settle, workflow) : new JobSteps(options, settle, hasEnded));

@@ -20,7 +20,7 @@ import { CallPromise } from "./call-promise.ts";
 import type { WorkflowHost } from "./host.ts";
 import { errorJson } from "./step-errors.ts";
 import { afterFailure, knownOptions, policyOf, type StepPolicy } from "./step-policy.ts";
-import { StepRuntime, ignore, untilUpgraded, wakeOf, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
+import { StepRuntime, ignore, wakeOf, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
 import { StepTry } from "./step-try.ts";
 import { thrownOutcome, thrownText } from "./thrown.ts";
 import { CallHistory } from "./call-history.ts";
@@ -51,10 +51,8 @@ export class WorkflowSteps extends StepRuntime {
   private readonly sent = new Map<string, string>();
   private readonly tries = new Map<string, StepTry>();
   private readonly calls: CallHistory;
-  private readonly canStop: boolean;
   private stopsOnFailure = false;
   private hasOnFailure = false;
-  private needsUpgrade = false;
   /** The label of the stop that is under way. Until it returns, every other call is stopped as well. */
   private stopping: string | undefined;
   private readonly backoffs = new Set<Timer>();
@@ -77,7 +75,7 @@ export class WorkflowSteps extends StepRuntime {
   /** Set once the run is suspended on its waits. It lets this attempt fail the run afterward. */
   private ticket: string | undefined;
 
-  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, { retry, timeoutMs, waits, canStop = false }: WorkflowAtStart) {
+  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, { retry, timeoutMs, waits }: WorkflowAtStart) {
     super(options, settle, false);
     this.host = options.host as WorkflowHost;
     this.job = { retry, timeoutMs };
@@ -85,7 +83,6 @@ export class WorkflowSteps extends StepRuntime {
     for (const { inMs = NEVER, ...wait } of waits) this.waits.set(waitLabel(wait), { ...wait, dueAtMs: this.nowMs + inMs });
     this.count += waits.length;
     this.calls = new CallHistory(this.stored, this.waits);
-    this.canStop = canStop;
     options.signal.addEventListener("abort", () => {
       for (const each of this.tries.values()) each.abort(options.signal.reason);
       this.checkSoon();
@@ -102,7 +99,6 @@ export class WorkflowSteps extends StepRuntime {
 
   /** Calls the user's function. */
   async run(handler: () => unknown, stopsOnFailure = false, hasOnFailure = false): Promise<unknown> {
-    if (stopsOnFailure && !this.canStop) return this.awaitUpgrade();
     this.stopsOnFailure = stopsOnFailure;
     this.hasOnFailure = hasOnFailure;
     try {
@@ -166,7 +162,6 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   stop(name: string): Promise<unknown> {
-    if (!this.canStop) return this.awaitUpgrade();
     const { calls, pending } = this;
     const label = stepLabel("sleep", thrownText(name));
     const open = [...new Set([...pending.keys(), ...this.waits.keys()])].filter((each) => each !== label && !calls.stopped.has(each));
@@ -186,12 +181,6 @@ export class WorkflowSteps extends StepRuntime {
       () => this.open({ kind: "sleep", name, stops }),
       () => calls.outcomes(),
     );
-  }
-
-  private awaitUpgrade(): Promise<never> {
-    this.needsUpgrade = this.isHandedBack = true;
-    this.checkSoon();
-    return new Promise(ignore);
   }
 
   protected override watched(label: string, work: () => Promise<unknown>): Promise<unknown> {
@@ -433,10 +422,6 @@ export class WorkflowSteps extends StepRuntime {
     if (options.signal.aborted) this.halted ??= { error: options.signal.reason };
     if (this.halted !== undefined) return this.close(this.halted);
     if (this.isCancelled) return this.suspend("the run was cancelled");
-    if (this.needsUpgrade) {
-      this.suspension = untilUpgraded(options.attempt, 0, "stopWork and stopOnFailure");
-      return this.close({ value: undefined });
-    }
     if (ending !== undefined) return this.finish(ending);
     if (this.isHandedBack) return this.suspend("its worker is stopping", 0);
     if (this.stopping !== undefined && this.stored.has(this.stopping)) return this.endStop(this.stopping);
@@ -501,7 +486,7 @@ export class WorkflowSteps extends StepRuntime {
     }
     const mismatch = this.ticket === undefined ? undefined : this.calls.mismatch();
     if (mismatch !== undefined) this.options.output.write("log", `warn ${mismatch}\n`);
-    const note = this.canStop ? mismatch?.slice(0, limits.errorTextMaxBytes).toWellFormed() : undefined;
+    const note = mismatch?.slice(0, limits.errorTextMaxBytes).toWellFormed();
     const snooze = { seen: this.stored.size, forMs, note, ticket: this.ticket, progress: this.options.lastProgress?.() };
     this.suspension = { ok: false, error: reason, snooze };
     this.close({ value: undefined });

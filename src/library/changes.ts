@@ -1,10 +1,9 @@
-// The requests that create, replace and cancel jobs, each with its fallback for older members.
+// The requests that create, replace and cancel jobs.
 
-import { PawlError } from "../base/errors.ts";
 import { JobBatches, type CreateReply } from "./batches.ts";
-import { explainOldServer, hasCode } from "./errors.ts";
+import { hasCode } from "./errors.ts";
 import { COUNTED_FROM, type WireFields } from "./fields.ts";
-import { API, hasFinished, isTooNew, jobPath, type ClusterLink } from "./link.ts";
+import { API, jobPath, type ClusterLink } from "./link.ts";
 
 export type WireJob = WireFields & { readonly job_id: string };
 export type ReplaceParameters = {
@@ -37,7 +36,7 @@ export class JobChanges {
     return new JobChanges(this.link, this.batchJobsMax, true);
   }
 
-  /** Returns undefined if the cluster is too old for holds, or the token can't read jobs. */
+  /** Returns undefined if the token can't read jobs. */
   async jobsOnHold(limit: number): Promise<string[] | undefined> {
     return (await this.link.json<{ job_ids: string[] }>({ method: "GET", path: `${API}/holds?limit=${limit}` }).catch(noHold))?.job_ids;
   }
@@ -48,26 +47,10 @@ export class JobChanges {
 
   keep(job: WireJob, declaresType = true): Promise<CreateReply> {
     const query = declaresType ? "?if_exists=keep&declare_type=true" : "?if_exists=keep";
-    return this.link.withFallback(
-      () => this.batches.add(job, query + this.holdQuery, true).catch((error: unknown) => this.keptDespite(error, job)),
-      () => this.create({ ...job, traceparent: undefined }),
-    );
+    return this.batches.add(job, query + this.holdQuery, true);
   }
 
-  /**
-   * Treats an "exists" error as success if the existing job has the same type and namespace. During an upgrade, the cluster returns that
-   * error for any existing job. After the upgrade, it does so only if the type or namespace differs.
-   */
-  private async keptDespite(error: unknown, job: WireJob): Promise<CreateReply> {
-    if (!hasCode(error, "exists")) throw error;
-    const { job_type: type, namespace = "default" } = await this.link.job(job.job_id).catch((second: unknown) => {
-      throw hasCode(second, "not_found", "forbidden") || (error as PawlError).outcome === "unknown" ? error : second;
-    });
-    if (type !== job["job_type"] || namespace !== (job["namespace"] ?? namespace)) throw error;
-    return { status: "kept" };
-  }
-
-  /** Creates the job without `if_exists`, which only a hold needs, so that every version of Pawl accepts the request. */
+  /** For an outbox row without `if_exists`. It leaves any job with that id as it is, whatever its type. */
   async create(job: WireJob): Promise<CreateReply> {
     const hasTime = TRIGGERS.some((name) => (job[name] ?? null) !== null);
     try {
@@ -81,46 +64,32 @@ export class JobChanges {
   }
 
   async replace(job: WireJob, parameters: ReplaceParameters): Promise<CreateReply> {
-    const reply = await this.upsert(job, "replace", parameters, "set()");
+    const reply = await this.upsert(job, "replace", parameters);
     if (reply.warning !== undefined) this.link.warnOnce(`set ${String(job["job_type"])}`, reply.warning);
     return reply;
   }
 
   keepUnfinished(job: WireJob, parameters: ReplaceParameters = { declare_type: true }): Promise<CreateReply> {
-    return this.upsert(job, "keep_unfinished", parameters, 'unique: "unfinished"');
+    return this.upsert(job, "keep_unfinished", parameters);
   }
 
   /** A repeat could run the job again, so every request has an idempotency key. */
-  private async upsert(job: WireJob, mode: string, parameters: ReplaceParameters, call: string): Promise<CreateReply> {
+  private upsert(job: WireJob, mode: string, parameters: ReplaceParameters): Promise<CreateReply> {
     const { at_latest, declare_type, restart, keep_signals, idempotency_key: idempotencyKey } = parameters;
     const latest = at_latest ? `&at_latest=${encodeURIComponent(at_latest)}` : "";
     const flags = Object.entries({ declare_type, restart, keep_signals })
       .map(([name, value]) => (value === true ? `&${name}=true` : ""))
       .join("");
     const query = `?if_exists=${mode}${latest}${flags}${this.holdQuery}`;
-    try {
-      if (idempotencyKey === undefined) return await this.batches.add(job, query, false);
-      return await this.link.json({ method: "POST", path: `${API}/jobs${query}`, body: job, change: true, idempotencyKey });
-    } catch (error) {
-      const isUnknownMode = error instanceof PawlError && error.code === "invalid" && error.field === "if_exists";
-      if (!isUnknownMode && !isTooNew(error)) throw error;
-      const message = `${call} needs a newer version of Pawl; upgrade every member of the cluster`;
-      throw new PawlError("upgrade_pending", message, { outcome: error.outcome, cause: error });
-    }
+    if (idempotencyKey === undefined) return this.batches.add(job, query, false);
+    return this.link.json({ method: "POST", path: `${API}/jobs${query}`, body: job, change: true, idempotencyKey });
   }
 
   /** Cancels a job. Returns false if the job doesn't exist or has already finished. */
   cancel(id: string, idempotencyKey?: string, stopsRunning = false): Promise<boolean> {
-    const running = stopsRunning ? "running=cancel" : "";
-    return this.link.withFallback(
-      () => this.remove(id, `?finished=leave${running && `&${running}`}`, idempotencyKey),
-      async () =>
-        (await this.link.job(id).then((job) => !hasFinished(job), falseIfMissing)) &&
-        this.remove(id, running && `?${running}`, idempotencyKey),
-    );
+    return this.remove(id, `?finished=leave${stopsRunning ? "&running=cancel" : ""}`, idempotencyKey);
   }
 
-  /** It has no fallback, because an older cluster can't keep the key taken. */
   cancelPermanently(id: string, stopsRunning: boolean): Promise<boolean> {
     return this.remove(id, `?finished=leave&final=true${stopsRunning ? "&running=cancel" : ""}`);
   }
@@ -137,7 +106,7 @@ export class JobChanges {
   /** Returns false if the job has no wait that can be ended. */
   async wake(id: string): Promise<boolean> {
     try {
-      await this.link.json({ method: "POST", path: `${jobPath(id)}/wake`, change: true }).catch(explainOldServer("wake"));
+      await this.link.json({ method: "POST", path: `${jobPath(id)}/wake`, change: true });
       return true;
     } catch (error) {
       return hasCode(error, "conflict") ? false : falseIfMissing(error);
@@ -146,7 +115,7 @@ export class JobChanges {
 
   remove(id: string, query: string, idempotencyKey?: string): Promise<boolean> {
     return this.link
-      .json({ method: "DELETE", path: jobPath(id) + query + (query && this.holdQuery), change: true, idempotencyKey })
+      .json({ method: "DELETE", path: jobPath(id) + query + this.holdQuery, change: true, idempotencyKey })
       .then(() => true, falseIfMissing);
   }
 }
@@ -157,5 +126,5 @@ function falseIfMissing(error: unknown): false {
 }
 
 function noHold(error: unknown): undefined {
-  if (!hasCode(error, "not_found", "upgrade_pending", "forbidden", "invalid")) throw error;
+  if (!hasCode(error, "not_found", "forbidden")) throw error;
 }

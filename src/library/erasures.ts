@@ -2,9 +2,8 @@
 
 import { asksForDryRun, hasDryRun } from "../base/dry-run.ts";
 import { isObject } from "../base/values.ts";
-import type { ClientCall } from "../client/caller.ts";
 import { eraseAll, type EraseSelection } from "../client/erasures.ts";
-import { explainOldServer, invalid } from "./errors.ts";
+import { invalid } from "./errors.ts";
 import type { Lifetime } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
 import type { ErasedJobs, EraseOptions } from "./retention-types.ts";
@@ -33,9 +32,8 @@ async function send(link: ClusterLink, selection: EraseSelection, options: Erase
     if (/^dry/i.test(name)) throw invalid(name, "unknown option; did you mean dryRun?");
     link.options.warn(`erase() ignores the option ${name}; its options are thorough and dryRun`);
   }
-  const json = <T>(call: ClientCall): Promise<T> => link.json<T>(call).catch(explainOldServer("erase"));
-  const flags = { thorough: options.thorough || undefined, dry_run: options.dryRun || undefined };
-  const { erased, refused, left, warnings } = await eraseAll(json, { ...selection, ...flags });
+  const flags = { thorough: options.thorough, dry_run: options.dryRun };
+  const { erased, refused, left, warnings } = await eraseAll((call) => link.json(call), { ...selection, ...flags });
   const gaps = [...(left ? [LEFT] : []), ...(warnings ?? [])];
   if (!options.dryRun) for (const gap of gaps) link.options.warn(`erase(): ${gap}`);
   return {

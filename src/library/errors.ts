@@ -30,15 +30,6 @@ export function hasCode(error: unknown, ...codes: readonly PawlError["code"][]):
   return error instanceof PawlError && codes.includes(error.code);
 }
 
-/** For a route that older members lack. Their 404 names no field, unlike the 404 for a missing job. */
-export function explainOldServer(call: string): (error: unknown) => never {
-  return (error) => {
-    if (!(error instanceof PawlError) || error.code !== "not_found" || error.field !== undefined) throw error;
-    const message = `${call}() needs a newer version of Pawl; upgrade every member of the cluster`;
-    throw new PawlError("upgrade_pending", message, { outcome: error.outcome, cause: error });
-  };
-}
-
 /** Maps option names from other job libraries to their equivalents in Pawl. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   delay: "in",

@@ -39,7 +39,7 @@ export function isUnique(defaults: Pick<EnqueueOptions, "unique">, own: Pick<Enq
   return unique !== undefined;
 }
 
-/** Converts a duration to ISO 8601, the only format that members on older versions accept. */
+/** Converts a duration to ISO 8601. */
 export function isoDuration(value: Duration | undefined, field: string): string | undefined {
   return value === undefined ? undefined : `PT${durationMsOf(value, field) / 1_000}S`;
 }
@@ -102,7 +102,7 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
     max_concurrent: get("maxConcurrent"),
     rate: get("rate"),
     burst: get("burst"),
-    // Older members refuse the field even if it is false.
+    // False is the default, which a stored job leaves out.
     large_values: get("largeValues") === false ? undefined : get("largeValues"),
     delivery: get("delivery"),
     overlap: get("overlap"),

@@ -3,7 +3,7 @@
 import { asksForDryRun, noDryRun } from "../base/dry-run.ts";
 import { jobGroupCalls } from "../client/job-groups.ts";
 import type { JobGroupName, JobGroupStatus } from "../protocol/job-groups.ts";
-import { checkNames, explainOldServer, hasCode } from "./errors.ts";
+import { checkNames, hasCode } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
 import { keyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
@@ -28,7 +28,7 @@ export function groupHandle(
   const name = { job_type: job.type, key: keyText(key), summary_type: options.then?.type };
   const calls = jobGroupCalls((call) => link.json(call));
   const send = <T>(call: (group: JobGroupName) => Promise<T>): Promise<T> =>
-    inOrder(job, key, async () => call({ ...name, namespace: await link.namespace() }).catch(explainOldServer("group")));
+    inOrder(job, key, async () => call({ ...name, namespace: await link.namespace() }));
   return {
     async status() {
       const { counts, items, summary } = await send(calls.get);

@@ -1,18 +1,10 @@
-// The public types of what a worker runs: handlers and hooks. They extend those of types.ts, which users' fakes implement.
+// The public types of what a worker runs: handlers and hooks.
 
-import type { DefineOptions, JobContext, JobDefinition } from "./types.ts";
+import type { JobContext, JobDefinition, JobSettings } from "./types.ts";
 import type { ReceivedSignal } from "../handler/workflow-types.ts";
 
-/** The fields that Pawl always sets, although a context that you build for a test can leave them out. */
-export type AttemptFacts = {
-  /** The payload as it was enqueued, before `input` has checked it. */
-  readonly payload: unknown;
-  /** Whether the run fails for good if this attempt throws. A timeout or a lost worker can end it too, which only `onFailure` sees. */
-  readonly isLastAttempt: boolean;
-};
-
 /** The context that a hook gets. `jobId` and `executionId` name the run that has ended, and `attempt` counts the hook's own attempts. */
-export type HookContext = JobContext<JobDefinition, AttemptFacts> & {
+export type HookContext = JobContext & {
   /** Which hook this is. */
   readonly hook: "onFailure" | "onCancel";
   /** How the run ended. "unknown" means that an at-most-once run was cut off, and may have done its work. */
@@ -24,7 +16,7 @@ export type HookContext = JobContext<JobDefinition, AttemptFacts> & {
   /** The values of the steps that the run has stored, by name. A step without a value may still have taken effect. */
   readonly steps: Readonly<Record<string, unknown>>;
   /** The run's signals, by the wait that took each. Of those that no wait took, it has the oldest of each topic, under that topic. */
-  readonly signals?: Readonly<Record<string, ReceivedSignal>>;
+  readonly signals: Readonly<Record<string, ReceivedSignal>>;
 };
 
 /** Hooks run after the run has ended, at least once, with ten attempts of their own. A one-off job's hooks never run at once. */
@@ -35,15 +27,19 @@ export type JobHooks<Payload> = {
   readonly onCancel?: (payload: Payload, ctx: HookContext) => unknown;
 };
 
-/** What `defineJob` takes, including the hooks. */
-export type JobOptions<Payload, Result, Item extends JobDefinition = JobDefinition> = Omit<DefineOptions<Payload, Result, Item>, "run"> &
+/** What `defineJob` takes. */
+export type JobOptions<Payload, Result, Item extends JobDefinition = JobDefinition> = JobSettings &
   JobHooks<Payload> & {
     /**
      * Does the work. Throw to fail the attempt, or return a result of up to 4 KiB as JSON. It can run more than once for the same job.
      * With `largeValues`, the result can have 256 KiB.
      * Leave it out if another program runs this job, or to add it with `implement`.
      */
-    readonly run?: (payload: Payload, ctx: JobContext<Item, AttemptFacts>) => Result;
+    readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;
+    /** With "unfinished", `enqueue` needs a `key`, which is free again once that job has finished. */
+    readonly unique?: "unfinished" | undefined;
+    /** A stopped attempt keeps its slot and concurrency key until the handler ends, for up to 30 seconds instead of about five. */
+    readonly waitWhenStopped?: boolean | undefined;
   };
 
 type Returned<Result> = [Result] extends [void] ? unknown : Result | PromiseLike<Result>;
@@ -51,5 +47,5 @@ type Returned<Result> = [Result] extends [void] ? unknown : Result | PromiseLike
 /** What `defineJob` returns. `Payload` and `Result` are the types in the handler, and `Job` has those that callers see. */
 export type DefinedJob<Job extends JobDefinition, Payload, Result, Item extends JobDefinition = JobDefinition> = Job & {
   /** Returns a copy with this handler and these hooks, for `work`. Use it when they need services that exist only at run time. */
-  implement(run: (payload: Payload, ctx: JobContext<Item, AttemptFacts>) => Returned<Result>, hooks?: JobHooks<Payload>): Job;
+  implement(run: (payload: Payload, ctx: JobContext<Item>) => Returned<Result>, hooks?: JobHooks<Payload>): Job;
 };

@@ -10,25 +10,25 @@ import { settingsCheck } from "./ignored-settings.ts";
 import { refusalOf, validated } from "./payload.ts";
 import type { AroundHook, JobContext, JobDefinition, RunLogger } from "./types.ts";
 import { abilityType, hookedJobId, hookNames, type HookName, type HookPayload } from "../base/abilities.ts";
-import type { AttemptFacts, HookContext } from "./handler-types.ts";
+import type { HookContext } from "./handler-types.ts";
 import type { WorkflowSteps } from "../handler/workflow-steps.ts";
 import type { WaitOptions } from "../handler/workflow-types.ts";
 import { childRequest } from "./children.ts";
 import type { CallOptions } from "./workflow-types.ts";
 import { askForWait } from "../handler/stops.ts";
-import { OLD_HOST } from "./stop-work.ts";
 
-type Optional = "namespace" | "labels" | "inputs" | "traceparent" | "upstream" | "checkpoint" | "progress" | "step" | "sleep";
+type Optional = "traceparent" | "upstream" | "checkpoint";
+type Given = "jobId" | "executionId" | "namespace" | "attempt" | "token" | "payload" | "labels" | "inputs" | "signal";
 
 /** The part of a node's `HandlerContext` that definitions need. */
-export type HostContext = Pick<JobContext, "jobId" | "executionId" | "attempt" | "token" | "signal" | "save" | "heartbeat"> & {
+export type HostContext = Pick<JobContext, Given | "progress" | "save" | "heartbeat" | "step" | "sleep"> & {
   readonly [Name in Optional]?: JobContext[Name] | undefined;
 } & LastAttemptSource & {
-    readonly payload: unknown;
     readonly scheduledAtMs: number;
     readonly logger: RunLogger;
     /** Called just before the user's handler. Throws if the attempt may no longer start. */
     readonly begin?: () => void;
+    readonly [ADVISOR]?: Advisor;
     readonly [SUPERVISE]?: (handler: () => unknown) => Promise<unknown>;
     /** Untyped, so that the package needn't ship the runtime's declarations. */
     readonly [WORKFLOW]?: () => unknown;
@@ -60,7 +60,7 @@ export function toHandlers(
     if (handlers.has(job.type)) throw invalid("jobs", `two definitions have the type ${job.type}`);
     const checkSettings = settingsCheck(job);
     handlers.set(job.type, (host) => {
-      checkSettings?.((host[SUPERVISE] as { readonly [ADVISOR]?: Advisor } | undefined)?.[ADVISOR], host.namespace);
+      checkSettings?.(host[ADVISOR], host.namespace);
       const context = contextOf(job, host);
       return around === undefined ? runDefinition(job, host, context) : runAround(job, host, around, context, runDefinition);
     });
@@ -119,21 +119,21 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
   host.begin?.();
   if (options.waitWhenStopped === true) askForWait(host.signal);
   if (isWorkflow !== true) return await options.run?.(verdict.value, context);
-  if (host[WORKFLOW] === undefined) return unsupported();
-  const runtime = host[WORKFLOW]() as WorkflowSteps | undefined;
-  if (options.stopOnFailure === true && runtime !== undefined && runtime.stop === undefined) throw new Error(OLD_HOST);
-  const waits = runtime && {
+  const runtime = host[WORKFLOW]?.() as WorkflowSteps;
+  const waits = {
     waitFor: Object.defineProperty((name: string, own: WaitOptions) => runtime.waitFor(name, own), WORKFLOW, { value: runtime }),
     call: (name: string, job: JobDefinition, payload: unknown, own?: CallOptions) =>
       runtime.call(name, childRequest(host, job, payload, own)),
   };
   const run = (): unknown => options.run?.(verdict.value, Object.assign(context, waits));
-  return await runtime?.run(run, options.stopOnFailure, options.onFailure !== undefined);
+  return await runtime.run(run, options.stopOnFailure, options.onFailure !== undefined);
 }
 
 async function runHook(job: JobDefinition, hook: HookName, host: HostContext, around: AroundHook | undefined): Promise<void> {
   if (hookedJobId(host.jobId) === undefined) throw new GiveUp(`only Pawl creates the jobs that run ${hook}`);
   const { job_id: jobId, execution_id: executionId, status, error, inputs, steps, ...ended } = host.payload as HookPayload;
+  // The oldest signal of each name wins.
+  const signals = (ended.signals ?? []).map(({ name, topic, value }) => [name, { topic, value: storedValue(value) }]).toReversed();
   const context: HookContext = Object.assign(contextOf(job, host), {
     hook,
     jobId,
@@ -144,10 +144,8 @@ async function runHook(job: JobDefinition, hook: HookName, host: HostContext, ar
     payload: Object.keys(inputs).length === 0 ? ended.payload : { ...(ended.payload as object | null), ...inputs },
     key: `${executionId}~${hook}`,
     steps: Object.fromEntries(steps.map(({ name, value }) => [name, storedValue(value)])),
+    signals: Object.fromEntries(signals),
   });
-  // The oldest signal of each name wins. The field isn't enumerable, because programs log and compare their contexts.
-  const signals = (ended.signals ?? []).map(({ name, topic, value }) => [name, { topic, value: storedValue(value) }]).toReversed();
-  Object.defineProperty(context, "signals", { value: Object.fromEntries(signals), writable: true, configurable: true });
   await (around === undefined ? callHook(job, host, context) : runAround(job, host, around, context, callHook));
 }
 
@@ -164,9 +162,9 @@ async function callHook({ options }: JobDefinition, host: HostContext, context: 
   await options[context.hook as HookName]?.(payload, context);
 }
 
-function contextOf({ type }: JobDefinition, host: HostContext): JobContext & AttemptFacts {
+function contextOf({ type }: JobDefinition, host: HostContext): JobContext {
   const { payload, jobId, executionId, namespace, attempt, token, traceparent, checkpoint, logger, save, heartbeat } = host;
-  const { labels = {}, inputs = {}, upstream = [], progress = heartbeat, step = unsupported, sleep = unsupported } = host;
+  const { labels, inputs, upstream = [], progress, step, sleep } = host;
   // oxfmt-ignore
   return withLastAttemptOf(host, withSignalOf(host, {
     payload, jobType: type, jobId, executionId, namespace, attempt, token, traceparent, checkpoint, labels, inputs, upstream,
@@ -174,10 +172,6 @@ function contextOf({ type }: JobDefinition, host: HostContext): JobContext & Att
     scheduledAt: new Date(host.scheduledAtMs),
     log: Object.assign((message: string) => logger.info(message), logger),
   }));
-}
-
-function unsupported(): Promise<never> {
-  return Promise.reject(new Error("steps, sleep and workflows need a newer version of the pawl package in this worker"));
 }
 
 function declarationOnly(): Promise<never> {

@@ -1,7 +1,6 @@
 // Counts and lists the jobs of `pawl.jobs`.
 
 import { keyIn } from "../base/derived-ids.ts";
-import { isUnknownField, PawlError } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
 import { batchIds } from "../client/find-jobs.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
@@ -15,10 +14,6 @@ export const unfinishedStatuses = ["scheduled", "waiting", "running", "retrying"
 const PAGE_JOBS = 100;
 const SORTS = { newest: "-time", oldest: "time" } as const;
 const LETTER_CURSOR = "t:";
-/** What members of earlier versions refuse in these requests. */
-const NEW_FILTERS = ["counted_as", "error", "alerts", "recurring", "deleted"];
-const NEW_FIELDS = ["namespace", "queue", "counted_as", "reason", "fair", "final", ...NEW_FILTERS.map((name) => `select.${name}`)];
-const NEW_OPTIONS = new Map<unknown, string>(Object.entries({ details: "`details`", sort: "`order`" }));
 
 /** Whatever is left out matches everything. */
 export type SetScope = { readonly type?: string; readonly queue?: string };
@@ -121,7 +116,7 @@ export class JobSetReader {
         (pair): pair is [string, string] => pair[1] !== undefined,
       );
       const path = `${API}/${route}?${new URLSearchParams(given).toString()}`;
-      return this.link.caller.run({ method: "GET", path }, read).catch(explainOlderMember);
+      return this.link.caller.run({ method: "GET", path }, read);
     });
   }
 }
@@ -143,12 +138,4 @@ function entryOf(job: Job, status: JobSetStatus, { error, cursor }: Job | Letter
   const payload = job.payload as never;
   const asked = { ...(details && { details: detailsFrom(details) }), ...(cursor && { cursor }) };
   return { id, type, key: keyIn(id, namespace, type), status, payload, error: error ?? undefined, labels, ...asked };
-}
-
-export function explainOlderMember(error: unknown, call = "jobs"): never {
-  if (!(error instanceof PawlError) || error.code !== "invalid") throw error;
-  const option = NEW_OPTIONS.get(error.field);
-  if (!option && error.field !== "action" && !(NEW_FIELDS.includes(error.field ?? "") && isUnknownField(error))) throw error;
-  const message = `${option ?? `${call}()`} needs a newer version of Pawl; upgrade every member of the cluster`;
-  throw new PawlError("upgrade_pending", message, { outcome: error.outcome, cause: error });
 }

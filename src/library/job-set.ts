@@ -8,7 +8,7 @@ import { libraryLimits } from "../limits/library.ts";
 import { wantsDetails } from "./details.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
-import { explainOlderMember, JobSetReader, unfinishedStatuses, type SetFilter, type SetScope } from "./job-set-reader.ts";
+import { JobSetReader, unfinishedStatuses, type SetFilter, type SetScope } from "./job-set-reader.ts";
 import type { JobSet, JobSetChange, JobSetStatus } from "./job-set-types.ts";
 import type { Lifetime } from "./lifetime.ts";
 import { API, type ClusterLink } from "./link.ts";
@@ -41,7 +41,7 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
   const operate = async (action: string, isDry: boolean, select: object, options: object = {}): Promise<JobSetChange> => {
     const begun = await life.call(async () => {
       const body = { action, select: { ...(await reader.scopeFields()), ...select }, ...options, ...(isDry && { dry_run: true }) };
-      return link.json<Operation>({ method: "POST", path: `${API}/operations`, body, change: true }).catch(explainOlderMember);
+      return link.json<Operation>({ method: "POST", path: `${API}/operations`, body, change: true });
     });
     return logged(link, await finished(link, life, begun));
   };
@@ -76,7 +76,7 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       const isDry = isDryRun(link, "redrive", options, second);
       checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "largeValues", "dryRun"]);
       const { steps, force, retry, largeValues } = options;
-      const choice = { steps, force: force || undefined, retry, large_values: largeValues || undefined };
+      const choice = { steps, force, retry, large_values: largeValues };
       if (options.id !== undefined) return decide(options, isDry, "POST", "/redrive", choice);
       if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
       return operate("redrive", isDry, { labels: options.labels, error: options.error }, choice);
@@ -95,7 +95,7 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       // Whoever clears a queue doesn't mean to stop watching it, and whoever drains it doesn't mean to end its schedules.
       const kinds = { alerts: false, ...(options.status && { recurring: false }), ...(options.running && { deleted: true }) };
       const select = { labels: options.labels, counted_as: options.status, ...kinds };
-      return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave", final: options.final || undefined });
+      return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave", final: options.final });
     },
     async setAside(options = {}, second?: unknown) {
       const isDry = isDryRun(link, "setAside", options, second);

@@ -1,33 +1,21 @@
-// What all of the library's calls share: the caller, the namespace, and the fallback for older members.
+// What all of the library's calls share: the caller, the namespace and the warnings.
 
-import { isUnknownField, PawlError } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
 import { isObject } from "../base/values.ts";
-import { Caller, asUnknown, textOf, type CallerOptions, type ClientCall } from "../client/caller.ts";
+import { Caller, textOf, type CallerOptions, type ClientCall } from "../client/caller.ts";
+import { oldServerRefusal } from "../client/failure.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
 import { Rights } from "../jobs/access.ts";
-import { libraryLimits } from "../limits/library.ts";
 import type { System } from "../system.ts";
 import { invalid } from "./errors.ts";
 import { KeyQueues, QueueNames } from "./queue-names.ts";
 
 export const API = "/api/v1";
-const NEW_NAMES = ["if_exists", "at_latest", "declare_type", "restart", "keep_signals", "traceparent", "finished"];
-/** No older request can carry these settings, so one job that has them must not make every call fall back. */
-const NEW_SETTINGS = ["rate", "burst", "queue", "large_values"];
 
 export type ClusterLinkOptions = CallerOptions & { readonly namespace: string | undefined; readonly warn: (message: string) => void };
 
 /** The fields of a job that the library reads. */
-export type FetchedJob = {
-  readonly job_type: string;
-  readonly namespace?: string;
-  readonly status: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly removed?: string;
-  readonly execution_id?: string | null;
-  readonly error?: string | null;
-};
+export type FetchedJob = { readonly status: string; readonly labels?: Readonly<Record<string, string>>; readonly removed?: string };
 
 export class ClusterLink {
   readonly options: ClusterLinkOptions;
@@ -37,7 +25,6 @@ export class ClusterLink {
   private readonly warned = new Set<string>();
   private readonly queues = new QueueNames();
   private readonly keyQueues = new KeyQueues();
-  private fallbackUntilMs: number | undefined;
 
   constructor(options: ClusterLinkOptions) {
     const { namespace } = options;
@@ -71,8 +58,8 @@ export class ClusterLink {
     return this.caller.run(call, readJson<T>);
   }
 
-  job(id: string, signal?: AbortSignal): Promise<FetchedJob> {
-    return this.json({ method: "GET", path: jobPath(id), signal });
+  job(id: string): Promise<FetchedJob> {
+    return this.json({ method: "GET", path: jobPath(id) });
   }
 
   /** The configured namespace, or else the one that the cluster would choose for this token, or else the only one that it can read. */
@@ -84,7 +71,9 @@ export class ClusterLink {
   }
 
   private async askNamespace(): Promise<string> {
-    const { grants } = await this.json<{ grants: string[] }>({ method: "GET", path: `${API}/auth/me` });
+    const { grants, version } = await this.json<{ grants: string[]; version: string }>({ method: "GET", path: `${API}/auth/me` });
+    const refusal = oldServerRefusal(version);
+    if (refusal !== undefined) throw refusal;
     const rights = new Rights(grants);
     const allowed = [...(rights.where("jobs:write") ?? ["default"])].sort();
     if (allowed.includes("default")) return "default";
@@ -93,38 +82,14 @@ export class ClusterLink {
     return allowed[0] ?? (another === undefined ? readable : "default");
   }
 
-  /** Calls `current`, and falls back to `older` if a member is too old for that request. After that, it skips `current` for a while. */
-  async withFallback<T>(current: () => Promise<T>, older: () => Promise<T>): Promise<T> {
-    if (this.fallbackUntilMs !== undefined && this.system.monotonicMs() < this.fallbackUntilMs) return older();
-    try {
-      return await current();
-    } catch (error) {
-      if (!isTooNew(error)) throw error;
-      this.fallbackUntilMs = this.system.monotonicMs() + libraryLimits.fallbackMs;
-      return older().catch((second: unknown) => {
-        throw error.outcome === "unknown" && second instanceof PawlError ? asUnknown(second) : second;
-      });
-    }
-  }
-
   /** Resolves early if the signal aborts. */
   sleep(forMs: number, signal?: AbortSignal): Promise<void> {
     return pause(this.system, forMs, signal);
   }
 }
 
-/** Whether a call was refused because some member is too old for it. */
-export function isTooNew(error: unknown): error is PawlError {
-  if (!(error instanceof PawlError) || NEW_SETTINGS.includes(error.field ?? "")) return false;
-  return error.code === "upgrade_pending" || (NEW_NAMES.includes(error.field ?? "") && isUnknownField(error));
-}
-
 export function jobPath(id: string): string {
   return `${API}/jobs/${encodeURIComponent(id)}`;
-}
-
-export function hasFinished({ status }: FetchedJob): boolean {
-  return ["completed", "failed", "cancelled", "unknown", "missed", "skipped"].includes(status);
 }
 
 export async function readJson<T>(response: TransportResponse): Promise<T> {

@@ -2,13 +2,11 @@
 
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
-import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
 import { detailsFrom, wantsDetails } from "./details.ts";
-import { explainOlderMember } from "./job-set-reader.ts";
 import { JobFailed, checkNames, hasCode } from "./errors.ts";
-import { API, hasFinished, jobPath, type ClusterLink } from "./link.ts";
+import { API, jobPath, type ClusterLink } from "./link.ts";
 import type { JobReference, JobResultOptions, JobSnapshot } from "./types.ts";
 import { textOf } from "../client/caller.ts";
 
@@ -93,7 +91,7 @@ export async function readStatus(link: ClusterLink, job: JobReference, options: 
   if (!withDetails) return snapshot;
   const run = job.receipt === undefined ? "" : `&receipt=${encodeURIComponent(job.receipt)}`;
   const request = link.json<{ details: object }>({ method: "GET", path: `${jobPath(job.id)}?details=true${run}` });
-  return Object.assign(snapshot, { details: detailsFrom((await request.catch(explainOlderMember)).details) });
+  return Object.assign(snapshot, { details: detailsFrom((await request).details) });
 }
 
 /** A run that hasn't begun has no output yet, and an old one no longer. */
@@ -115,29 +113,7 @@ function snapshotOf(outcome: WireOutcome): JobSnapshot {
   return { done, status, ...Object.fromEntries(present) };
 }
 
-export async function readOutcome(link: ClusterLink, { id, receipt }: JobReference): Promise<WireOutcome> {
+export function readOutcome(link: ClusterLink, { id, receipt }: JobReference): Promise<WireOutcome> {
   const query = receipt === undefined ? "" : `?receipt=${encodeURIComponent(receipt)}`;
-  try {
-    return await link.json({ method: "GET", path: `${jobPath(id)}/result${query}` });
-  } catch (error) {
-    if (isReceiptTooNew(error, receipt)) return readOutcome(link, { id });
-    if (!hasCode(error, "not_found", "upgrade_pending")) throw error;
-    return readOlderOutcome(link, id);
-  }
-}
-
-/** Older members refuse the receipt of an outbox row. They can only report the job's current run. */
-export function isReceiptTooNew(error: unknown, receipt: string | undefined): boolean {
-  return hasCode(error, "invalid") && parseOutboxReceipt(receipt) !== undefined;
-}
-
-/** Older members have no route for results, so this reads the job and then its run. */
-export async function readOlderOutcome(link: ClusterLink, id: string, signal?: AbortSignal): Promise<WireOutcome> {
-  const job = await link.job(id, signal);
-  const { status, execution_id: runId, error } = job;
-  if (!hasFinished(job)) return { done: false, status };
-  if (status !== "completed" || !runId) return { done: true, status, execution_id: runId ?? undefined, error: error ?? undefined };
-  const run = await link.json<{ result?: unknown; warning?: string }>({ method: "GET", path: `${API}/executions/${runId}`, signal });
-  const omitted = /(?:result omitted|the result was left out): (.+)/.exec(run.warning ?? "")?.[1];
-  return { done: true, status, result: run.result, result_omitted: omitted };
+  return link.json({ method: "GET", path: `${jobPath(id)}/result${query}` });
 }

@@ -7,12 +7,12 @@ import { libraryLimits } from "../limits/library.ts";
 import type { System } from "../system.ts";
 import { hasCode } from "./errors.ts";
 import { API, type ClusterLink } from "./link.ts";
-import { isReceiptTooNew, readOlderOutcome, type OutcomeSource, type PendingResult, type WireOutcome } from "./outcomes.ts";
+import type { OutcomeSource, PendingResult, WireOutcome } from "./outcomes.ts";
 
 type Kind = "full" | "partial" | "short";
 type Poll = { readonly kind: Kind; readonly waiters: Set<PendingResult>; readonly stop: AbortController };
 
-const { waitersPerPollMax, partialPollsMax, longPollMs, shortPollMs, fullPollPauseMs, pollRetryMs, readsAtOnce } = libraryLimits;
+const { waitersPerPollMax, partialPollsMax, longPollMs, shortPollMs, fullPollPauseMs, pollRetryMs } = libraryLimits;
 
 export class ResultPolls implements OutcomeSource {
   readonly system: System;
@@ -77,25 +77,15 @@ export class ResultPolls implements OutcomeSource {
       const { results } = await this.link.json<{ results: (WireOutcome & { index: number })[] }>(call);
       for (const outcome of results) waiters[outcome.index]?.update(outcome);
     } catch (error) {
-      const tooNew = waiters.filter(({ receipt }) => isReceiptTooNew(error, receipt));
-      if (tooNew.length === waiters.length) return tooNew.forEach((waiter) => Object.assign(waiter, { receipt: undefined }));
       if (hasCode(error, "invalid", "too_large") && waiters.length > 1) {
         // One waiter's invalid receipt must not fail the other waiters, so keep halving the list until that waiter is isolated.
         const half = waiters.length >> 1;
         for (const part of [waiters.slice(0, half), waiters.slice(half)]) await this.ask(part, 0, signal);
         return;
       }
-      if (hasCode(error, "not_found", "upgrade_pending")) await this.askOlder(waiters, signal);
-      else if (!isTemporary(error)) return waiters.forEach((waiter) => waiter.fail(error));
+      if (!isTemporary(error)) return waiters.forEach((waiter) => waiter.fail(error));
       await this.link.sleep(pollRetryMs, signal);
     }
-  }
-
-  private async askOlder(waiters: readonly PendingResult[], signal: AbortSignal): Promise<void> {
-    const read = ({ id, update, fail }: PendingResult): Promise<unknown> =>
-      readOlderOutcome(this.link, id, signal).then(update, (error: unknown) => isTemporary(error) || fail(error));
-    for (let at = 0; at < waiters.length && !signal.aborted; at += readsAtOnce)
-      await Promise.all(waiters.slice(at, at + readsAtOnce).map(read));
   }
 }
 

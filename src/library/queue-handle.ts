@@ -6,7 +6,6 @@ import { durationMsOf } from "../base/duration-option.ts";
 import type { Queue } from "../client/types.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
 import { isoDuration } from "./fields.ts";
-import { explainOlderMember } from "./job-set-reader.ts";
 import { jobsHandle } from "./job-set.ts";
 import type { Lifetime } from "./lifetime.ts";
 import { API, type ClusterLink } from "./link.ts";
@@ -26,9 +25,7 @@ export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: str
   const fullName = async (): Promise<string> => (isRelativeQueue(name) ? queueIn(await link.namespace(), name) : name);
   const path = async (): Promise<string> => `${API}/queues/${encodeURIComponent(await fullName())}`;
   const change = <T>(method: "PUT" | "POST", rest: string, body?: object): Promise<T> =>
-    inOrder(async () =>
-      link.json<T>({ method, path: `${await path()}${rest}?namespace=${await link.namespace()}`, body, change: true }),
-    ).catch((error: unknown) => explainOlderMember(error, "queue"));
+    inOrder(async () => link.json<T>({ method, path: `${await path()}${rest}?namespace=${await link.namespace()}`, body, change: true }));
   const isDry = (given: unknown): boolean => {
     if (asksForDryRun(given)) link.warnOnce("dry queue", "a queue has no dry run, so the call changed nothing");
     return asksForDryRun(given);

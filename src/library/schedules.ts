@@ -4,7 +4,7 @@ import { derivedId } from "../base/derived-ids.ts";
 import { isObject } from "../base/values.ts";
 import { scheduleSetCalls } from "../client/schedule-sets.ts";
 import type { ScheduleSetBody } from "../protocol/schedule-sets.ts";
-import { checkNames, explainOldServer, invalid } from "./errors.ts";
+import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition, jobFields, SETTINGS, type WireFields } from "./fields.ts";
 import { keyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
@@ -62,9 +62,7 @@ async function prepareSchedule(link: ClusterLink, name: string, schedule: Schedu
 }
 
 async function sendSchedules(link: ClusterLink, body: ScheduleSetBody): Promise<ScheduleChanges> {
-  const changes = await scheduleSetCalls((call) => link.json(call))
-    .set(body)
-    .catch(explainOldServer("setSchedules"));
+  const changes = await scheduleSetCalls((call) => link.json(call)).set(body);
   if (changes.status === "outdated") {
     const problem = `the schedules "${body.name}" weren't changed, because their version is ${changes.version}, above ${body.version}`;
     link.options.warn(`${problem}. After a rollback, run \`pawl schedule reset ${body.name} --namespace ${body.namespace}\`, and restart`);

@@ -3,7 +3,7 @@
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { signalSizeProblem } from "../definition/steps.ts";
-import { checkNames, explainOldServer, invalid } from "./errors.ts";
+import { checkNames, invalid } from "./errors.ts";
 import { randomId, referenceOf } from "./ids.ts";
 import { API, jobPath, type ClusterLink } from "./link.ts";
 import { JsonText, checkJson } from "./payload.ts";
@@ -51,7 +51,7 @@ export async function sendSignal(
 ): Promise<JobReference> {
   const path = `${isRun ? `${API}/executions/${to}` : jobPath(to)}/signal${query}`;
   const call = { method: "POST", path, body, change: true, idempotencyKey: key ?? randomId(link.system) } as const;
-  return { id: (await link.json<{ job_id: string }>(call).catch(explainOldServer("signal"))).job_id };
+  return { id: (await link.json<{ job_id: string }>(call)).job_id };
 }
 
 /** Unlike other shortages, a run's own limit doesn't pass. */

@@ -5,8 +5,6 @@ import type { WorkflowSteps } from "../handler/workflow-steps.ts";
 import type { WorkOutcome } from "../handler/workflow-types.ts";
 import type { WorkflowContext } from "./workflow-types.ts";
 
-export const OLD_HOST = "stopWork and stopOnFailure need a newer version of the pawl package in this worker";
-
 /**
  * Ends the run's backoffs and waits, and cancels its unfinished descendants. Resolves once they and the steps in flight have ended, with
  * the outcome of every call so far, by name. The promises of the stopped calls never settle. Like a sleep, it needs a unique name.
@@ -16,8 +14,7 @@ export const OLD_HOST = "stopWork and stopOnFailure need a newer version of the 
  */
 export function stopWork(ctx: WorkflowContext, name: string): Promise<Readonly<Record<string, WorkOutcome>>> {
   // The runtime is attached to a function, so that a copy of the context has it too.
-  const runtime = (ctx?.waitFor as { readonly [WORKFLOW]?: Partial<WorkflowSteps> } | undefined)?.[WORKFLOW];
+  const runtime = (ctx?.waitFor as { readonly [WORKFLOW]?: WorkflowSteps } | undefined)?.[WORKFLOW];
   if (runtime === undefined) throw new GiveUp('stopWork needs the context of a workflow\'s handler, like stopWork(ctx, "stop")');
-  if (runtime.stop === undefined) throw new GiveUp(OLD_HOST);
   return runtime.stop(name) as Promise<Record<string, WorkOutcome>>;
 }

@@ -64,24 +64,10 @@ export type JobSettings = {
   readonly description?: string | undefined;
   /** How long to keep the job's data once it has finished, like `{ completed: "1h" }`. Its key stays taken. */
   readonly keep?: KeepSettings | undefined;
-  /** Allows results, steps and signals of up to 256 KiB each, and 4 MiB of each kind in a run. Older workers don't get the job. */
+  /** Allows results, steps and signals of up to 256 KiB each, and 4 MiB of each kind in a run. */
   readonly largeValues?: boolean | undefined;
   /** Who to contact about the job. Lists and alerts show it. */
   readonly owner?: string | undefined;
-};
-
-/** What `defineJob` takes. */
-export type DefineOptions<Payload, Result, Item extends JobDefinition = JobDefinition> = JobSettings & {
-  /**
-   * Does the work. Throw to fail the attempt, or return a result of up to 4 KiB as JSON. It can run more than once for the same job.
-   * With `largeValues`, the result can have 256 KiB.
-   * Leave it out if another program runs this job.
-   */
-  readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;
-  /** With "unfinished", `enqueue` needs a `key`, which is free again once that job has finished. */
-  readonly unique?: "unfinished" | undefined;
-  /** A stopped attempt keeps its slot and concurrency key until the handler ends, for up to 30 seconds instead of about five. */
-  readonly waitWhenStopped?: boolean | undefined;
 };
 
 /** A type of job, from `defineJob`. Pass it to `enqueue` and to `work`. */
@@ -136,27 +122,25 @@ export type RunLogger = {
   error(message: string): void;
 };
 
-type WithSteps<Known> = StepFunctions & Known;
-
 /**
  * The context that a handler gets for one attempt. In a group's summary job, declare it as `JobContext<typeof item>`, so that the results
  * in `upstream` are typed.
  */
-export type JobContext<Item extends JobDefinition = JobDefinition, Known = unknown> = WithSteps<Known> & {
+export type JobContext<Item extends JobDefinition = JobDefinition> = StepFunctions & {
   /** The name that was passed to `defineJob`. */
   readonly jobType: string;
   /** The job's id, as `enqueue` and `set` return it. */
   readonly jobId: string;
   /** The run's id. It is the same for all attempts, so you can use it as an idempotency key. */
   readonly executionId: string;
-  /** The job's namespace. Older clusters don't send it. */
-  readonly namespace: string | undefined;
+  /** The job's namespace. */
+  readonly namespace: string;
   /** Which attempt of the run this is, starting at 1. */
   readonly attempt: number;
-  /** Whether the run fails for good if this attempt throws. */
-  readonly isLastAttempt?: boolean;
+  /** Whether the run fails for good if this attempt throws. A timeout or a lost worker can end it too, which only `onFailure` sees. */
+  readonly isLastAttempt: boolean;
   /** The payload as it was enqueued, before `input` has checked it. */
-  readonly payload?: unknown;
+  readonly payload: unknown;
   /** Set if this is an attempt of a hook, so that `around` can tell. */
   readonly hook?: "onFailure" | "onCancel";
   /** A fencing token that grows with every attempt. Compare it as a BigInt to refuse writes from an older attempt. */

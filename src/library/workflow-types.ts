@@ -1,9 +1,8 @@
 // The public types of workflows.
 
 import type { WorkflowFunctions } from "../handler/workflow-types.ts";
-import type { AttemptFacts, JobHooks } from "./handler-types.ts";
+import type { JobHooks, JobOptions } from "./handler-types.ts";
 import type {
-  DefineOptions,
   JobContext,
   JobDefinition,
   JobKey,
@@ -16,7 +15,7 @@ import type {
 } from "./types.ts";
 
 /** The context that a workflow's handler gets. Code outside a step runs again in every attempt, so keep all I/O in steps. */
-export type WorkflowContext = Omit<JobContext<JobDefinition, AttemptFacts>, keyof WorkflowFunctions> &
+export type WorkflowContext = Omit<JobContext, keyof WorkflowFunctions> &
   WorkflowFunctions & {
     /** Runs a job as a child, and ignores its result. */
     call<Job extends JobDefinition>(
@@ -83,7 +82,7 @@ export type WorkflowCalls = SignalSender & {
 
 /** What `defineWorkflow` takes. `retry` and `timeout` apply to each step. */
 export type WorkflowOptions<Payload, Result> = JobSettings &
-  Pick<DefineOptions<Payload, Result>, "unique" | "waitWhenStopped"> &
+  Pick<JobOptions<Payload, Result>, "unique" | "waitWhenStopped"> &
   JobHooks<Payload> & {
     /** If the run fails, cancels its unfinished descendants. `onFailure` then waits until they have ended. */
     readonly stopOnFailure?: boolean | undefined;

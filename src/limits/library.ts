@@ -3,8 +3,6 @@
 export const libraryLimits = {
   /** How long a call keeps retrying by default. */
   retryForMs: 15_000,
-  /** If a call is refused because a member is too old to support it, the library falls back to the older API calls for this long. */
-  fallbackMs: 10_000,
   socketsPerServerMax: 64,
   responseHeadMaxBytes: 65_536,
   /** How many batches can be in flight at once. While any batch is in flight, the next batch is sent only once it is full. */
@@ -24,7 +22,6 @@ export const libraryLimits = {
   /** The delay before repeating a poll that has `waitersPerPollMax` waiters, so that more results can accumulate. */
   fullPollPauseMs: 50,
   pollRetryMs: 500,
-  readsAtOnce: 8,
   /** How often a bulk call asks whether it has finished: while it makes progress, and otherwise. */
   operationPollMs: 50,
   operationIdlePollMs: 500,

@@ -8,7 +8,7 @@ import { limits } from "../limits.ts";
 import type { Input, Override } from "./derive.ts";
 import { closed, consistency, count, errorReason, input, text } from "./schema-parts.ts";
 
-/** The features of `pawl apply` that a cluster advertises once all its members are upgraded. */
+/** The command line of 0.7.0 uses these only if the cluster lists them. */
 export const applyFeatures = ["atomic_replace", "commit_details"] as const;
 /** "record" marks a definition as applied when the cluster already matches it. "none" changes nothing and only shows a note. */
 const planActions = ["create", "update", "replace", "remove", "adopt", "record", "none"] as const;
@@ -47,8 +47,8 @@ const last = Type.Object({ id: count, at: text, by: text, commit: Type.Union([co
 export const appliedResponse = Type.Object({
   name: text,
   version: count,
-  state_version: Type.Optional(Type.Integer({ description: "The cluster's state version, which decides what a job can have" })),
-  features: Type.Optional(Type.Array(Type.Enum([...applyFeatures]))),
+  state_version: Type.Integer({ description: "The cluster's state version, which decides what a job can have" }),
+  features: Type.Array(Type.Enum([...applyFeatures])),
   last_apply: Type.Union([last, Type.Null()]),
   items: Type.Array(Type.Object({ kind, name: text, digest: Type.Optional(Type.String({ description: DIGEST })) })),
   cursor: Type.Union([text, Type.Null()]),

@@ -28,7 +28,7 @@ export function definitionOf(job: Readonly<Record<string, unknown>>): Submission
   const isRecurring = schedule !== null;
   if (!activeStatuses.has(status) && !(isRecurring && status === "running")) return undefined;
   const unused = unusedFields(job);
-  // Omit the default queue, so that older clusters accept the job too.
+  // Omit the default queue, which a new job gets anyway.
   const isDefaultQueue = queue === (typeof namespace === "string" ? (usualQueue(namespace) ?? "default") : "default");
   const kept = Object.entries(job).filter(([name]) => !states.has(name) && !unused.includes(name) && !(isDefaultQueue && name === "queue"));
   return { ...Object.fromEntries(kept), ...(status === "paused" ? { paused: true } : {}) } as Submission;

@@ -14,9 +14,6 @@ export type Shape<Schema extends TSchema> = ReadonlyArrays<Static<Schema>>;
 /** Replaces fields of `T`, for cases where the client's published type differs from the schema. */
 export type Override<T, Fields> = Omit<T, keyof Fields> & Fields;
 
-/** Makes the named fields optional, because older servers omit them. */
-export type AddedLater<T, Names extends keyof T> = Omit<T, Names> & Partial<Pick<T, Names>>;
-
 /** Lets a caller pass `undefined` for an optional field. */
 export type Input<T> = { [Name in keyof T]: undefined extends T[Name] ? T[Name] | undefined : T[Name] };
 

@@ -1,12 +1,12 @@
 // Finds the stable reason of an error that doesn't carry one. Refusals of the state machine can't, because nodes of every version store
-// and forward them alike (H14). Servers up to 0.5.0 send none. The texts of both are frozen.
+// and forward them alike (H14). So their texts are frozen.
 
 import type { ErrorCode, ErrorReason } from "../base/errors.ts";
 
 export type CodedError = { readonly code: string; readonly message: string; readonly reason?: string | undefined };
 type Row = readonly [reason: ErrorReason, code: ErrorCode, text: RegExp];
 
-const STORED_REASONS: readonly Row[] = [
+const ROWS: readonly Row[] = [
   ["job_exists", "exists", /^job \S+ exists; update it with PUT/],
   ["no_such_job", "not_found", /^no such job/],
   ["nothing_to_redrive", "conflict", /^the newest execution of \S+ did not fail, or somebody has decided/],
@@ -17,22 +17,9 @@ const STORED_REASONS: readonly Row[] = [
   ["needs_fresh", "conflict", /^\S+ can't resume, because .* start fresh$/],
   ["needs_restart", "conflict", /, or use restart to run every step again$/],
   ["bad_token", "unauthorized", /^this token is |^send the header Authorization/],
-];
-
-const OLDER_REASONS: readonly Row[] = [
-  ["no_such_job", "not_found", /^there is no job(?: \S+$|_id ")/],
-  ["malformed_execution_id", "not_found", /^there is no execution_id "/],
-  ["unknown_route", "not_found", /^there is no \//],
-  // Today's schema check relies on this row too.
+  // This one comes from the schema check.
   ["unknown_field", "invalid", /^[^\s:]+: unknown field/],
-  ["empty_update", "invalid", /^the body names nothing to change/],
-  ["needs_deletion", "invalid", /DELETE ends the job/],
-  ["needs_adoption", "exists", /but no apply manages it; adopt it,/],
-  ["bodies_missing", "history_incomplete", /leave bodies out of the backup$/],
-  ["read_unconfirmed", "no_quorum", /^no majority confirmed/],
 ];
-
-const ROWS = [...STORED_REASONS, ...OLDER_REASONS];
 
 export function reasonOf({ code, message, reason }: CodedError): string | undefined {
   return reason ?? ROWS.find(([, own, text]) => own === code && text.test(message))?.[0];

@@ -37,7 +37,7 @@ const load = Type.Object(
       ),
     ),
   },
-  { description: "Needs cluster:read in all namespaces. Absent without a leader, or if it runs an older version" },
+  { description: "Needs cluster:read in all namespaces. Absent without a leader" },
 );
 
 export type ClusterLoad = Static<typeof load>;

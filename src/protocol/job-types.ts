@@ -1,10 +1,10 @@
 // The response schema for the list of job types.
 
-import Type, { type TNull, type TOptional, type TSchema, type TUnion } from "typebox";
+import Type, { type TNull, type TSchema, type TUnion } from "typebox";
 import { count, instant, text } from "./schema-parts.ts";
 
-function nullable<Schema extends TSchema>(schema: Schema, description: string): TOptional<TUnion<[Schema, TNull]>> {
-  return Type.Optional(Type.Union([schema, Type.Null()], { description }));
+function nullable<Schema extends TSchema>(schema: Schema, description: string): TUnion<[Schema, TNull]> {
+  return Type.Union([schema, Type.Null()], { description });
 }
 
 export const jobTypeList = Type.Array(
@@ -16,10 +16,9 @@ export const jobTypeList = Type.Array(
     retrying: count,
     sleeping: count,
     failed: Type.Integer({ minimum: 0, description: "Dead letters" }),
-    // Members of earlier versions leave these out.
-    scheduled: Type.Optional(Type.Integer({ minimum: 0, description: "Jobs that are due later, or wait for their upstream jobs" })),
-    waiting: Type.Optional(Type.Integer({ minimum: 0, description: "The sum of due and queued" })),
-    paused: Type.Optional(Type.Integer({ minimum: 0, description: "Paused jobs" })),
+    scheduled: Type.Integer({ minimum: 0, description: "Jobs that are due later, or wait for their upstream jobs" }),
+    waiting: Type.Integer({ minimum: 0, description: "The sum of due and queued" }),
+    paused: Type.Integer({ minimum: 0, description: "Paused jobs" }),
     completed_last_hour: nullable(count, "Executions in this minute and the 59 before. null while a node counts them after an upgrade"),
     oldest_waiting_at: nullable(instant, "Since when the oldest of the waiting ones has waited"),
     retrying_since: nullable(instant, "When the oldest retrying execution began, or finished its last step"),

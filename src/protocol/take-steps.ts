@@ -40,7 +40,7 @@ export function sentStart({ key, stored, mustAsk, workflow }: StepsAtStart): Sen
   const { maxAttempts, initialMs, maxMs, backoff, multiplier, jitter } = workflow.retry;
   const retry = { max_attempts: maxAttempts, initial_ms: initialMs, max_ms: maxMs, backoff, multiplier, jitter };
   const waits = workflow.waits.map(({ inMs, isUnknown, ...wait }) => ({ ...wait, in_ms: inMs, unknown: isUnknown }));
-  return { workflow: { outcomes: stored, waits, retry, can_stop: workflow.canStop }, step_key: key, ask_first: mustAsk };
+  return { workflow: { outcomes: stored, waits, retry, can_stop: true }, step_key: key, ask_first: mustAsk };
 }
 
 export function takenStart(taken: SentStart & { readonly execution_id: string; readonly timeout_ms: number }): StepsAtStart {
@@ -49,12 +49,7 @@ export function takenStart(taken: SentStart & { readonly execution_id: string; r
   const { max_attempts: maxAttempts, initial_ms: initialMs, max_ms: maxMs, ...others } = workflow.retry;
   const waits = workflow.waits.map(({ in_ms: inMs, unknown: isUnknown, ...wait }) => ({ ...wait, inMs, isUnknown }));
   const retry = { maxAttempts, initialMs, maxMs, ...others };
-  return {
-    key,
-    stored: workflow.outcomes as StoredStep[],
-    mustAsk,
-    workflow: { retry, timeoutMs: taken.timeout_ms, waits, canStop: workflow.can_stop },
-  };
+  return { key, stored: workflow.outcomes as StoredStep[], mustAsk, workflow: { retry, timeoutMs: taken.timeout_ms, waits } };
 }
 
 export function sentStep(token: string, step: StepRecord | undefined, sync: WorkflowSync | undefined): object {
@@ -68,7 +63,6 @@ export function sentStep(token: string, step: StepRecord | undefined, sync: Work
     duration_ms: step?.durationMs,
   };
   if (step === undefined) return sent;
-  // Older members know only `failed`.
   if (step.kind === "step" || step.kind === "failure")
     return { ...sent, failed: step.kind === "failure" || undefined, warning: step.warning, after: step.after };
   if (step.kind === "fault" || step.kind === "stray") return { ...sent, kind: step.kind, warning: step.warning };

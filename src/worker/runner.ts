@@ -364,7 +364,7 @@ export class Runner {
       return verdict;
     };
     const display = stepDisplay(system, (step) => this.options.reportProgress?.({ executionId, token, step }));
-    if (atStart?.workflow === undefined) return { system, atStart, hasWorkflows: true, store, display };
+    if (atStart?.workflow === undefined) return { system, atStart, store, display };
     const renew = (timeoutMs: number, attempt = own()): void => {
       if (attempt === undefined || attempt.verdict !== undefined) return;
       attempt.deadlineMs = system.monotonicMs() + timeoutMs;

@@ -82,29 +82,20 @@ test("lists are read page by page to their end", async () => {
   assert.equal(rest.cursor, undefined);
 });
 
-test("many jobs are found by their ids with few requests, and by a server that is older too", async () => {
+test("many jobs are found by their ids with few requests", async () => {
   const ids = Array.from({ length: 250 }, (_, i) => `f${i}:${":".repeat(i < 50 ? 120 : 0)}`);
   const asked: string[] = [];
-  const clientOf = (isOlder: boolean): Client => {
-    const send = async ({ path }: TransportRequest): Promise<TransportResponse> => {
-      asked.push(path);
-      const at = new URL(path, "http://server");
-      const list = at.searchParams.get("job_ids");
-      const one = decodeURIComponent(at.pathname.split("/").at(-1) ?? "");
-      const found = (list?.split(",") ?? [one]).filter((id) => id !== ids[7]).map((id) => ({ job_id: id }));
-      const refused = isOlder && list !== null ? [400, { code: "invalid", detail: "no such field", field: "job_ids" }] : undefined;
-      const missing = list === null && found.length === 0 ? [404, { code: "not_found", detail: "none" }] : undefined;
-      const [status, body] = refused ?? missing ?? [200, list === null ? found[0] : found];
-      const text = async function* () { yield Buffer.from(JSON.stringify(body)); };
-      return { status: status as number, header: () => undefined, body: text() };
-    };
-    return createClient({ server: "http://server", token: TOKEN, transport: { send, close: async () => undefined } });
+  const send = async ({ path }: TransportRequest): Promise<TransportResponse> => {
+    asked.push(path);
+    const list = new URL(path, "http://server").searchParams.get("job_ids") ?? "";
+    const body = list.split(",").filter((id) => id !== ids[7]).map((id) => ({ job_id: id }));
+    const text = async function* () { yield Buffer.from(JSON.stringify(body)); };
+    return { status: 200, header: () => undefined, body: text() };
   };
-  for (const [isOlder, requests] of [[false, 5], [true, 255]] as const) {
-    const found = await clientOf(isOlder).jobs.find([...ids, ids[0] as string]);
-    assert.deepEqual([...found.keys()].sort(), ids.filter((id) => id !== ids[7]).sort());
-    assert.equal(asked.splice(0).filter((path) => path.length < 16_384).length, requests);
-  }
+  const { jobs } = createClient({ server: "http://server", token: TOKEN, transport: { send, close: async () => undefined } });
+  const found = await jobs.find([...ids, ids[0] as string]);
+  assert.deepEqual([...found.keys()].sort(), ids.filter((id) => id !== ids[7]).sort());
+  assert.equal(asked.filter((path) => path.length < 16_384).length, 5);
 });
 
 test("refusals are PawlErrors with code, field and outcome, and are not tried again", async () => {

@@ -410,7 +410,7 @@ export class FakeBackend implements Backend {
   }
 
   memberApi(): Member {
-    return { selfId: "n1", clusterName: "test", version: "0.1.0" };
+    return { selfId: "n1", clusterName: "test", version: "0.7.0" };
   }
 }
 

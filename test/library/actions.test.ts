@@ -133,10 +133,11 @@ test("a summary runs again once the redriven items have finished", async (t) => 
 
 test("an older server's missing route isn't taken for a missing job", async () => {
   const cluster = new Scripted();
+  cluster.version = "0.4.0";
   const mail = defineJob<unknown>("mail");
   for (const call of [() => cluster.pawl.wake(mail, "k"), () => cluster.pawl.group(mail, "k").cancel()]) {
     const refused = assert.rejects(call(), { code: "upgrade_pending" });
-    (await cluster.one()).refuse(404, "not_found");
+    (await cluster.one()).refuse(404, "not_found", undefined, "there is no /api/v1/that");
     await refused;
   }
 });

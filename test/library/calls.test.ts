@@ -79,35 +79,40 @@ test("sets of one key go in call order, and collapse into the newest that the cl
   assert.equal(await cancelled, false);
 });
 
-test("an older member gets a plain create without the trace, for a while", async (t) => {
+test("a job gets the trace of the active span", async (t) => {
   const span = { spanContext: () => ({ traceId: "a".repeat(32), spanId: "b".repeat(16), traceFlags: 1 }) };
   const registry = Symbol.for("opentelemetry.js.api.1");
   Reflect.set(globalThis, registry, { context: { active: () => ({ getValue: () => span }) } });
   t.after(() => Reflect.deleteProperty(globalThis, registry));
   const cluster = new Scripted();
-  const kept = ended(cluster.pawl.enqueue(mail, 1, { key: 1 }));
-  const first = await cluster.one();
-  assert.equal(first.lines[0]?.["traceparent"], `00-${"a".repeat(32)}-${"b".repeat(16)}-01`);
-  first.refuse(400, "invalid", "if_exists");
-  const { path, lines, refuse } = await cluster.one();
-  assert.deepEqual([path, lines[0]?.["traceparent"], typeof lines[0]?.["schedule_time"]], ["/api/v1/jobs", undefined, "string"]);
-  refuse(409, "exists");
-  assert.equal(await kept, "kept");
-  const set = ended(cluster.pawl.set(mail, 1, { key: 1 }));
-  (await cluster.one(10_000)).refuse(400, "invalid", "traceparent");
-  assert.equal(await set, "upgrade_pending rejected");
-  void cluster.pawl.enqueue(mail);
-  assert.equal((await cluster.one()).path, first.path);
+  void cluster.pawl.enqueue(mail, 1, { key: 1 });
+  assert.equal((await cluster.one()).lines[0]?.["traceparent"], `00-${"a".repeat(32)}-${"b".repeat(16)}-01`);
 });
 
-test("a setting that the cluster is too old for doesn't make other calls fall back", async () => {
+test("a server is asked for its version only after a refusal, and only until it has named a current one", async () => {
   const cluster = new Scripted();
-  const limited = ended(cluster.pawl.enqueue(mail, undefined, { concurrencyKey: "k", rate: "1/1m" }));
-  const first = await cluster.one();
-  first.refuse(409, "upgrade_pending", "rate");
-  void cluster.pawl.enqueue(mail);
-  assert.equal((await cluster.one()).path, first.path);
-  assert.equal(await limited, "upgrade_pending rejected");
+  const seen: string[] = [];
+  for (const [version, code] of [
+    ["0.6.0", "exists"],
+    ["0.6.0", "invalid"],
+    ["0.10.0", "invalid"],
+    ["0.10.0", "invalid"],
+  ] as const) {
+    cluster.version = version;
+    const call = ended(cluster.pawl.enqueue(mail));
+    (await cluster.one()).refuse(400, code);
+    seen.push(`${await call} ${cluster.versionReads}`);
+  }
+  assert.deepEqual(seen, ["exists rejected 0", "upgrade_pending rejected 1", "invalid rejected 2", "invalid rejected 2"]);
+});
+
+test("a connection that asks for its namespace refuses an old server at once", async () => {
+  const cluster = Object.assign(new Scripted({}), { version: "0.6.0" });
+  await assert.rejects(cluster.pawl.enqueue(mail, 1, { key: 1 }), {
+    code: "upgrade_pending",
+    message: /0\.6\.0.*upgrade the members first/,
+  });
+  assert.deepEqual(cluster.requests, []);
 });
 
 test("bad input is refused by name, before anything is sent", async () => {

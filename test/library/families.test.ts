@@ -272,7 +272,7 @@ test("a final cancellation ends a workflow with its hook even if it has failed, 
         await waitFor("payment", { on: "paid", timeout: "1d" });
         await step("ship", down);
       },
-      { retry: { attempts: isFailed ? 1 : 9 }, onCancel: (_, ctx) => seen.push(ctx.signals, Object.keys(ctx).includes("signals")) },
+      { retry: { attempts: isFailed ? 1 : 9 }, onCancel: (_, ctx) => seen.push(ctx.signals) },
     );
     const { pawl, job, id } = play;
     for (const [at, topic] of ["paid", "note", "note"].entries()) await pawl.signal(id, topic, at);
@@ -281,7 +281,7 @@ test("a final cancellation ends a workflow with its hook even if it has failed, 
     assert.equal((await pawl.enqueue(job, undefined, { key: "k" })).status, "kept");
     assert.equal((await pawl.jobs(job).redrive({ steps: "resume", force: true })).changed, 0);
     await pawl.advance("1m");
-    assert.deepEqual(seen, [{ payment: { topic: "paid", value: 0 }, note: { topic: "note", value: 1 } }, false]);
+    assert.deepEqual(seen, [{ payment: { topic: "paid", value: 0 }, note: { topic: "note", value: 1 } }]);
     assert.deepEqual([play.notes, (await pawl.status(id)).status], [["0 charge"], "cancelled"]);
     if (isFailed) assert.match((await pawl.client.jobs.why(id)).text, /^It was cancelled after it had failed/);
     assert.match((await pawl.client.jobs.why(id)).next_step ?? "", /cancelled permanently/);

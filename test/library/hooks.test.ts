@@ -124,19 +124,6 @@ test("isLastAttempt follows the attempts that count, and status() has the last e
   assert.deepEqual(await pawl.status(job), { done: true, status: "failed", error: "attempt 4" });
 });
 
-test("a handler can assign the fields that were added to its context", async () => {
-  const own = { isLastAttempt: "mine", payload: "mine", jobType: "mine" };
-  const job = defineJob("assign", {
-    retry: { attempts: 1 },
-    run(_: undefined, ctx) {
-      const { isLastAttempt, payload, jobType } = { ...Object.assign(ctx as object, own) };
-      return { isLastAttempt, payload, jobType };
-    },
-  });
-  await using pawl = await testPawl({ jobs: [job] });
-  assert.deepEqual(await (await pawl.enqueue(job)).result(), own);
-});
-
 test("a summary gets the error of a failed item", async () => {
   const item = defineJob("item", { run: (isGood: boolean) => isGood || Promise.reject(new GiveUp("no such user")) });
   const then = defineJob("sum", { run: (_: unknown, { upstream }) => upstream.map(({ error }) => error ?? null) });

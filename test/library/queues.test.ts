@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { defineJob } from "../../src/library/index.ts";
 import { testPawl } from "../../src/testing/index.ts";
-import { Scripted } from "./support.ts";
 
 const START_MS = Date.parse("2027-03-01T00:00:00Z");
 
@@ -58,11 +57,4 @@ test("each key's runs start exactly at its rate", async () => {
   assert.deepEqual(sent.toSorted(), ["a", "b"]);
   await pawl.advance("61s");
   assert.equal(sent.length, 3);
-});
-
-test("an older member's refusal asks for an upgrade, and doesn't name a field that the caller never gave", async () => {
-  const script = new Scripted();
-  const refused = assert.rejects(script.pawl.queue("shop:mail").pause(), { code: "upgrade_pending", message: /^queue\(\) needs/ });
-  (await script.one()).refuse(400, "invalid", "namespace");
-  await refused;
 });

@@ -1,6 +1,7 @@
 // A scripted cluster for the job library's tests, and a small Standard Schema.
 
 import { Readable } from "node:stream";
+import { CHECK_PATH } from "../../src/client/silence.ts";
 import { TransportError, type Transport, type TransportRequest } from "../../src/client/transport.ts";
 import { createConnection } from "../../src/library/connection.ts";
 import type { PawlConnection, StandardSchema } from "../../src/library/index.ts";
@@ -16,7 +17,7 @@ type Fields = Record<string, unknown>;
 export type Exchange = TransportRequest & {
   readonly lines: Fields[];
   reply(...lines: object[]): void;
-  refuse(status: number, code: string, field?: string): void;
+  refuse(status: number, code: string, field?: string, detail?: string): void;
   lose(): void;
 };
 
@@ -25,12 +26,15 @@ export class Scripted {
   readonly requests: Exchange[] = [];
   readonly warnings: string[] = [];
   readonly pawl: PawlConnection;
+  /** What the cluster says when it is asked for its version. Those requests are only counted. */
+  version = "0.7.0";
+  versionReads = 0;
 
-  constructor() {
+  constructor({ namespace }: { readonly namespace?: string } = { namespace: "shop" }) {
     const system = Object.assign(this.system, { random: seeded(1) });
     const transport: Transport = { send: (request) => this.hold(request), close: async () => undefined };
     const warn = (text: string): void => void this.warnings.push(text);
-    const link = new ClusterLink({ servers: ["a", "b", "c"], token: "t", namespace: "shop", patienceMs: 15_000, system, transport, warn });
+    const link = new ClusterLink({ servers: ["a", "b", "c"], token: "t", namespace, patienceMs: 15_000, system, transport, warn });
     const host = { workers: new ProcessWorkers(process), isAwaited: () => true };
     this.pawl = createConnection(link, { work: (jobs, options, stop) => runWorker(link, jobs, { ...options, signal: stop }, stop, host) });
   }
@@ -39,6 +43,10 @@ export class Scripted {
     return new Promise((resolve, reject) => {
       const answer = (status: number, lines: object[]): void =>
         resolve({ status, header: () => undefined, body: Readable.from(lines.map((line) => Buffer.from(`${JSON.stringify(line)}\n`))) });
+      if (request.path === CHECK_PATH) {
+        this.versionReads++;
+        return answer(200, [{ version: this.version, grants: [] }]);
+      }
       const lose = (): void => reject(new TransportError("connection reset", true, undefined));
       if (request.signal?.aborted === true) return lose();
       request.signal?.addEventListener("abort", lose);
@@ -49,8 +57,8 @@ export class Scripted {
         ...request,
         lines: texts.filter(Boolean).map((text) => JSON.parse(text) as Fields),
         reply: (...lines) => answer(200, lines),
-        refuse: (status, code, field) =>
-          answer(status, [{ code, field, detail: field ? `${field}: unknown field` : code, outcome: "rejected" }]),
+        refuse: (status, code, field, detail = field ? `${field}: unknown field` : code) =>
+          answer(status, [{ code, field, detail, outcome: "rejected" }]),
         lose,
       });
     });

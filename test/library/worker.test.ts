@@ -13,7 +13,6 @@ const QUIET = { attempts: [], cancel: [], leave: false };
 /** Starts a worker, and gives it one attempt for each handler. */
 async function working(
   handlers: ((ctx: JobContext, cluster: Scripted) => unknown)[],
-  features: string[] = [],
   settings: object = {},
 ): Promise<{ cluster: Scripted; done: Promise<void> }> {
   const cluster = new Scripted();
@@ -27,7 +26,7 @@ async function working(
     attempt: 2,
     timeout_ms: 8_000,
   }));
-  (await cluster.one()).reply({ ...QUIET, attempts, features, valid_for_ms: 5_000 });
+  (await cluster.one()).reply({ ...QUIET, attempts, valid_for_ms: 5_000 });
   return { cluster, done };
 }
 
@@ -61,17 +60,13 @@ test("one request reports a whole round and takes the next, and is repeated unti
   assert.deepEqual(resultsOf(await cluster.one()), []);
 });
 
-test("a worker names its own light types, and only to a cluster that offers groups", async (t) => {
+test("a worker names its own light types", async (t) => {
   t.mock.property(processLightTypes, "types", ["another worker's", "job"]);
   t.mock.method(processLightTypes, "ended", () => undefined);
   const expire = t.mock.method(processLightTypes, "expire", () => undefined);
-  const named: unknown[] = [];
-  for (const features of [[], ["light_types"]]) {
-    const { cluster } = await working([() => 1], features);
-    named.push((await cluster.one()).lines[0]?.["light_types"]);
-  }
-  assert.deepEqual(named, [undefined, ["job"]]);
-  assert.equal(expire.mock.callCount(), 1);
+  const { cluster } = await working([() => 1]);
+  assert.deepEqual((await cluster.one()).lines[0]?.["light_types"], ["job"]);
+  assert.equal(expire.mock.callCount(), 2);
 });
 
 test("during a backlog, taking more attempts doesn't wait for the results", async () => {
@@ -81,8 +76,7 @@ test("during a backlog, taking more attempts doesn't wait for the results", asyn
 });
 
 test("while jobs come often but singly, each costs one request, and no result is lost or held back", async () => {
-  const features = ["keep_open"];
-  const { cluster } = await working([(_, { system }) => new Promise<void>((resolve) => void system.after(10, resolve))], features);
+  const { cluster } = await working([(_, { system }) => new Promise<void>((resolve) => void system.after(10, resolve))]);
   const open: Exchange[] = [];
   const reported: string[] = [];
   const calls: number[] = [];
@@ -91,7 +85,7 @@ test("while jobs come often but singly, each costs one request, and no result is
     for (const call of sent) {
       const { results, wait } = call.lines[0] as { results: { token: string }[]; wait?: string };
       reported.push(...results.map(({ token }) => token));
-      if (wait === undefined || wait === "0ms") call.reply({ ...QUIET, features });
+      if (wait === undefined || wait === "0ms") call.reply(QUIET);
       else open.push(call);
     }
     return sent.length === 0 ? 0 : sent.length + (await collect());
@@ -99,12 +93,12 @@ test("while jobs come often but singly, each costs one request, and no result is
   await collect();
   for (let token = 10; token < 30; token++) {
     const attempt = { token: String(token), type: "job", payload: 0, job_id: "j", execution_id: "e", attempt: 1, timeout_ms: 8_000 };
-    open.shift()?.reply({ ...QUIET, features, attempts: [attempt] });
+    open.shift()?.reply({ ...QUIET, attempts: [attempt] });
     calls.push(await collect());
     assert.equal(reported.at(-1), String(token));
   }
   assert.deepEqual([calls[0], calls.slice(-5), reported.length], [2, [1, 1, 1, 1, 1], 21]);
-  open.shift()?.reply({ ...QUIET, features });
+  open.shift()?.reply(QUIET);
   assert.deepEqual([await collect(), open.length], [0, 1]);
   // The call that is left hangs, so another one must wait for attempts.
   for (let tenths = 0; tenths < 8; tenths++) open.push(...(await cluster.sent(100)));
@@ -114,18 +108,15 @@ test("while jobs come often but singly, each costs one request, and no result is
   assert.deepEqual(reported.slice(21), ["29"]);
 });
 
-test("a worker with hooks warns once if the cluster doesn't run them yet", async () => {
-  for (const [features, hooks, count] of [
-    [undefined, { onFailure: () => undefined }, 1],
-    [["hooks"], { onFailure: () => undefined }, 0],
-    [undefined, {}, 0],
-  ] as const) {
-    const cluster = new Scripted();
-    void cluster.pawl.work([defineJob("job", { run: () => undefined, ...hooks })]);
-    for (let call = 0; call < 2; call++) (await cluster.one()).reply({ ...QUIET, features });
-    await cluster.one();
-    assert.equal(cluster.warnings.filter((text) => text.includes("no onFailure")).length, count);
-  }
+test("a worker hands back what an old member gives it, leaves, and rejects", async () => {
+  const cluster = Object.assign(new Scripted(), { version: "0.6.0" });
+  const done = cluster.pawl.work([defineJob("job", { run: () => assert.fail() })]);
+  const refused = assert.rejects(done, { code: "upgrade_pending", message: /upgrade the members first/ });
+  (await cluster.one()).reply({ ...QUIET, attempts: [{ token: "9", type: "job" }], features: ["steps"] });
+  const last = await cluster.one();
+  assert.deepEqual([resultsOf(last), last.lines[0]?.["leaving"]], [[{ outcome: "declined" }], true]);
+  last.reply({ ...QUIET, leave: true });
+  await Promise.all([refused, cluster.sent()]);
 });
 
 test("an attempt doesn't start once a blocked event loop has used up its lease", async () => {
@@ -145,7 +136,7 @@ test("a handler that returns on its signal hasn't completed, and one that ignore
 });
 
 test("with waitWhenStopped, a handler that ignores its signal keeps its slot for 30 seconds", async () => {
-  const { cluster } = await working([() => new Promise(() => undefined)], [], { waitWhenStopped: true });
+  const { cluster } = await working([() => new Promise(() => undefined)], { waitWhenStopped: true });
   (await cluster.one()).reply({ ...QUIET, cancel: ["9"] });
   let [seconds, results] = [0, [] as object[]];
   for (; results.length === 0 && seconds < 60; seconds++) {
@@ -157,13 +148,12 @@ test("with waitWhenStopped, a handler that ignores its signal keeps its slot for
   assert.ok(seconds >= 30 && seconds <= 32, `${seconds} seconds`);
 });
 
-test("a timeout is held back while its handler runs, if the cluster waits and the worker stays", async () => {
-  for (const [features, isClosed, expected] of [
-    [["overrun"], false, 38],
-    [[], false, 13],
-    [["overrun"], true, 20],
+test("a timeout is held back while its handler runs, if the worker stays", async () => {
+  for (const [isClosed, expected] of [
+    [false, 38],
+    [true, 20],
   ] as const) {
-    const { cluster } = await working([() => new Promise(() => undefined)], [...features]);
+    const { cluster } = await working([() => new Promise(() => undefined)]);
     (await cluster.one()).reply(QUIET);
     if (isClosed) void cluster.pawl.close();
     let [seconds, results] = [0, [] as object[]];
@@ -194,39 +184,36 @@ test("a result that the cluster refuses costs nothing but itself", async () => {
   ]);
 });
 
-test("progress goes only to a member that takes it, and again to the next member", async () => {
+test("progress goes again to the next member", async () => {
   const { cluster } = await working([({ progress }) => new Promise(() => progress(50))]);
   const servers: string[] = [];
   for (let round = 0; round < 16; round++) {
     for (const { body, server, lose, reply } of await cluster.sent(200)) {
       if (String(body).includes('"progress":50')) servers.push(server);
       if (round === 4 || round === 10) lose();
-      else reply(server === "a" ? QUIET : { ...QUIET, features: ["progress"] });
+      else reply(QUIET);
     }
   }
-  assert.deepEqual(servers, ["b", "c"]);
+  assert.deepEqual(servers, ["a", "b", "c"]);
 });
 
-test("only a slow step is named, without a heartbeat, to members that take it, and again after a lost call", async () => {
+test("only a slow step is named, without a heartbeat, and again after a lost call", async () => {
   const handler = async ({ step }: JobContext, { system }: Scripted): Promise<void> => {
     for (const [name, forMs] of Object.entries({ quick: 700, slow: 5_000 }))
       await step(name, () => new Promise<void>((resolve) => void system.after(forMs, resolve)));
     await new Promise(() => undefined);
   };
-  for (const isOffered of [true, false]) {
-    const features = ["progress", "steps", ...(isOffered ? ["current_step"] : [])];
-    const { cluster } = await working([handler], features);
-    const names: string[] = [];
-    for (let round = 0; round < 35; round++) {
-      for (const { body, lose, reply } of await cluster.sent(200)) {
-        assert.doesNotMatch(String(body), /heartbeat/);
-        names.push(...(/"current_step":(?:\{"name":")?(\w+)/.exec(String(body))?.slice(1) ?? []));
-        if (round === 16) lose();
-        else reply({ ...QUIET, features, steps: [{ stored: true }] });
-      }
+  const { cluster } = await working([handler]);
+  const names: string[] = [];
+  for (let round = 0; round < 35; round++) {
+    for (const { body, lose, reply } of await cluster.sent(200)) {
+      assert.doesNotMatch(String(body), /heartbeat/);
+      names.push(...(/"current_step":(?:\{"name":")?(\w+)/.exec(String(body))?.slice(1) ?? []));
+      if (round === 16) lose();
+      else reply({ ...QUIET, steps: [{ stored: true }] });
     }
-    assert.deepEqual(names, isOffered ? ["slow", "slow", "null"] : []);
   }
+  assert.deepEqual(names, ["slow", "slow", "null"]);
 });
 
 test("a revoked token aborts the handlers and rejects work()", async () => {
@@ -245,9 +232,9 @@ test("steps of several runs share a call, which leaves at once and is repeated u
     seen.push(await step("a b", ({ key }) => key).catch(() => signal.aborted));
     await sleep("rest", "3d");
   };
-  const { cluster } = await working([run, run], ["steps"]);
+  const { cluster } = await working([run, run]);
   const [first, ...others] = (await cluster.sent()).filter((call) => stepsOf(call).length > 0);
-  assert.deepEqual([stepsOf(first as Exchange).length, first?.lines[0]?.["features"], others], [2, ["steps"], []]);
+  assert.deepEqual([stepsOf(first as Exchange).length, first?.lines[0]?.["features"], others], [2, ["steps", "large_values", "move"], []]);
   first?.lose();
   const second = await cluster.one(100);
   assert.deepEqual([second.server, second.body, seen], ["b", first?.body, []]);
@@ -258,7 +245,7 @@ test("steps of several runs share a call, which leaves at once and is repeated u
 });
 
 test("a step that a proxy refuses fails only its own run", async () => {
-  const { cluster } = await working([({ step }) => step("a", () => 1), ({ step }) => step("a", () => 2)], ["steps"]);
+  const { cluster } = await working([({ step }) => step("a", () => 1), ({ step }) => step("a", () => 2)]);
   for (let round = 0; round < 3; round++) {
     const call = (await cluster.sent()).find((each) => stepsOf(each).length > 0) as Exchange;
     if (stepsOf(call).some(({ value }) => value === "2")) call.refuse(413, "too_large");
@@ -266,17 +253,4 @@ test("a step that a proxy refuses fails only its own run", async () => {
   }
   const failed = { outcome: "failed", error: `step "a" can't be stored: too_large`, retry: false };
   assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "completed", result: 1 }, failed]);
-});
-
-test("until the cluster offers steps, attempts that need them are handed back", async () => {
-  const { cluster } = await working([
-    ({ step }) => step("a", () => assert.fail()).catch(() => 1),
-    ({ sleep }) => sleep("a", 1),
-    () => Promise.reject(new Retry({ count: false })),
-  ]);
-  const calls = await cluster.sent();
-  const error = "waiting for all members to be upgraded, which steps, sleep and uncounted retries need";
-  assert.deepEqual(calls.flatMap(resultsOf), Array(3).fill({ outcome: "declined", error, retry_after: "2000ms" }));
-  assert.ok(calls.every(({ body }) => !String(body).includes("features")));
-  assert.equal(cluster.warnings.length, 1);
 });

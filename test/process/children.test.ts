@@ -161,7 +161,7 @@ test("`pawl dev` passes no inherited descriptors to its nodes", { skip }, async 
   await withProcess(
     [...program, "dev", "--nodes", "1"],
     async (pid) => {
-      await until("it is ready", 60_000, () => existsSync(join(home, ".pawl", "dev.json")));
+      await until("it is ready", 60_000, () => existsSync(join(home, ".pawl", `dev-${pid}.json`)));
       assertNotPassedOn(pid, processesNaming(home));
     },
     { HOME: home, TMPDIR: home },

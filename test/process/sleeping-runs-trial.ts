@@ -80,18 +80,3 @@ test("runs that the release put to sleep finish as they would have there", async
   assert.deepEqual(await play(t, root, released), expected);
   assert.deepEqual(await play(t, release, current), expected);
 });
-
-test("a stop waits on a node of 0.5.0, and goes on after its upgrade", async (t) => {
-  const { nodes, client } = await layOut(t, ["a"]);
-  const node = nodes[0] as RealNode;
-  await restart(node, release);
-  const stopping = current.defineWorkflow("stopping", { run: (_, ctx) => (void ctx.sleep("nap", "1d"), current.stopWork(ctx, "stop")) });
-  const marked = current.defineWorkflow("marked", { stopOnFailure: true, run: (_, { step }) => step("one", () => 1) });
-  await using pawl = current.connect({ servers: [node.api], token: TOKEN });
-  void pawl.work([stopping, marked]);
-  const jobs = [await pawl.enqueue(stopping), await pawl.enqueue(marked)];
-  for (const { id } of jobs) await until("it waits", 30_000, async () => (await client.jobs.why(id)).text.includes("to be upgraded"));
-  await assert.rejects(pawl.set(marked, undefined, { key: 1, restart: true, keepSignals: true }), { code: "upgrade_pending" });
-  await restart(node, root);
-  assert.deepEqual(await Promise.all(jobs.map((job) => job.result({ timeout: "2m" }))), [{ nap: { status: "cancelled" } }, 1]);
-});

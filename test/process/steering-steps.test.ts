@@ -98,9 +98,6 @@ async function waits({ client, worker, pawl }: Stage): Promise<void> {
   await client.jobs.trigger("flaky");
   assert.match(await pawl("job why flaky"), /waiting for its previous run to finish/, "a retry isn't a sleep");
 
-  await worker.end(await worker.start("early"), { outcome: "declined", error: "waits for all members to be upgraded", retry_after: "90s" });
-  assert.match(await pawl("job why early"), /^waiting: It is waiting for all members to be upgraded/);
-
   await client.nodes.take("older", { instance: "instance-2", types: ["waits"] });
   await client.nodes.drain("waits");
   await client.executions.wake(id);

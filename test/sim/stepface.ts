@@ -73,8 +73,15 @@ export class StepFace {
       return verdict === "stored" ? undefined : verdict;
     };
     const host = { atStart, store, system: world.systemOf(worker.process, () => 0, world.random) };
-    const output = { write: () => undefined };
-    const steps = new AttemptSteps(() => ({ host, executionId, attempt: 1, deliverOnce: attempt.isOnce, signal: abort.signal, output }));
+    const options = {
+      host,
+      executionId,
+      attempt: 1,
+      deliverOnce: attempt.isOnce,
+      signal: abort.signal,
+      output: { write: () => undefined },
+    };
+    const steps = new AttemptSteps(options, () => options);
     try {
       await steps.supervise(() => this.handler(steps, attempt, actions));
     } catch (error) {

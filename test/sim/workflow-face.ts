@@ -92,7 +92,7 @@ export class WorkflowFace {
     const output = { write: () => undefined };
     const hosted = { ...details, namespace: details.namespace ?? "default", attempt: 1, token: String(token), scheduledAtMs: 0, output };
     const handler = this.handlers[type] as (context: HostContext) => unknown;
-    const outcome = await runHandler({ ...hosted, stepHost: () => host }, abort, handler);
+    const outcome = await runHandler({ ...hosted, stepHost: host && (() => host) }, abort, handler);
     if (own !== undefined && !outcome.ok) own.seen = outcome.snooze?.seen;
     worker.report({ token, ...(abort.signal.aborted ? { outcome: "interrupted" } : resultOf(outcome, token)) });
   }
@@ -103,7 +103,6 @@ export class WorkflowFace {
     const system = world.systemOf(worker.process, () => 0, world.random);
     return {
       atStart: atStart as WorkflowHost["atStart"],
-      hasWorkflows: true,
       system: { ...system, after: (delayMs, run) => system.after(delayMs, () => (run(), world.drain())) },
       renew: () => undefined,
       isLeaving: () => worker.isLeaving(),

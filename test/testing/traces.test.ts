@@ -7,7 +7,6 @@ import { linesWithoutTraces } from "../../src/api/job-input/traces.ts";
 import { jobSpecOf } from "../../src/api/parse.ts";
 import { definitionOf } from "../../src/protocol/definition.ts";
 import type { Client } from "../../src/client/index.ts";
-import { upgradePending } from "../../src/jobs/versions.ts";
 import { simulate } from "../../src/testing/index.ts";
 import type { HandlerContext } from "../../src/worker/plugin.ts";
 
@@ -69,10 +68,9 @@ test("only the job's own trace is left out of a batch's hash", () => {
   assert.equal(linesWithoutTraces(Buffer.from(lines)).toString(), `{{"broken\n{${rest}}\n{${rest}}`);
 });
 
-test("a trace needs state version 4, and is no difference to `pawl apply`", () => {
+test("a trace is no difference to `pawl apply`", () => {
   const known = { jobTypes: () => ["mail"], validatePayload: () => undefined };
   const spec = jobSpecOf({ ...job, traceparent }, known, 0);
-  assert.equal(upgradePending(3, { kind: "create", jobId: "j", spec })?.field, "traceparent");
   assert.deepEqual(jobFields(spec), jobFields(jobSpecOf(job, known, 0)));
 });
 

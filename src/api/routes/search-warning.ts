@@ -1,4 +1,4 @@
-// Warns if a bulk operation's search selects jobs that don't contain its exact text. Before Pawl 0.4, a search was literal.
+// Warns if a bulk operation's search selects jobs that don't contain its exact text.
 
 import { PawlError } from "../../base/errors.ts";
 import type { SurveyQuestion } from "../../jobs/views/surveys.ts";

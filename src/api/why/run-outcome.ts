@@ -1,7 +1,7 @@
 // Explains the outcome or current status of a run.
 
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
-import { awaitsUpgrade, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
+import { wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
@@ -73,10 +73,6 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;
       const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
       if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return explainWaitingRun(facts, run, nextAttemptAtMs);
-      if (awaitsUpgrade(run)) {
-        const text = `It is waiting for all members to be upgraded, because it uses steps or snoozes. It will check again${again}.`;
-        return { code: "waiting", text, next: "`pawl cluster status` shows each member's version" };
-      }
       const failure = `Attempt ${run.failedAttempts || run.attempt} failed: ${error}.`;
       const soFar = wasNeverStarted(run) ? NEVER_STARTED : (unsentText(run) ?? failure);
       return { code: "waiting", text: `${soFar} It will be retried${again}.`, next: shows };
@@ -110,7 +106,7 @@ function explainSleep(facts: Facts, { sleep, executionId: id, waitingFor, nextAt
 function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Explanation {
   const { waitingFor, attempt } = run;
   const wait = explainWait(facts, waitingFor, dueAtMs);
-  if (!attempt || ((run.isDeferred || awaitsUpgrade(run)) && attempt === 1)) return wait;
+  if (!attempt || (run.isDeferred && attempt === 1)) return wait;
   if (run.isDeferred) return { ...wait, text: `${wait.text} An earlier attempt may have done part of the work.` };
   if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${NEVER_STARTED}` };
   const earlier = unsentText(run) ?? `Attempt ${attempt} didn't succeed, and may have done part of the work.`;

@@ -7,7 +7,7 @@ import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
 import type { State } from "../../jobs/state.ts";
 import type { AttemptView, ExecutionView } from "../../jobs/views.ts";
 import type { Read } from "./slices.ts";
-import { awaitsUpgrade, NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
+import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
 import { limits } from "../../limits.ts";
 
 const STEP_EVENTS = 32_768;
@@ -54,7 +54,7 @@ export class Attempts {
     return { ...execution, attempts: attempts.map((each) => withRecordedTimes(each, execution)) };
   }
 
-  private attemptsIn(events: readonly StoredEvent[], { losses, removal }: ExecutionView): AttemptView[] {
+  private attemptsIn(events: readonly StoredEvent[], { removal }: ExecutionView): AttemptView[] {
     const {
       nodes,
       shard,
@@ -69,7 +69,7 @@ export class Attempts {
         attempts.push({ attempt, fencingToken: tokenText(token, shard), nodeId, startAtMs: atMs, status: "running" });
       } else if (status !== undefined && last?.status === "running") {
         const error = status === "retried" && removal !== "erased" ? attemptErrors.of(token) : undefined;
-        const isDeferred = error === NO_ROOM_FOR_STEPS || awaitsUpgrade({ losses, error });
+        const isDeferred = error === NO_ROOM_FOR_STEPS;
         attempts[attempts.length - 1] = {
           ...last,
           endAtMs: atMs,

@@ -15,7 +15,7 @@ export type AttemptView = {
   readonly endAtMs?: number | undefined;
   /**
    * "retried" means that the attempt failed, didn't start or was lost. "deferred" means that the attempt was stopped because the run had to
-   * wait before it could store steps, either for capacity or for the cluster to be upgraded.
+   * wait for room for its steps.
    */
   readonly status: "running" | "retried" | "slept" | "deferred" | "completed" | "failed" | "cancelled" | "unknown";
   readonly error?: string | undefined;

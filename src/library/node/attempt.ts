@@ -2,7 +2,7 @@
 
 import type { TakeResult, TakenAttempt } from "../../client/take.ts";
 import type { StepRecord } from "../../definition/steps.ts";
-import type { RunningStep, RunOutcome, StepHost, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
+import type { RunningStep, RunOutcome, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
 import { runHandler, type HostedAttempt } from "../../handler/run.ts";
 import type { StepBatches } from "../../handler/step-batches.ts";
 import { asksForWait, workStops } from "../../handler/stops.ts";
@@ -20,14 +20,9 @@ type Ending = Omit<TakeResult, "token">;
 export type TakenStep = { readonly attempt: TakenRun; readonly step: StepRecord | undefined; readonly sync: WorkflowSync | undefined };
 type Owner = {
   readonly system: System;
-  readonly offersSteps: boolean;
-  readonly hasWorkflows: boolean;
-  readonly takesCurrentStep: boolean;
   readonly isLeaving: boolean;
-  readonly mayOverrun: boolean;
   readonly steps: StepBatches<TakenStep>;
   readonly lightTypes: LightTypes | undefined;
-  hasWarnedOfUpgrade: boolean;
   warn(message: string): void;
   ended(attempt: TakenRun): void;
 };
@@ -88,19 +83,16 @@ export class TakenRun {
     this.end(this.stopped?.ending ?? this.endingOf(outcome));
   }
 
-  private stepHost(): StepHost | undefined {
+  private stepHost(): WorkflowHost {
     const { owner, taken } = this;
-    if (!owner.offersSteps) return undefined;
-    const host: WorkflowHost = {
+    return {
       system: owner.system,
-      hasWorkflows: owner.hasWorkflows,
       atStart: takenStart(taken),
       store: (step, sync) => this.store(step, sync),
       display: { system: owner.system, show: (step) => this.showStep(step ?? null) },
       renew: (timeoutMs) => void (this.deadlineMs = owner.system.monotonicMs() + timeoutMs),
       isLeaving: () => owner.isLeaving,
     };
-    return host;
   }
 
   /** Without an argument, it repeats the last report. */
@@ -110,7 +102,7 @@ export class TakenRun {
   }
 
   private get isStepDue(): boolean {
-    return this.hasNewStep && this.owner.takesCurrentStep && !this.hasEnded;
+    return this.hasNewStep && !this.hasEnded;
   }
 
   private async store(step: StepRecord | undefined, sync: WorkflowSync | undefined): Promise<StoreVerdict> {
@@ -165,7 +157,7 @@ export class TakenRun {
       const { result, warning } = outcome;
       return { outcome: "completed", ...(result !== undefined && { result: JSON.parse(result) as unknown }), ...(warning && { warning }) };
     }
-    const { isFinal, isGivenBack, waitMs, snooze } = outcome;
+    const { isFinal, waitMs, snooze } = outcome;
     const error = outcome.error.slice(0, ERROR_MAX_CHARS).toWellFormed();
     if (snooze?.seen !== undefined) {
       const { seen, ticket, forMs, progress, note } = snooze;
@@ -180,7 +172,7 @@ export class TakenRun {
       return { outcome: "snoozed", ...(name === undefined ? { error } : { sleep: name }), ...when };
     }
     return {
-      outcome: isGivenBack === true ? "declined" : "failed",
+      outcome: "failed",
       error,
       ...(isFinal === true && { retry: false }),
       // Cap the delay at twice the limit, so that the cluster still sees an excessive delay and reports that it shortened it.
@@ -196,13 +188,8 @@ export class TakenRun {
     if (ending.outcome !== "declined") owner.lightTypes?.ended(taken.type, this.durationMs, this.startedAtMs + this.durationMs);
     owner.ended(this);
     if (ending.error === undefined || ending.outcome === "snoozed") return;
-    if (ending.outcome === "declined") {
-      if (owner.hasWarnedOfUpgrade) return;
-      owner.hasWarnedOfUpgrade = true;
-    }
-    const what = ending.outcome === "declined" ? "was handed back" : "failed";
     const advice = Number.parseFloat(ending.retry_after ?? "") > limits.retryAfterMaxMs ? ` (${DELAY_CUT})` : "";
-    owner.warn(`attempt ${taken.attempt} of the ${taken.type} job ${taken.job_id} ${what}: ${ending.error}${advice}`);
+    owner.warn(`attempt ${taken.attempt} of the ${taken.type} job ${taken.job_id} failed: ${ending.error}${advice}`);
   }
 
   stop(why: string, ending: Ending = { outcome: "interrupted" }): void {
@@ -226,7 +213,7 @@ export class TakenRun {
       const error = `timed out after ${taken.timeout_ms} ms`;
       this.stop(error, { outcome: "timeout", error });
     }
-    const isOverrun = stopped?.ending.outcome === "timeout" ? this.owner.mayOverrun : stopped && asksForWait(this.controller.signal);
+    const isOverrun = stopped !== undefined && (stopped.ending.outcome === "timeout" || asksForWait(this.controller.signal));
     const usualMs = isOverrun && !this.isInterrupted ? limits.overrunMaxMs : workStops.waitMs;
     // A workflow waits for its aborted steps itself.
     const waitMs = taken.workflow === undefined || this.isInterrupted ? usualMs : limits.overrunMaxMs + limits.workflowIdleMs;

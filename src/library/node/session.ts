@@ -6,7 +6,6 @@
 //   side calls, so that the worker and the cluster can work in parallel.
 // - Durable steps are stored by separate calls, so that a handler never waits behind the results and output of other handlers.
 
-import { hookNames, splitAbilityType } from "../../base/abilities.ts";
 import { PawlError } from "../../base/errors.ts";
 import { Caller, NO_RESPONSE, worthRetrying } from "../../client/caller.ts";
 import type { TakeAnswer } from "../../client/take.ts";
@@ -44,25 +43,15 @@ const BARE_REPORT = { bytes: 100, keys: 3 };
 /** The abort reason for a call that the worker itself replaces. */
 const REPLACED = Symbol("replaced");
 
-const isHookType = (type: string): boolean => hookNames.some((name) => splitAbilityType(type)?.ability === name);
-
 export class TakeSession {
   readonly system: System;
   readonly warn: (message: string) => void;
   readonly steps: StepBatches<TakenStep>;
-  /** Whether the cluster supports durable steps. Once one member advertises the feature, all members support it. */
-  offersSteps = false;
-  hasWorkflows = false;
-  takesCurrentStep = false;
-  /** Whether the cluster waits for a handler that is still executing after its timeout. */
-  mayOverrun = false;
-  hasWarnedOfUpgrade = false;
   private readonly link: ClusterLink;
   private readonly caller: Caller;
   private readonly settings: TakeSettings;
-  /** The description as JSON, without its closing brace. */
+  /** The fields that are the same in every call, as JSON without its closing brace. */
   private readonly bodyStart: string;
-  private readonly overrunField: string;
   private readonly attempts = new Map<string, TakenRun>();
   /** Attempts with something to report, oldest first. */
   private readonly due = new Set<TakenRun>();
@@ -78,10 +67,6 @@ export class TakeSession {
   private reportsMax: number = limits.takeBatchMax;
   private isScheduled = false;
   private hasBacklog = false;
-  private offersKeepOpen = false;
-  private offersGroups = false;
-  private offersLargeValues = false;
-  private mayMove = false;
   private secondDueAtMs = 0;
   private readonly trickle = new Trickle();
   private ticking: Timer | undefined;
@@ -89,6 +74,7 @@ export class TakeSession {
   private giveUpAtMs = NEVER;
   /** Set when the session closes. From then on it sends no requests, and only waits for its handlers to end. */
   private end: { readonly error?: unknown } | undefined;
+  private refusal: PawlError | undefined;
   private finish: () => void = () => undefined;
 
   constructor(link: ClusterLink, settings: TakeSettings) {
@@ -97,8 +83,8 @@ export class TakeSession {
     this.warn = link.options.warn;
     this.caller = new Caller(link.options);
     this.settings = settings;
-    this.bodyStart = JSON.stringify(settings.description).slice(0, -1);
-    this.overrunField = `"overrun_types":${JSON.stringify(Object.keys(settings.handlers))},`;
+    const features = ["steps", "large_values", "move", ...(settings.comparesSettings === true ? ["chosen_settings"] : [])];
+    this.bodyStart = JSON.stringify({ ...settings.description, features, overrun_types: Object.keys(settings.handlers) }).slice(0, -1);
     const send = (steps: readonly TakenStep[]): Promise<StoreVerdicts | undefined> =>
       this.sendSteps(steps).catch((error: unknown) => void this.close(error));
     this.steps = new StepBatches(
@@ -117,7 +103,7 @@ export class TakeSession {
   }
 
   get lightTypes(): LightTypes | undefined {
-    return this.offersGroups ? this.settings.lightTypes : undefined;
+    return this.settings.lightTypes;
   }
 
   get isLeaving(): boolean {
@@ -131,6 +117,7 @@ export class TakeSession {
     });
     this.ticking?.cancel();
     if (this.end?.error !== undefined) throw this.end.error;
+    if (this.refusal !== undefined) throw this.refusal;
   }
 
   /** Takes no more attempts, and gives the running ones `graceMs` to finish. */
@@ -181,7 +168,7 @@ export class TakeSession {
 
   /** Only results may wait for their confirmation. A report of progress would hold up its attempt's next report. */
   private keepsOpen(): boolean {
-    if (!this.offersKeepOpen || this.isLeaving || this.failures > 0 || !this.trickle.isSteady(this.system.monotonicMs())) return false;
+    if (this.isLeaving || this.failures > 0 || !this.trickle.isSteady(this.system.monotonicMs())) return false;
     for (const attempt of this.due) if (!attempt.hasEnded || attempt.unconfirmed !== undefined) return false;
     return true;
   }
@@ -218,6 +205,7 @@ export class TakeSession {
     this.open.set(lane, stop);
     if (lane === "second") this.secondDueAtMs = sentAtMs + waitMs + limits.takeTickMs;
     const answer = await this.post(this.bodyOf(lane, reports, waitMs, keepsOpen), waitMs, stop);
+    if (!this.hasConnected && !(answer instanceof PawlError)) await this.leaveIfOld(answer, stop.signal);
     if (this.end !== undefined) return;
     if (lane !== "side") this.hasBacklog = !(answer instanceof PawlError) && answer.attempts.length >= limits.takeBatchMax;
     if (!(answer instanceof PawlError)) this.accept(answer, reports, sentAtMs);
@@ -231,16 +219,19 @@ export class TakeSession {
     this.schedule();
   }
 
+  /** An old member, which doesn't list `move`, may lack hooks or workflows. The worker drains, so that it loses no attempt. */
+  private async leaveIfOld({ features }: TakeAnswer, signal: AbortSignal): Promise<void> {
+    if (features?.includes("move") === false) this.refusal = await this.caller.refusalIfOld(signal);
+    if (this.refusal !== undefined) this.drain();
+  }
+
   private post(fields: object, waitMs: number, stop: AbortController): Promise<TakeAnswer | PawlError> {
     const timer = this.system.after(2 * this.marginMs, () => stop.abort(NO_RESPONSE));
     const path = `${API}/workers/${this.settings.name}/take`;
-    const others = (this.mayMove ? ',"move"' : "") + (this.settings.comparesSettings === true ? ',"chosen_settings"' : "");
-    const features = `"features":["steps"${this.offersLargeValues ? ',"large_values"' : ""}${others}],`;
-    const newer = (this.offersSteps ? features : "") + (this.mayOverrun ? this.overrunField : "");
     this.lightTypes?.expire(this.system.monotonicMs());
     const types = this.lightTypes?.types.filter((type) => Object.hasOwn(this.settings.handlers, type)) ?? [];
     const light = types.length === 0 ? "" : `"light_types":${JSON.stringify(types)},`;
-    const json = `${this.bodyStart},${newer}${light}${JSON.stringify(fields).slice(1)}`;
+    const json = `${this.bodyStart},${light}${JSON.stringify(fields).slice(1)}`;
     const call = { method: "POST", path, json, waitMs, signal: stop.signal } as const;
     return this.caller.once(call, readJson<TakeAnswer>).finally(() => timer.cancel());
   }
@@ -309,28 +300,16 @@ export class TakeSession {
   private accept(answer: TakeAnswer, reports: Reports, sentAtMs: number): void {
     if (this.hasWarned) this.warn("the worker has reached the cluster");
     this.hasWarned = false;
-    if (!this.hasConnected && answer.features?.includes("hooks") !== true && Object.keys(this.settings.handlers).some(isHookType)) {
-      this.warn("runs get no onFailure or onCancel hook until every member of the cluster is upgraded");
-    }
     this.hasConnected = true;
     this.failures = 0;
     this.reportsMax = Math.min(limits.takeBatchMax, 2 * this.reportsMax);
-    const takesProgress = answer.features?.includes("progress") === true;
     // Progress isn't replicated, so resend it whenever the worker may have switched to a different member.
-    for (const attempt of takesProgress && !this.sendsProgress ? this.attempts.values() : []) {
+    for (const attempt of this.sendsProgress ? [] : this.attempts.values()) {
       attempt.resendProgress();
       attempt.showStep();
     }
-    this.takesCurrentStep = answer.features?.includes("current_step") === true;
-    this.sendsProgress = takesProgress;
-    this.offersSteps ||= answer.features?.includes("steps") === true;
-    this.offersLargeValues ||= answer.features?.includes("large_values") === true;
-    this.hasWorkflows = answer.features?.includes("workflows") ?? this.hasWorkflows;
-    this.mayMove = answer.features?.includes("move") === true;
-    this.offersKeepOpen = answer.features?.includes("keep_open") === true;
-    this.offersGroups = answer.features?.includes("light_types") === true;
+    this.sendsProgress = true;
     if (answer.attempts.length > 0) this.trickle.note(answer.attempts.length, this.system.monotonicMs());
-    this.mayOverrun ||= answer.features?.includes("overrun") === true;
     for (const attempt of reports.attempts) {
       if (attempt.unconfirmed?.outcome !== undefined) {
         this.attempts.delete(attempt.token);
@@ -354,11 +333,6 @@ export class TakeSession {
 
   /** Prepares to retry a failed call, or throws if retrying can't help. */
   private async recover(error: PawlError, reports: Reports): Promise<void> {
-    // If a newer field is rejected, the cluster has been replaced by one that runs an older version. Retry without that field.
-    if (this.offersSteps && error.field === "features") return void (this.offersSteps = false);
-    if (this.mayOverrun && error.field === "overrun_types") return void (this.mayOverrun = false);
-    if (error.field === "keep_open") return void (this.offersKeepOpen = false);
-    if (error.field === "light_types") return void (this.offersGroups = false);
     if (hasCode(error, "invalid", "too_large", "unprocessable")) return this.isolate(error, reports);
     if (!worthRetrying.has(error.code) && !hasCode(error, "io", "capacity", "disk_full")) throw error;
     this.sendsProgress = false;

@@ -1553,12 +1553,12 @@ class _TakenAttemptRequired(TypedDict):
     scheduled_at: str
     timeout_ms: int
     at_most_once: bool
+    namespace: str
 
 
 class _TakenAttemptOptional(TypedDict, total=False):
     last_attempt: Literal["always", "unless_step"]
     checkpoint: Any
-    namespace: str
     labels: dict[str, str]
     traceparent: str
     inputs: dict[str, str]
@@ -1617,12 +1617,12 @@ class _TakeAnswerRequired(TypedDict):
     confirmed: list[str]
     cancel: list[str]
     leave: bool
+    features: list[str]
 
 
 class _TakeAnswerOptional(TypedDict, total=False):
     timed_out: list[TakeAnswerTimedOutItem]
     steps: list[TakeAnswerStepsItem]
-    features: list[str]
     valid_for_ms: int
 
 
@@ -2159,21 +2159,14 @@ class ApplyGetResponseItemsItem(_ApplyGetResponseItemsItemRequired, _ApplyGetRes
     pass
 
 
-class _ApplyGetResponseRequired(TypedDict):
+class ApplyGetResponse(TypedDict):
     name: str
     version: int
+    state_version: int
+    features: list[Literal["atomic_replace", "commit_details"]]
     last_apply: Optional[ApplyGetResponseLastApply]
     items: list[ApplyGetResponseItemsItem]
     cursor: Optional[str]
-
-
-class _ApplyGetResponseOptional(TypedDict, total=False):
-    state_version: int
-    features: list[Literal["atomic_replace", "commit_details"]]
-
-
-class ApplyGetResponse(_ApplyGetResponseRequired, _ApplyGetResponseOptional):
-    pass
 
 
 class _ApplyPlanItemsItemRequired(TypedDict):
@@ -2639,7 +2632,7 @@ class JobTypesListResponseItemLastRetry(TypedDict):
     error: Optional[str]
 
 
-class _JobTypesListResponseItemRequired(TypedDict):
+class JobTypesListResponseItem(TypedDict):
     job_type: str
     due: int
     queued: int
@@ -2647,11 +2640,6 @@ class _JobTypesListResponseItemRequired(TypedDict):
     retrying: int
     sleeping: int
     failed: int
-    workers: int
-    worker_ids: list[str]
-
-
-class _JobTypesListResponseItemOptional(TypedDict, total=False):
     scheduled: int
     waiting: int
     paused: int
@@ -2659,10 +2647,8 @@ class _JobTypesListResponseItemOptional(TypedDict, total=False):
     oldest_waiting_at: Optional[str]
     retrying_since: Optional[str]
     last_retry: Optional[JobTypesListResponseItemLastRetry]
-
-
-class JobTypesListResponseItem(_JobTypesListResponseItemRequired, _JobTypesListResponseItemOptional):
-    pass
+    workers: int
+    worker_ids: list[str]
 
 
 class OperationsStartSelect(TypedDict, total=False):
