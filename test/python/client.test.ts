@@ -9,7 +9,7 @@ await test("the Python client retries, resumes and reports outcomes", options, (
 
 await test("the Python client leaves a silent member", options, () => runUnittest("test_silence.py"));
 
-await test("the Python job library reads values back, derives ids and falls back", options, () => runUnittest("test_library.py"));
+await test("the Python job library reads values back, derives ids and refuses old servers", options, () => runUnittest("test_library.py"));
 
 await test("a Python test moves the clock of the real scheduler", options, () => runUnittest("test_clock.py"));
 await test("Python fits settings to the API, and warns of those without effect", options, () => runUnittest("test_settings.py"));

@@ -56,7 +56,7 @@ class ApplicationsTest(unittest.TestCase):
 
     def test_calls_for_one_key_wait_their_turn_and_a_refused_one_replaces_nothing(self):
         release = threading.Event()
-        jobs, requests = self.connect(lambda _: release.wait(60) and CREATED, (400, {"code": "invalid"}), CREATED)
+        jobs, requests = self.connect(lambda _: release.wait(60) and CREATED, (422, {"code": "unprocessable"}), CREATED)
         waiting = lambda: [*jobs._lanes._processes[os.getpid()][1]["shop:count:k"].calls] if requests else []
         with ThreadPoolExecutor(5) as pool:
             calls = []
@@ -66,7 +66,7 @@ class ApplicationsTest(unittest.TestCase):
                 until(lambda: waiting() != before)
             release.set()
         self.assertEqual([json.loads(each.body)["payload"] for each in requests], [0, 2, 1, 3])
-        self.assertEqual(calls.pop(2).exception().code, "invalid")
+        self.assertEqual(calls.pop(2).exception().code, "unprocessable")
         self.assertEqual([each.result().status for each in calls], ["submitted", "submitted", "submitted", "kept"])
 
     def test_workers_in_one_process_get_their_own_names(self):

@@ -61,7 +61,8 @@ class ClientTest(unittest.TestCase):
         with self.assertRaises(pawl.Rejected) as caught:
             self.client(server.url).enqueue("noop")
         error = pickle.loads(pickle.dumps(caught.exception))
-        self.assertEqual((error.code, error.status, error.field, len(server.requests)), ("invalid", 400, "timeout", 1))
+        self.assertEqual((error.code, error.status, error.field, len(server.requests)), ("invalid", 400, "timeout", 2))
+        self.assertEqual(server.requests[1].path, "/api/v1/auth/me")
 
     def test_the_outcome_stays_unknown_after_a_later_refusal(self):
         for first in (HANG_UP, (502, b"<html>"), (201, b"{"), (201, b"{}", {"Content-Length": 9, "Connection": "close"})):

@@ -157,8 +157,6 @@ class ClockTest(unittest.TestCase):
             jobs.enqueue(invert, number, key=f"order-{key}", labels=labels)
             jobs.advance("1m")
         self.assertEqual((inverts.counts(completed=True).completed, inverts.counts().completed), (before + 3, None))
-        self.assertRegex(repr(inverts.counts(completed=True)), rf"^JobSetCounts\(scheduled=.*, completed={before + 3}\)$")
-        self.assertNotIn("completed", repr(inverts.counts()))
         for status, expected in ("completed", "bac"), ("failed", "edf"):
             first = [*inverts.list(status=status, labels=labels, order="newest", limit=2, details=True)]
             rest = inverts.list(status=status, labels=labels, order="newest", after=first[1].cursor)

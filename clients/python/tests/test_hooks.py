@@ -39,8 +39,6 @@ def order(_: Order, attempt: pawl.Attempt) -> None:
 def steps(_: None, attempt: pawl.Attempt) -> None:
     if attempt.number == 2:
         seen.extend([attempt.is_last_attempt, attempt.step("a", lambda: 1), attempt.is_last_attempt])
-        attempt.is_last_attempt = True
-        seen.append(attempt.is_last_attempt)
     raise ValueError
 
 
@@ -119,7 +117,7 @@ class Hooks(unittest.TestCase):
     def test_a_stored_step_gives_the_attempts_back(self):
         jobs.enqueue(steps)
         jobs.advance("1h")
-        self.assertEqual(seen, [True, 1, False, True])
+        self.assertEqual(seen, [True, 1, False])
 
     def test_implement_keeps_the_types_of_its_definition(self):
         group = jobs.enqueue_many(mail, [Order(5), Order(0)], key="k", then=errors)

@@ -8,7 +8,7 @@ import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import astuple, dataclass, field
+from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum
@@ -47,10 +47,6 @@ class TaxedLine(Line):
 class Page(Generic[T]):
     items: list[T] = field(default_factory=list)
     next: Optional[Page[T]] = None
-
-
-def too_new(name):
-    return 400, {"code": "invalid", "field": name, "detail": f"{name}: unknown parameter"}
 
 
 class ValuesTest(unittest.TestCase):
@@ -116,8 +112,8 @@ class RequestsTest(unittest.TestCase):
         jobs.enqueue(count, 1, keep={"completed": "1h", "failed": timedelta(days=1)})
         self.assertEqual(json.loads(requests[0].body)["keep"], {"completed": "PT3600S", "failed": "PT86400S"})
         self.assertEqual(jobs.erase(label="user=42"), pawl.ErasedJobs(["a", "b"], {"c": "c hasn't finished"}))
-        self.assertEqual(json.loads(requests[2].body), {"label": "user=42", "namespace": "shop", "cursor": "next"})
-        self.assertEqual((jobs.erase("b").erased, json.loads(requests[3].body)), (["b"], {"job_id": "b"}))
+        self.assertEqual(json.loads(requests[2].body), {"label": "user=42", "namespace": "shop", "cursor": "next", "thorough": False, "dry_run": False})
+        self.assertEqual((jobs.erase("b").erased, json.loads(requests[3].body)), (["b"], {"job_id": "b", "thorough": False, "dry_run": False}))
         self.assertRaisesRegex(pawl.Rejected, "name and a value", jobs.erase, label="user")
 
     def test_an_erasure_reports_what_it_leaves(self):
@@ -127,22 +123,14 @@ class RequestsTest(unittest.TestCase):
         with self.assertLogs("pawl", "WARNING"):
             result = jobs.erase(label="user=42")
         self.assertEqual(result.left, {"c": "summary"})
-        self.assertEqual(repr(result), "ErasedJobs(erased=['a', 'b'], refused={}, left={'c': 'summary'})")
-        self.assertEqual(astuple(jobs.erase("b", thorough=True, dry_run=True)), (["b"], {}))
+        self.assertEqual(jobs.erase("b", thorough=True, dry_run=True), pawl.ErasedJobs(["b"], {}))
         self.assertEqual(json.loads(requests[2].body), {"job_id": "b", "thorough": True, "dry_run": True})
 
-    def test_a_bulk_result_prints_only_the_additions_that_it_has(self):
+    def test_a_bulk_result_names_the_summaries_that_it_released(self):
         done = {"status": "done", "done": 1, "refused": 0, "refusals": []}
         jobs, _ = self.connect((200, done), (200, {**done, "released_summaries": {"count": 1, "job_ids": ["s"]}}))
-        self.assertEqual(repr(jobs.jobs().cancel()), "JobSetChange(changed=1, refused=0, refusals=[])")
-        self.assertIn("released_summaries=ReleasedSummaries(count=1, ids=['s'])", repr(jobs.jobs().cancel()))
-
-    def test_an_unknown_field_is_recognized_by_its_reason(self):
-        refusal = {"type": "urn:pawl:problem:invalid", "code": "invalid", "field": "select.alerts"}
-        cases = ("unknown_field", "no", "upgrade_pending"), ("other", "unknown", "invalid"), (None, "unknown", "upgrade_pending")
-        for reason, detail, code in cases:
-            jobs, _ = self.connect((400, {**refusal, "reason": reason, "detail": detail}))
-            self.assertRaisesRegex(pawl.Rejected, code, jobs.jobs().cancel)
+        self.assertEqual(jobs.jobs().cancel(), pawl.JobSetChange(1, 0, []))
+        self.assertEqual(jobs.jobs().cancel().released_summaries.ids, ["s"])
 
     def test_an_error_has_its_reason_also_from_a_batch(self):
         error = {"code": "conflict", "reason": "why"}
@@ -178,34 +166,27 @@ class RequestsTest(unittest.TestCase):
             jobs, _ = self.connect((200, {"grants": grants}), namespace=None)
             self.assertEqual(jobs.id_of(count, 1), f"{namespace}:count:1")
 
-    def test_an_older_member_gets_older_requests(self):
-        stored = 200, {"job_type": "count", "namespace": "shop", "status": "completed", "execution_id": "e"}
-        old = too_new("if_exists")
-        jobs, requests = self.connect(old, (409, {"code": "exists"}), stored, (404, {"code": "not_found"}), stored, (200, {"result": "1.5"}), stored, old)
-        job = jobs.enqueue(count, 1, key=1, traceparent=f"00-{'1' * 32}-{'1' * 16}-01", retry={"delay": "2s"})
-        first, second = (json.loads(each.body) for each in requests[:2])
-        self.assertEqual(first.keys() ^ second.keys(), {"traceparent", "schedule_time"})
-        self.assertEqual(second["retry"], {"max_attempts": 5, "initial_delay": "PT2S"})
-        self.assertEqual((job.status, job.result(), jobs.cancel(job)), ("kept", Decimal("1.5"), False))
-        self.assertRaisesRegex(pawl.Rejected, "upgrade_pending", jobs.set, count, 1, key=1)
+    def test_an_old_server_is_refused_once_it_refuses_a_request_or_names_the_namespace(self):
+        old, message = (200, {"version": "0.6.0"}), "0.6.0.*upgrade the members first"
+        for refusal in (400, {"code": "invalid"}), (404, {"code": "not_found", "detail": "there is no /api/v1/that"}):
+            self.assertRaisesRegex(pawl.Rejected, message, self.connect(refusal, old)[0].wake, "j")
+        self.assertRaisesRegex(pawl.Rejected, message, self.connect(old, namespace=None)[0].id_of, count, 1)
 
-    def test_a_setting_that_the_cluster_is_too_old_for_makes_no_call_fall_back(self):
-        jobs, requests = self.connect((409, {"code": "upgrade_pending", "field": "rate"}))
-        self.assertRaisesRegex(pawl.Rejected, "upgrade_pending", jobs.enqueue, count, 1, concurrency_key="k", rate="1/1m")
-        self.assertEqual(["if_exists" in each.path for each in requests], [True])
+    def test_a_current_server_is_asked_for_its_version_only_once(self):
+        refusal = 400, {"code": "invalid"}
+        jobs, requests = self.connect(refusal, (200, {"version": "0.10.0"}), refusal)
+        for _ in range(2):
+            self.assertRaisesRegex(pawl.Rejected, "invalid", jobs.enqueue, count, 1, retry={"delay": "2s"})
+        self.assertEqual([each.path.endswith("/auth/me") for each in requests], [False, True, False])
+        self.assertEqual(json.loads(requests[0].body)["retry"], {"max_attempts": 5, "initial_delay": "PT2S"})
 
-    def test_an_older_member_never_gets_a_large_batch_that_it_would_refuse(self):
-        jobs, requests = self.connect(too_new("if_exists"), (200, b'{"done": true}'))
-        jobs._changes.keep_many([{"job_id": "j"}] * 5)
-        self.assertEqual([("if_exists" in each.path, each.body.count(b"\n")) for each in requests], [(True, 1), (False, 1), (False, 4)])
-
-    def test_progress_is_sent_only_where_it_is_known_and_again_after_a_failover(self):
+    def test_progress_is_sent_again_after_a_failover(self):
         sent = {"type": "t", "job_id": "j", "execution_id": "x", "attempt": 1, "token": "1", "payload": None}
         attempt = pawl.Attempt({**sent, "timeout_ms": 1000, "scheduled_at": ""})
         attempt.progress(5)
-        self.assertNotIn(b"progress", attempt._progress(0, False).text)
+        self.assertIn(b'"progress":5', attempt._progress(0).text)
         attempt._repeat_progress()
-        self.assertIn(b'"progress":5', attempt._progress(10, True).text)
+        self.assertIn(b'"progress":5', attempt._progress(10).text)
 
     def test_waiting_outlasts_a_failure_but_not_its_timeout(self):
         running = 200, {"done": False, "status": "running", "progress": 5, "seen": "a"}

@@ -98,7 +98,7 @@ class SilenceTest(unittest.TestCase):
         self.thaw.set()
         self.assertEqual((answer.result(60), b.requests), ({"from": "a"}, []))
 
-    def test_a_change_is_not_copied_to_an_older_cluster(self):
+    def test_a_change_is_not_copied_without_the_header_that_allows_it(self):
         a, b = self.member("a", lambda _: True), self.member("b", copies=False)
         client = self.client(a, b)
         answer = self.in_thread(client, ENQUEUE)

@@ -18,16 +18,17 @@ from pawl._step_errors import error_text
 logging.getLogger("pawl").setLevel(logging.CRITICAL)
 
 
-def run(handler, offers_steps=True, **more):
+def run(handler, **more):
     """Returns the names that were stored, with "!" after a failure's, and the attempt's result."""
     names = []
 
     def store(step, answered):
-        names.append(step["name"] + "!" * step.get("failed", False))
+        if step.get("kind") != "fault":
+            names.append(step["name"] + "!" * step.get("failed", False))
         answered(None)
 
     sent = {"token": "1", "type": "t", "payload": None, "job_id": "j", "execution_id": "e", "attempt": 1, "scheduled_at": "", **more}
-    attempt = pawl.Attempt({**sent, "timeout_ms": 600_000}, store=SimpleNamespace(offers_steps=offers_steps, store=store))
+    attempt = pawl.Attempt({**sent, "timeout_ms": 600_000}, store=SimpleNamespace(store=store))
     if is_async(handler):
         return names, json.loads(asyncio.run(await_handler(handler, attempt)).text)
     return names, json.loads(call_handler(handler, attempt, threading.current_thread()).text)
@@ -183,15 +184,6 @@ class StepsTest(unittest.TestCase):
 
             names, result = run(handler)
             self.assertEqual((names, result["outcome"]), (stored, "interrupted"))
-
-    def test_an_older_cluster_gets_the_attempt_back(self):
-        def busy(_):
-            raise pawl.Retry(count=False)
-
-        for handler in lambda each: each.step("a", fails), lambda each: each.sleep("a", 1), busy:
-            results = [run(handler, offers_steps=False, attempt=number)[1] for number in (1, 500)]
-            self.assertEqual([(one["outcome"], one["retry_after"]) for one in results], [("declined", "1000ms"), ("declined", "90000ms")])
-        self.assertIs(run(busy, offers_steps=False, at_most_once=True)[1]["retry"], False)
 
     def test_a_cancelled_step_is_final_once_the_handler_goes_on(self):
         async def times_out(each):

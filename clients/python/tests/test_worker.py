@@ -46,7 +46,7 @@ class LightTypesTest(unittest.TestCase):
 
 
 class WorkerTest(unittest.TestCase):
-    def start(self, handler, *answers, refuse=lambda body: None, types=("t",), **options):
+    def start(self, handler, *answers, refuse=lambda body: None, types=("t",), version="0.7.0", **options):
         """The worker's waiting calls get `answers`, and what is put into `self.answers` later."""
         self.answers, self.results, self.polls, self.errors = SimpleQueue(), {}, [], []
         # A late call from an earlier worker must not take this worker's answers.
@@ -55,6 +55,8 @@ class WorkerTest(unittest.TestCase):
             self.answers.put(answer)
 
         def respond(request):
+            if request.path.endswith("/auth/me"):
+                return 200, {"version": version}
             body = json.loads(request.body)
             if refusal := refuse(body):
                 return refusal
@@ -126,7 +128,7 @@ class WorkerTest(unittest.TestCase):
                     ignored.set()
 
         with mock.patch("pawl._ledger.OVERRUN_MAX_SECONDS", 0):
-            self.start(deaf, {"attempts": [attempt(1)], "features": ["overrun"]})
+            self.start(deaf, {"attempts": [attempt(1)]})
             self.addCleanup(release.set)
             until(started.is_set)
             self.answers.put({"cancel": ["1"], "timed_out": [{"token": "1", "error": "no heartbeat"}]})
@@ -135,27 +137,21 @@ class WorkerTest(unittest.TestCase):
         release.set()
         self.worker.stop()
         self.thread.join(60)
-        self.start(lambda _: None, {"attempts": [attempt(2)], "features": ["overrun"]})
+        self.start(lambda _: None, {"attempts": [attempt(2)]})
         until(lambda: self.polls and self.polls[-1]["newest"] == "2")
         self.assertNotIn("overrun_types", self.polls[-1])
 
-    def test_light_types_are_named_only_to_a_cluster_that_offers_groups(self):
-        for features, expected in (([], None), (["light_types"], ["t"])):
-            with mock.patch("pawl._ledger.LightTypes", return_value=mock.Mock(types=["t"])):
-                self.start(lambda _: None, {"features": features})
-                until(lambda: len(self.polls) > 1)
-            self.assertEqual(self.polls[1].get("light_types"), expected)
-            self.worker.stop()
-            self.thread.join(60)
+    def test_light_types_are_named(self):
+        with mock.patch("pawl._ledger.LightTypes", return_value=mock.Mock(types=["t"])):
+            self.start(lambda _: None)
+            until(lambda: self.polls)
+        self.assertEqual(self.polls[0]["light_types"], ["t"])
 
-    def test_a_worker_with_hooks_warns_once_if_the_cluster_does_not_run_them_yet(self):
-        for features, count in (([], 1), (["hooks"], 0)):
-            with mock.patch("pawl._session.log") as log:
-                self.start(lambda _: None, {"features": features}, types=("t", "t~onFailure"))
-                until(lambda: len(self.polls) > 2)
-                self.worker.stop()
-                self.thread.join(60)
-            self.assertEqual(sum("no on_failure" in call.args[0] for call in log.warning.call_args_list), count)
+    def test_a_worker_hands_back_what_an_old_member_gives_it_and_leaves(self):
+        self.start(lambda _: self.fail(), {"attempts": [attempt(1)], "features": ["steps"]}, version="0.6.0")
+        self.assertEqual(self.outcomes(1), {"1": "declined"})
+        self.thread.join(60)
+        self.assertEqual([error.code for error in self.errors], ["upgrade_pending"])
 
     def test_an_async_handler_can_neither_end_the_worker_nor_keep_it_running(self):
         started, release = threading.Event(), threading.Event()
@@ -198,11 +194,10 @@ class WorkerTest(unittest.TestCase):
 
         sent = [attempt(token, payload=50_000 if token < 4 else 1) for token in range(1, 101)]
         with mock.patch("pawl._ledger.Ledger.tick"):
-            self.start(handler, {"attempts": sent, "features": ["steps"]}, refuse=hold, concurrency=100)
+            self.start(handler, {"attempts": sent}, refuse=hold, concurrency=100)
             self.outcomes(100)
         counts, sizes = zip(*calls)
         self.assertEqual((sum(counts), max(counts), max(sizes) < 2**20, len(calls) < 10), (2000, 1000, True, True))
-        self.assertNotIn("features", self.polls[0])
 
     def test_a_slow_step_is_named_without_a_heartbeat(self):
         reports = []
@@ -214,14 +209,14 @@ class WorkerTest(unittest.TestCase):
         def note(body):
             reports.extend(each for each in body.get("running", []) if "current_step" in each)
 
-        self.start(handler, {"attempts": [attempt(1)], "features": ["steps", "current_step"]}, refuse=note)
+        self.start(handler, {"attempts": [attempt(1)]}, refuse=note)
         self.outcomes(1)
         self.assertGreaterEqual(reports[0]["current_step"].pop("running_ms"), 1000)
         self.assertEqual(reports, [{"token": "1", "current_step": {"name": "slow"}}, {"token": "1", "current_step": None}])
 
     def test_a_step_that_a_proxy_refuses_fails_only_its_run(self):
         self.start(
-            lambda each: each.step(f"s{each.fencing_token}", int), {"attempts": [attempt(1), attempt(2)], "features": ["steps"]},
+            lambda each: each.step(f"s{each.fencing_token}", int), {"attempts": [attempt(1), attempt(2)]},
             refuse=lambda body: any(each["name"] == "s1" for each in body.get("steps", [])) and (413, {}),
         )
         self.outcomes(2)
@@ -237,7 +232,7 @@ class WorkerTest(unittest.TestCase):
                 until(lambda: self.polls[-1]["newest"] == "2")
 
         no_room = 200, {"cancel": [], "steps": [{"stored": False, "code": "capacity", "error": "no room"}]}
-        answer = {"attempts": [attempt(1, ask_first=True)], "features": ["steps"]}
+        answer = {"attempts": [attempt(1, ask_first=True)]}
         self.start(handler, answer, refuse=lambda body: body.get("steps") == [{"token": "1"}] and no_room, concurrency=1)
         self.assertIsNone(self.outcomes(2)["2"])
 
@@ -250,7 +245,7 @@ class WorkerTest(unittest.TestCase):
             except pawl.Cancelled as error:
                 ended.append(str(error))
 
-        answer = {"attempts": [attempt(1, timeout_ms=600)], "features": ["steps"]}
+        answer = {"attempts": [attempt(1, timeout_ms=600)]}
         self.start(handler, answer, refuse=lambda body: "steps" in body and not ended and (503, {}))
         self.assertEqual(until(lambda: ended), ["timeout"])
 

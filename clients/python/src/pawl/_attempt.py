@@ -21,9 +21,7 @@ from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
 from ._step_errors import StepError
-from ._steps import (
-    HAS_LARGE, LARGE_VALUE_MAX_BYTES, OR_LARGE, Answered, Steps, StepStore, awaiting_upgrade, run_now, stored_steps, unreached_warning,
-)
+from ._steps import HAS_LARGE, LARGE_VALUE_MAX_BYTES, OR_LARGE, Answered, Steps, StepStore, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
 VALUE_MAX_BYTES = 4096
@@ -141,8 +139,7 @@ class Attempt:
         self.inputs: dict[str, str] = sent.get("inputs", {})
         self.upstream: list[dict[str, Any]] = [_OmittedRun(run) if "result_omitted" in run else run for run in sent.get("upstream", [])]
         self.news: dict[str, str] | None = sent.get("news")
-        #: None if the cluster is too old to send it.
-        self.namespace: str | None = sent.get("namespace")
+        self.namespace: str = sent.get("namespace", "default")
         self.labels: dict[str, str] = sent.get("labels", {})
         #: The W3C trace context of the code that queued the job, if it had one.
         self.traceparent: str | None = sent.get("traceparent")
@@ -154,7 +151,8 @@ class Attempt:
         self.key = ""
         #: In a hook, the values of the run's stored steps, as plain JSON. A step without a value may still have taken effect.
         self.steps: dict[str, Any] = {}
-        self._received_signals: dict[str, ReceivedSignal] = {}
+        #: In a hook, the run's signals, by the wait that took each, or else by topic.
+        self.signals: dict[str, ReceivedSignal] = {}
         #: When it times out, on the clock of time.monotonic().
         self.deadline: float = time.monotonic() + sent["timeout_ms"] / 1000
         # How much longer a workflow's timed-out step is awaited.
@@ -194,25 +192,8 @@ class Attempt:
     @property
     def is_last_attempt(self) -> bool:
         """Whether the run fails for good if this attempt raises. A timeout or a lost worker can end it too, which only on_failure sees."""
-        if "is_last_attempt" in vars(self):
-            return cast(bool, vars(self)["is_last_attempt"])
         last = self._sent.get("last_attempt")
         return self._is_at_most_once or last == "always" or (last is not None and not (self._steps and self._steps.has_stored))
-
-    @is_last_attempt.setter
-    def is_last_attempt(self, value: bool) -> None:
-        # Programs that are older than this property may assign their own.
-        vars(self)["is_last_attempt"] = value
-
-    # A property, because programs log and compare vars(attempt).
-    @property
-    def signals(self) -> dict[str, ReceivedSignal]:
-        """In a hook, the run's signals, by the wait that took each, or else by topic."""
-        return self._received_signals
-
-    @signals.setter
-    def signals(self, value: dict[str, ReceivedSignal]) -> None:
-        self._received_signals = value
 
     @property
     def cancelled(self) -> bool:
@@ -373,7 +354,7 @@ class Attempt:
         self.payload = {**(run["payload"] or {}), **self.inputs} if self.inputs else run["payload"]
         self.steps = {step["name"]: json.loads(step["value"] or "null") for step in run["steps"]}
         for signal in run.get("signals", []):
-            self._received_signals.setdefault(signal["name"], ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null")))
+            self.signals.setdefault(signal["name"], ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null")))
 
     def _open_steps(self) -> Steps:
         with self._lock:
@@ -419,7 +400,7 @@ class Attempt:
         step = None if slow is None else {"name": slow[0], "running_ms": round((now - slow[1]) * 1000)}
         return Report(self._token, "running", to_json({"token": self._token, "current_step": step}), {"token": self._token})
 
-    def _progress(self, now: float, is_progress_accepted: bool = False) -> Report | None:
+    def _progress(self, now: float) -> Report | None:
         if self._started_at is None and self._heartbeat_seconds < float("inf"):
             # Waiting for a thread isn't the handler's silence.
             self.heartbeat()
@@ -431,8 +412,6 @@ class Attempt:
                 self._unsent["checkpoint"] = fields.pop("checkpoint")
             elif "checkpoint" in fields:
                 self._checkpoint_at = now
-        if not is_progress_accepted:
-            fields.pop("progress", None)
         self._progress_at = now
         return Report(self._token, "running", to_json({"token": self._token, **fields}), {"token": self._token, "heartbeat": True})
 
@@ -463,11 +442,6 @@ class Attempt:
     def _stopped_outcome(self) -> dict[str, Any]:
         return {"outcome": "timeout", "error": "the attempt timed out"} if self._reason == "timeout" else {"outcome": "interrupted"}
 
-    def _uncounted_outcome(self, retry: Retry) -> dict[str, Any]:
-        if self._store is not None and self._store.offers_steps:
-            return {"outcome": "snoozed", "error": _describe(retry), "retry_after": f"{retry._after_ms or 1000}ms"}
-        return {"error": _describe(retry), "retry": False} if self._is_at_most_once else awaiting_upgrade(self.number, retry._after_ms)
-
     def _failed(self, error: BaseException, was_stopped: bool) -> Report:
         if was_stopped:
             return self._ended(self._stopped_outcome(), {}, {})
@@ -476,7 +450,7 @@ class Attempt:
             advice = " (in a workflow, raise Retry inside a step)" if isinstance(error, Retry) else ""
             return self._ended({"error": _describe(error) + advice, "retry": False}, {}, {})
         if isinstance(error, Retry) and not error._counts:
-            return self._ended(self._uncounted_outcome(error), {}, {})
+            return self._ended({"outcome": "snoozed", "error": _describe(error), "retry_after": f"{error._after_ms or 1000}ms"}, {}, {})
         if isinstance(error, GiveUp) or (isinstance(error, StepError) and error._is_final):
             return self._ended({"error": _describe(error), "retry": False}, {}, {})
         if isinstance(error, Retry):
@@ -514,7 +488,7 @@ def _one_line(text: str) -> str:
 
 
 def _well_formed(text: str) -> str:
-    """File names that aren't UTF-8 have lone surrogates, for which older versions of Pawl refuse the whole call."""
+    """File names that aren't UTF-8 have lone surrogates, which aren't valid text."""
     return _SURROGATE.sub("\ufffd", text)
 
 

@@ -25,12 +25,12 @@ from urllib.parse import parse_qs, quote, urlencode, urlsplit
 
 from ._connections import NETWORK_ERRORS, TICK_SECONDS, Connections, Response, Tick
 from ._delays import TimedBody, reading_of, with_clock
-from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of
+from ._errors import OutcomeUnknown, PawlError, Rejected, failure_of, may_be_too_new, old_server_refusal
 from ._hedging import TRANSIENT as TRANSIENT
 from ._hedging import COPIED_MAX_BYTES, HedgedAttempt, Success, hedging_of, proves_nothing_done
 from ._job import duration, instant, to_timedelta
 from ._settings import FilePath, Tls, Token, find_servers
-from ._silence import Stopwatch, Watch, look
+from ._silence import CHECK_PATH, Stopwatch, Watch, look
 from ._values import simplify
 from ._version import __version__
 
@@ -101,6 +101,7 @@ class Caller:
         secret = self._token
         self._watch = Watch(self.servers, lambda: _headers_of(Call("GET", ""), secret.value))
         self.turn = 0
+        self._is_new_enough = False
         #: For this many seconds, a call keeps trying even after it has used up its attempts.
         self.retry_for: float | None = None
 
@@ -235,7 +236,22 @@ class Caller:
         if response.status == 503:
             # Behind a load balancer, the idle connections may lead to the same member, and only a new one reaches another.
             home.close()
-        raise failure_of(response.status, body, is_change, response.headers)
+        failure = failure_of(response.status, body, is_change, response.headers)
+        if may_be_too_new(failure) and call.path != CHECK_PATH:
+            raise self.refusal_if_old(home) or failure
+        raise failure
+
+    def refusal_if_old(self, home: Connections) -> Rejected | None:
+        """Ordinary responses name no version, so this asks for it. Once a server has turned out to be new enough, it asks no more."""
+        if self._is_new_enough:
+            return None
+        try:
+            me = self._send(home, Call("GET", CHECK_PATH), self._token.value, read_json, None, None)
+        except PawlError:
+            return None
+        refusal = old_server_refusal(me.get("version"))
+        self._is_new_enough = refusal is None
+        return refusal
 
     def with_own_connections(self) -> Caller:
         twin = copy.copy(self)

@@ -9,7 +9,6 @@ from typing import Any, Generic, Literal, TypeVar
 from ._errors import invalid
 
 P = TypeVar("P")
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -70,11 +69,8 @@ class JobDetails(Generic[P]):
     parent_id: str | None = None
     #: The job has changed or run again since this run. If the run has ended, `payload` is None.
     superseded: bool = False
-
-    @property
-    def first_started_at(self) -> datetime | None:
-        """When the run's first step or wait began, if that was in an earlier attempt. A workflow's duration counts from here."""
-        return vars(self).get("_first_started_at")
+    #: When the run's first step or wait began, if that was in an earlier attempt. A workflow's duration counts from here.
+    first_started_at: datetime | None = None
 
 
 NESTED = {"current_step": CurrentStep, "dead_letter": DeadLetterDetails, "hook": HookDetails}
@@ -89,8 +85,7 @@ def check_details(details: object) -> None:
 def details_from(sent: dict[str, Any], kind: Any = JobDetails) -> Any:
     if kind is HookDetails:
         sent = {**sent, "name": HOOK_NAMES.get(sent["name"], sent["name"])}
-    value = kind(**{field.name: _value(field.name, sent.get(field.name)) for field in fields(kind)})
-    return with_extras(value, first_started_at=_value("first_started_at", sent.get("first_started_at")))
+    return kind(**{field.name: _value(field.name, sent.get(field.name)) for field in fields(kind)})
 
 
 def _value(name: str, sent: Any) -> Any:
@@ -99,14 +94,3 @@ def _value(name: str, sent: Any) -> Any:
     if sent is not None and name.endswith("_at"):
         return datetime.fromisoformat(sent.replace("Z", "+00:00"))
     return details_from(sent, NESTED[name]) if sent is not None and name in NESTED else sent
-
-
-def with_extras(value: T, **extras: object) -> T:
-    """Sets what a released dataclass has gained. These aren't fields, so equality, `astuple` and `asdict` give what they always have."""
-    vars(value).update({f"_{name}": extra for name, extra in extras.items() if extra is not None})
-    return value
-
-
-def repr_with_extras(value: Any) -> str:
-    shown = ", ".join(f"{name.lstrip('_')}={each!r}" for name, each in vars(value).items() if not name.startswith("__"))
-    return f"{type(value).__qualname__}({shown})"

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 import logging
-from dataclasses import dataclass
-from functools import partial
+from dataclasses import dataclass, field
 from typing import Any
 
-from ._changes import on_new_route
 from ._client import Client
-from ._details import repr_with_extras, with_extras
 
 _log = logging.getLogger("pawl")
 _LEFT = "relatives or jobs past their keep still have their data; see `left` in the result, or pass thorough=True"
@@ -21,18 +18,10 @@ class ErasedJobs:
 
     erased: list[str]
     refused: dict[str, str]
-
-    __repr__ = repr_with_extras
-
-    @property
-    def left(self) -> dict[str, str]:
-        """The jobs that `thorough` would take, each with its reason."""
-        return dict(vars(self).get("_left", {}))
-
-    @property
-    def warnings(self) -> list[str]:
-        """Why the erasure may be incomplete."""
-        return list(vars(self).get("_warnings", []))
+    #: The jobs that `thorough` would take, each with its reason.
+    left: dict[str, str] = field(default_factory=dict)
+    #: Why the erasure may be incomplete.
+    warnings: list[str] = field(default_factory=list)
 
 
 def erase(client: Client, thorough: bool, dry_run: bool, **selection: Any) -> ErasedJobs:
@@ -40,10 +29,8 @@ def erase(client: Client, thorough: bool, dry_run: bool, **selection: Any) -> Er
     refused: dict[str, str] = {}
     left: dict[str, str] = {}
     warnings: dict[str, None] = {}
-    # An older server refuses these fields.
-    selection.update({name: value for name, value in (("thorough", thorough), ("dry_run", dry_run)) if value})
     while True:
-        page = on_new_route("erase", partial(client.erasures.start, **selection))
+        page = client.erasures.start(**selection, thorough=bool(thorough), dry_run=bool(dry_run))
         erased.update(dict.fromkeys(page["erased"]))
         for job_id in page["erased"]:
             refused.pop(job_id, None)
@@ -57,4 +44,4 @@ def erase(client: Client, thorough: bool, dry_run: bool, **selection: Any) -> Er
     if not dry_run:
         for gap in ([_LEFT] if left else []) + list(warnings):
             _log.warning("erase(): %s", gap)
-    return with_extras(ErasedJobs(list(erased), refused), left=left or None, warnings=list(warnings) or None)
+    return ErasedJobs(list(erased), refused, left, list(warnings))

@@ -39,10 +39,6 @@ class PawlError(Exception):
             self.reason = reason
         return self
 
-    def _is_unknown_field(self) -> bool:
-        """Servers up to 0.5.0 send no reasons."""
-        return "unknown" in self.message if self.reason is None else self.reason == "unknown_field"
-
     def __str__(self) -> str:
         return f"{self.message} ({self.code})"
 
@@ -74,6 +70,18 @@ class JobFailed(Exception):
 
 def invalid(field: str, problem: str) -> Rejected:
     return Rejected("invalid", f"{field}: {problem}", None, field)
+
+
+def may_be_too_new(error: PawlError) -> bool:
+    """Whether an old server could be behind this failure. Every release refuses the routes, fields and values that it lacks."""
+    return error.code == "invalid" or (error.code == "not_found" and error.message.startswith("there is no /"))
+
+
+def old_server_refusal(version: object) -> Rejected | None:
+    """The refusal of a server that is older than 0.7.0, given the `version` that it reports."""
+    if not isinstance(version, str) or not re.match(r"0\.[0-6]\.", version):
+        return None
+    return Rejected("upgrade_pending", f"the server runs Pawl {version}, but 0.7.0 or later is needed; upgrade the members first")
 
 
 def failure_of(status: int, body: bytes, is_change: bool, headers: Message | None = None) -> PawlError:

@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field
 from itertools import islice
 from typing import Any, Generic, Literal, Protocol, TypeVar, Union
 
 from ._caller import UNSET, Call
 from ._client import Client
 from ._definition import JobDefinition
-from ._details import JobDetails, check_details, details_from, repr_with_extras, with_extras
+from ._details import JobDetails, check_details, details_from
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
 from ._options import queue_in
@@ -23,10 +22,6 @@ UnfinishedStatus = Literal["scheduled", "waiting", "running", "retrying", "sleep
 JobSetStatus = Union[UnfinishedStatus, Literal["failed", "completed", "cancelled"]]
 
 UNFINISHED = ("scheduled", "waiting", "running", "retrying", "sleeping", "paused")
-# What members of earlier versions refuse in these requests.
-NEW_FILTERS = ("counted_as", "error", "alerts", "recurring", "deleted")
-NEW_FIELDS = ("namespace", "queue", "counted_as", "reason", "fair", "final", *(f"select.{name}" for name in NEW_FILTERS))
-NEW_OPTIONS = {"details": "`details`", "sort": "`order`"}
 SORTS = {None: None, "newest": "-time", "oldest": "time"}
 LETTER_CURSOR = "t:"
 PAGE_JOBS = 100
@@ -48,13 +43,8 @@ class JobSetCounts:
     sleeping: int
     paused: int
     failed: int
-
-    __repr__ = repr_with_extras
-
-    @property
-    def completed(self) -> int | None:
-        """With `completed=True`."""
-        return vars(self).get("_completed")
+    #: With `completed=True`.
+    completed: int | None = None
 
 
 @dataclass(frozen=True)
@@ -71,18 +61,10 @@ class JobSetEntry(Generic[P]):
     #: Why its last attempt failed.
     error: str | None
     labels: dict[str, str]
-
-    __repr__ = repr_with_extras
-
-    @property
-    def details(self) -> JobDetails[P] | None:
-        """With `details=True`."""
-        return vars(self).get("_details")
-
-    @property
-    def cursor(self) -> str | None:
-        """With `order`. Pass it as `after` to continue behind this job, from any process."""
-        return vars(self).get("_cursor")
+    #: With `details=True`.
+    details: JobDetails[P] | None = None
+    #: With `order`. Pass it as `after` to continue behind this job, from any process.
+    cursor: str | None = None
 
 
 @dataclass(frozen=True)
@@ -107,25 +89,10 @@ class JobSetChange:
     changed: int
     refused: int
     refusals: list[JobSetRefusal]
-
-    __repr__ = repr_with_extras
-
-    # These aren't fields, so that equality, `astuple` and `asdict` give what they always have.
-    @property
-    def warnings(self) -> dict[str, str]:
-        """The first ten changes that may repeat or undo work, by job id. They are also logged."""
-        return dict(vars(self).get("_warnings", {}))
-
-    @property
-    def released_summaries(self) -> ReleasedSummaries:
-        """The summaries that run because the call cancelled their last items."""
-        return vars(self).get("_released_summaries") or ReleasedSummaries(0, [])
-
-    def _with(self, warnings: dict[str, str], released: Any = None) -> JobSetChange:
-        for message in warnings.values():
-            log.warning("%s", message)
-        summaries = ReleasedSummaries(released["count"], released["job_ids"]) if released else None
-        return with_extras(self, warnings=warnings or None, released_summaries=summaries)
+    #: The first ten changes that may repeat or undo work, by job id. They are also logged.
+    warnings: dict[str, str] = field(default_factory=dict)
+    #: The summaries that run because the call cancelled their last items.
+    released_summaries: ReleasedSummaries = field(default_factory=lambda: ReleasedSummaries(0, []))
 
 
 class Connection(Protocol):
@@ -151,8 +118,8 @@ class JobSet(Generic[P]):
     def counts(self, *, completed: bool = False) -> JobSetCounts:
         """Exact, and cheap enough to call every second. `completed` also counts the completed jobs that haven't expired."""
         types = [*self._read("job-types")]
-        counts = JobSetCounts(**{field.name: sum(each[field.name] for each in types) for field in fields(JobSetCounts)})
-        return with_extras(counts, completed=self._count_completed()) if completed else counts
+        counts = {name: sum(each[name] for each in types) for name in (*UNFINISHED, "failed")}
+        return JobSetCounts(**counts, completed=self._count_completed() if completed else None)
 
     def _count_completed(self) -> int:
         count: dict[str, Any] = {}
@@ -246,15 +213,14 @@ class JobSet(Generic[P]):
             if error.code not in REFUSALS:
                 raise
             return JobSetChange(0, 1, [JobSetRefusal(select["id"], error.code, error.message)])
-        return JobSetChange(1, 0, [])._with({select["id"]: warning} if warning else {})
+        return _logged(JobSetChange(1, 0, [], {select["id"]: warning} if warning else {}))
 
     def _scope(self) -> dict[str, Any]:
         namespace = self._pawl._own_namespace
         return {"namespace": namespace(), "job_type": self._job and self._job.type, "queue": queue_in(namespace, self._queue)}
 
     def _read(self, route: str, **query: Any) -> Iterator[Any]:
-        with on_new_members("jobs"):
-            yield from self._pawl.client._caller.pages(Call("GET", f"/api/v1/{route}", {**self._scope(), **query}))
+        yield from self._pawl.client._caller.pages(Call("GET", f"/api/v1/{route}", {**self._scope(), **query}))
 
     def _entries(self, given: Mapping[str, Any], paging: Mapping[str, Any], after: str | None, details: bool) -> Iterator[JobSetEntry[P]]:
         status, id = given.get("status"), given.get("id")
@@ -285,16 +251,16 @@ class JobSet(Generic[P]):
 
     def _entry(self, job: Any, status: Any, listed: Any) -> JobSetEntry[P]:
         key = key_in(job["job_id"], job["namespace"], job["job_type"])
-        entry = JobSetEntry(job["job_id"], job["job_type"], key, status, self._payload(job), listed["error"], job["labels"])
         details = details_from({**job["details"], "payload": self._payload(job["details"])}) if "details" in job else None
-        return with_extras(entry, details=details, cursor=listed.get("cursor"))
+        return JobSetEntry(
+            job["job_id"], job["job_type"], key, status, self._payload(job), listed["error"], job["labels"], details, listed.get("cursor")
+        )
 
     def _operate(self, action: str, select: Mapping[str, Any], dry_run: bool, **options: Any) -> JobSetChange:
         client = self._pawl.client
         options["dry_run"] = bool(dry_run) or None
         body = {"action": action, "select": _without_none({**self._scope(), **select}), **_without_none(options)}
-        with on_new_members("jobs"):
-            operation = client.request("POST", "/api/v1/operations", body)
+        operation = client.request("POST", "/api/v1/operations", body)
         stalls = 0
         while operation["status"] == "running":
             self._pawl._pause(POLL_SECONDS if stalls < 10 else IDLE_POLL_SECONDS)
@@ -310,7 +276,15 @@ class JobSet(Generic[P]):
             raise OutcomeUnknown("conflict", f"{stopped}: {operation['reason']}")
         refusals = [JobSetRefusal(each["job_id"], each["code"], each["message"]) for each in operation["refusals"]]
         warnings = {each["job_id"]: each["message"] for each in operation.get("warnings", [])}
-        return JobSetChange(operation["done"], operation["refused"], refusals)._with(warnings, operation.get("released_summaries"))
+        released = operation.get("released_summaries", {"count": 0, "job_ids": []})
+        summaries = ReleasedSummaries(released["count"], released["job_ids"])
+        return _logged(JobSetChange(operation["done"], operation["refused"], refusals, warnings, summaries))
+
+
+def _logged(change: JobSetChange) -> JobSetChange:
+    for message in change.warnings.values():
+        log.warning("%s", message)
+    return change
 
 
 def _filter(status: Any, statuses: tuple[str, ...], labels: Any, error: Any = UNSET, id: Any = UNSET) -> dict[str, Any]:
@@ -339,14 +313,3 @@ def _check_paging(order: Any, limit: Any, after: Any, id: Any) -> None:
 
 def _without_none(values: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value is not None}
-
-
-@contextmanager
-def on_new_members(call: str) -> Iterator[None]:
-    try:
-        yield
-    except Rejected as error:
-        what = NEW_OPTIONS.get(error.field or "", f"{call}()")
-        if error.code != "invalid" or not (error.field in ("action", *NEW_OPTIONS) or (error.field in NEW_FIELDS and error._is_unknown_field())):
-            raise
-        raise Rejected("upgrade_pending", f"{what} needs a newer version of Pawl; upgrade every member of the cluster") from None

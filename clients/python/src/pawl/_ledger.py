@@ -33,12 +33,10 @@ class Ledger:
     def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int, slots: int) -> None:
         self.newest = 0
         self.is_leaving = False
-        self.offers_steps = self.offers_large_values = self.has_workflows = self.may_move = False
         #: A definition has settings that its jobs could lack.
         self.compares_settings = False
         #: The job types whose handlers Pawl waits for after a timeout.
-        self.overrun_types: list[str] = []
-        self._async_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]
+        self.overrun_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]
         self._overrun_ends: dict[str, float] = {}
         #: Stuck handlers have left no thread for new attempts, so it asks for none.
         self.is_paused = False
@@ -53,14 +51,14 @@ class Ledger:
         # Each attempt has at most one progress report in the queue, which bounds it while the cluster is away.
         self._reporting: set[str] = set()
         self._is_closed = False
-        self._is_progress_accepted = self._takes_current_step = self._takes_groups = False
         self._light = LightTypes()
 
     @property
     def light_types(self) -> list[str]:
         with self._changed:
             self._light.expire(time.monotonic())
-        return self._light.types if self._takes_groups else []
+        # With prefetch, the attempts of a group could wait for each other while other workers are idle.
+        return self._light.types if self._slots == self._concurrency else []
 
     @property
     def refuses_work(self) -> bool:
@@ -98,22 +96,11 @@ class Ledger:
             for token in tokens:
                 self._stop(token, "cancelled")
 
-    def note_answer(self, features: list[str], has_reconnected: bool) -> None:
+    def repeat_progress(self) -> None:
         """Progress isn't replicated, so another member, or one that has restarted, needs it again."""
         with self._changed:
-            if "progress" in features and (has_reconnected or not self._is_progress_accepted):
-                for attempt in self._running.values():
-                    attempt._repeat_progress()
-            self._is_progress_accepted = "progress" in features
-            self._takes_current_step = "current_step" in features if features else self._takes_current_step
-            self.offers_steps = self.offers_steps or "steps" in features
-            self.offers_large_values = self.offers_large_values or "large_values" in features
-            self.may_move = "move" in features
-            self.has_workflows = "workflows" in features if features else self.has_workflows
-            # With prefetch, the attempts of a group could wait for each other while other workers are idle.
-            self._takes_groups = "light_types" in features and self._slots == self._concurrency
-            if "overrun" in features:
-                self.overrun_types = self._async_types
+            for attempt in self._running.values():
+                attempt._repeat_progress()
 
     def leave(self) -> None:
         """Hands back what hasn't started, now and from now on."""
@@ -148,13 +135,10 @@ class Ledger:
                     self._report(attempt._ended(attempt._stopped_outcome(), {}, {}))
                 elif now >= attempt.deadline + attempt._overrun or (is_late and token in self._waiting):
                     self._stop(token, "timeout")
-                elif token not in self._reporting and (report := self._news_of(attempt, now)) is not None:
+                elif token not in self._reporting and (report := attempt._progress(now) or attempt._step_report(now)) is not None:
                     self._reporting.add(token)
                     self._report(report)
             self._shed()
-
-    def _news_of(self, attempt: Attempt, now: float) -> Report | None:
-        return attempt._progress(now, self._is_progress_accepted) or (attempt._step_report(now) if self._takes_current_step else None)
 
     def next_reports(self, most: int) -> list[Report]:
         """Waits for the oldest reports that fit into one request. Returns none once the ledger is closed."""

@@ -14,16 +14,16 @@ from typing import Any, Generic, Literal, TypeVar, cast, overload
 
 from ._attempt import storable_copy
 from ._caller import UNSET, json_body
-from ._changes import Changes, on_new_route
+from ._changes import Changes
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
-from ._details import check_details, details_from, with_extras
+from ._details import check_details, details_from
 from ._erasures import ErasedJobs, erase
-from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
+from ._errors import OutcomeUnknown, PawlError, Rejected, invalid, old_server_refusal
 from ._groups import GroupHandle
 from ._ids import Key, derive_id, group_label, key_text, new_id
 from ._job import Duration, to_timedelta
-from ._job_set import JobSet, on_new_members
+from ._job_set import JobSet
 from ._lanes import Lanes
 from ._lazy import LazyClient
 from ._options import (
@@ -245,14 +245,11 @@ class Pawl:
         check_details(details)
         job_id, receipt = _reference(job, receipt)
         outcome = read_outcome(self.client._caller.json, job_id, receipt)
-        snapshot = JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
         if output:
-            with_extras(snapshot, output=read_output(self.client._caller.json, outcome.get("execution_id")))
-        if not details:
-            return snapshot
-        with on_new_members("status"):
-            sent = self.client.jobs.get(job_id, details=True, receipt=receipt)["details"]
-        return with_extras(snapshot, details=details_from(dict(sent)))
+            outcome["output"] = read_output(self.client._caller.json, outcome.get("execution_id"))
+        if details:
+            outcome["details"] = details_from(dict(self.client.jobs.get(job_id, details=True, receipt=receipt)["details"]))
+        return JobSnapshot(**{field.name: outcome.get(field.name) for field in fields_of(JobSnapshot)})
 
     @overload
     def wake(self, job: AnyJob, key: Key) -> bool: ...
@@ -303,7 +300,7 @@ class Pawl:
         def send(route: Any, **more: Any) -> Any:
             identity = self._identity(job, key)
             request = partial(route, namespace=identity["namespace"], **name, **more)
-            return self._lanes.run(identity["job_id"], partial(on_new_route, "group", request))
+            return self._lanes.run(identity["job_id"], request)
 
         result: Any = self.result
         return GroupHandle(self.client, send, lambda job_id: JobHandle(job_id, "submitted", None, partial(result, job_id, of=then)))
@@ -430,7 +427,10 @@ class Pawl:
 
     def _ask_namespace(self) -> str:
         """Chooses the namespace that the cluster would choose for this token, or else the only one that it can read."""
-        grants = [grant.rpartition("@") for grant in self.client.auth.me()["grants"]]
+        me = self.client.auth.me()
+        if (refusal := old_server_refusal(me.get("version"))) is not None:
+            raise refusal
+        grants = [grant.rpartition("@") for grant in me["grants"]]
         allowed = sorted({namespace for role, _, namespace in grants if role in WRITERS})
         readable = {namespace for role, _, namespace in grants if role in ("viewer", "jobs:read")}
         if not allowed and len(readable) == 1:

@@ -91,7 +91,7 @@ def queue_in(namespace: Callable[[], str], name: Any) -> Any:
 
 def merge(defaults: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, Any]:
     merged = {**defaults, **own, **{name: {**defaults.get(name, {}), **own[name]} for name in ("retry", "labels", "keep") if name in own}}
-    # An older member refuses the field even if it is false.
+    # False is the default, which a stored job leaves out.
     if merged.get("large_values") is False:
         del merged["large_values"]
     return merged

@@ -9,7 +9,7 @@ from typing import Any
 from ._caller import UNSET
 from ._errors import Rejected, invalid
 from ._job import to_timedelta
-from ._job_set import Connection, JobSet, on_new_members
+from ._job_set import Connection, JobSet
 from ._options import queue_in
 
 
@@ -57,18 +57,15 @@ class QueueHandle:
         _check_count(burst, "burst", 0)
         fields = {"max_concurrent": concurrency, "rate_limit": _rate_limit(rate, burst), "fair": fair}
         body: Any = {name: value for name, value in fields.items() if value is not UNSET}
-        with on_new_members("queue"):
-            return _snapshot(self._routes.set(self._name, body, namespace=self._namespace()))
+        return _snapshot(self._routes.set(self._name, body, namespace=self._namespace()))
 
     def pause(self, *, reason: str = "") -> None:
         """Keeps runs from starting until you resume the queue. Attempts in progress continue."""
-        with on_new_members("queue"):
-            self._routes.pause(self._name, reason=reason, namespace=self._namespace())
+        self._routes.pause(self._name, reason=reason, namespace=self._namespace())
 
     def resume(self) -> None:
         """Ends your pause. Raises with the code "forbidden" while an operator has paused the queue."""
-        with on_new_members("queue"):
-            self._routes.resume(self._name, namespace=self._namespace())
+        self._routes.resume(self._name, namespace=self._namespace())
 
     def status(self) -> QueueSnapshot:
         """Returns the queue's limits and pause."""

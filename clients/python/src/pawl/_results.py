@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Generic, Literal, TypeVar
 
 from ._caller import TRANSIENT, Call, Caller, backoff, read_json, segment
-from ._changes import FINISHED, JOBS
-from ._details import JobDetails, repr_with_extras
+from ._changes import JOBS
+from ._details import JobDetails
 from ._errors import JobFailed, PawlError, Rejected
 from ._job import Duration, to_timedelta
 
@@ -20,8 +19,6 @@ OnProgress = Callable[[Any], object]
 WAIT_MAX_SECONDS = 25.0
 # How much longer than the requested wait a member can stay silent.
 MARGIN_SECONDS = 5.0
-# Older members answer at once, so they are asked at most this often.
-POLL_SECONDS = 0.25
 
 
 @dataclass(frozen=True)
@@ -38,18 +35,10 @@ class JobSnapshot:
     last_error: str | None = None
     #: What a workflow waits for, each with a `name` and a `kind`.
     waits: list[dict[str, Any]] | None = None
-
-    __repr__ = repr_with_extras
-
-    @property
-    def details(self) -> JobDetails[Any] | None:
-        """With `details=True`. Its payload is plain JSON."""
-        return vars(self).get("_details")
-
-    @property
-    def output(self) -> str | None:
-        """With `output=True`: what the run's attempts have logged, and the tracebacks of their errors."""
-        return vars(self).get("_output")
+    #: With `details=True`. Its payload is plain JSON.
+    details: JobDetails[Any] | None = None
+    #: With `output=True`: what the run's attempts have logged, and the tracebacks of their errors.
+    output: str | None = None
 
 
 @dataclass(frozen=True)
@@ -69,27 +58,8 @@ class JobHandle(Generic[R]):
 
 
 def read_outcome(get: Callable[[Call], Any], job_id: str, receipt: str | None, wait: float = 0, seen: object = None) -> Any:
-    path = f"{JOBS}/{segment(job_id)}"
     query = {"wait": f"{round(wait * 1000)}ms", "receipt": receipt, "seen": seen}
-    try:
-        return get(Call("GET", f"{path}/result", query, timeout=wait + MARGIN_SECONDS, wait=wait))
-    except Rejected as error:
-        is_of_outbox = receipt is not None and receipt.startswith("outbox-")
-        # Older members refuse the receipt of an outbox row. They can only report the job's current run.
-        if is_of_outbox and error.code == "invalid":
-            return read_outcome(get, job_id, None, wait, seen)
-        if error.code not in ("not_found", "upgrade_pending") or (receipt is not None and not is_of_outbox):
-            raise
-    # Older members have no route for results.
-    job = get(Call("GET", path))
-    outcome = {"done": job["status"] in FINISHED, **{name: job.get(name) for name in ("status", "execution_id", "error")}}
-    if job["status"] != "completed":
-        return outcome
-    if not job.get("execution_id"):
-        return {**outcome, "result_omitted": "its run is no longer in the history"}
-    run = get(Call("GET", f"/api/v1/executions/{segment(job['execution_id'])}"))
-    omitted = re.search("(?:result omitted|the result was left out): (.+)", run.get("warning") or "")
-    return {**outcome, "result": run.get("result"), "result_omitted": omitted and omitted[1]}
+    return get(Call("GET", f"{JOBS}/{segment(job_id)}/result", query, timeout=wait + MARGIN_SECONDS, wait=wait))
 
 
 def read_output(get: Callable[[Call], Any], execution_id: str | None) -> str:
@@ -110,7 +80,7 @@ def wait_for_outcome(caller: Caller, job_id: str, receipt: str | None, timeout: 
     seen = None if on_progress is None else "0"
     turn, failures = caller.avoid_silent(), 0
     while True:
-        asked_at, failure, pause = time.monotonic(), None, POLL_SECONDS
+        asked_at, failure, pause = time.monotonic(), None, 0.0
         try:
             wait = max(0.001, min(WAIT_MAX_SECONDS, deadline - asked_at))
             outcome = read_outcome(lambda call: caller.once(turn, call, read_json), job_id, receipt, wait, seen)
@@ -125,7 +95,7 @@ def wait_for_outcome(caller: Caller, job_id: str, receipt: str | None, timeout: 
                 return outcome
             failures = 0
             if on_progress is not None and outcome.get("seen", seen) != seen:
-                seen, pause = outcome["seen"], 0
+                seen = outcome["seen"]
                 if "progress" in outcome:
                     on_progress(outcome["progress"])
         if time.monotonic() >= deadline:

@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, fields
 from datetime import tzinfo
-from functools import partial
 from typing import Any, Generic, Literal
 
 from ._caller import UNSET, Call, json_body
-from ._changes import on_new_route
 from ._client import Client
 from ._definition import JobDefinition, P
 from ._errors import invalid
@@ -60,7 +58,7 @@ def build_schedules(name: str, schedules: Iterable[Schedule[Any]], build: Callab
 
 def send_schedules(client: Client, body: dict[str, Any]) -> ScheduleChanges:
     call = Call("POST", "/api/v1/schedule-sets", body=json_body(body))
-    reply = on_new_route("set_schedules", partial(client._caller.json, call))
+    reply = client._caller.json(call)
     changes = ScheduleChanges(**{field.name: reply[field.name] for field in fields(ScheduleChanges)})
     if changes.status == "outdated":
         log.warning(

@@ -42,7 +42,7 @@ class Session:
         self._polled_leaving: bool | None = None
         self._hang_ups = 0
         self._is_reachable: bool | None = None
-        self._must_check_hooks = any(each.endswith(("~onFailure", "~onCancel")) for each in description["types"])
+        self._refusal: PawlError | None = None
         self._over = threading.Event()
 
     def run(self, grace: float) -> None:
@@ -52,6 +52,8 @@ class Session:
             while self._tick() != "stop":
                 pass
             self._leave(grace)
+            if self._refusal is not None:
+                raise self._refusal
         except BaseException:
             self._ledger.leave()
             self._ledger.interrupt()
@@ -150,12 +152,9 @@ class Session:
             most = min(REPORTS_MAX, most * 2)
 
     def _fields(self) -> dict[str, Any]:
-        declared = ["steps", "large_values"] if self._ledger.offers_large_values else ["steps"]
-        if self._ledger.may_move:
-            declared.append("move")
+        features = {"features": ["steps", "large_values", "move"]}
         if self._ledger.compares_settings:
-            declared.append("chosen_settings")
-        features = {"features": declared} if self._ledger.offers_steps else {}
+            features["features"].append("chosen_settings")
         if self._ledger.overrun_types:
             features["overrun_types"] = self._ledger.overrun_types
         if light_types := self._ledger.light_types:
@@ -189,13 +188,19 @@ class Session:
                     self._is_reachable = False
                     self._over.wait(min(RETRY_MAX_SECONDS, backoff(failures - len(caller.servers))))
                 continue
-            if not self._is_reachable:
+            if not self._is_reachable and not self._leaves_old(caller, turn, answer):
                 log.info("connected to %s for %s", caller.servers[caller.turn].server.url, ", ".join(self._description["types"]))
             self._is_reachable = True
-            if self._must_check_hooks and "attempts" in answer:
-                self._must_check_hooks = False
-                if "hooks" not in answer.get("features", []):
-                    log.warning("runs get no on_failure or on_cancel hook until every member of the cluster is upgraded")
-            self._ledger.note_answer(answer.get("features", []), failures > 0)
+            if failures > 0:
+                self._ledger.repeat_progress()
             return answer
         return None
+
+    def _leaves_old(self, caller: Caller, turn: int, answer: Any) -> bool:
+        """An old member, which doesn't list `move`, may lack hooks or workflows. The worker drains, so that it loses no attempt."""
+        is_suspect = "features" in answer and "move" not in answer["features"]
+        if is_suspect and (refusal := caller.refusal_if_old(caller.servers[turn])) is not None:
+            self._refusal = refusal
+            self._ledger.leave()
+            self._mailbox.put("stop")
+        return self._refusal is not None

@@ -34,7 +34,6 @@ LARGE_VALUE_MAX_BYTES = 262_144
 OR_LARGE = f"or {LARGE_VALUE_MAX_BYTES} with large_values"
 HAS_LARGE = ", which this job has"
 MESSAGE_MAX_CHARS = 2048
-UPGRADE_WAIT_MAX_SECONDS = 90
 NAMED_MAX = 3
 
 LOOP_ADVICE = "in a loop, add the item's id to the name"
@@ -53,9 +52,6 @@ class AttemptOver(BaseException):
 
 
 class StepStore(Protocol):
-    offers_steps: bool
-    has_workflows: bool
-
     def store(self, step: dict[str, Any], answered: Answered) -> None: ...
 
 
@@ -224,13 +220,11 @@ class Steps:
         _, step, is_replayed = found
         if is_replayed:
             self.error_note = f""" (replayed: step "{step["name"]}" didn't run again)"""
-        if getattr(self._store, "has_workflows", False):
-            self._send({**step, "kind": "fault"})
+        self._send({**step, "kind": "fault"})
 
     def enter_workflow(self, is_marked: bool) -> None:
         if not is_marked:
-            self._ending = awaiting_upgrade(self._attempt.number, what="is a workflow")
-            raise AttemptOver(self._ending["error"])
+            raise RuntimeError("this worker hasn't declared the job as a workflow")
         self.has_entered = True
 
     def stop(self) -> None:
@@ -332,9 +326,6 @@ class Steps:
         what = self._check_call(kind, name, blocks)
         if (kind, name) in self._stored:
             return None
-        if self._store is None or not self._store.offers_steps:
-            self._ending = awaiting_upgrade(self._attempt.number)
-            raise AttemptOver(self._ending["error"])
         self._count_call(what)
         if self._must_ask:
             self._must_ask, self.lacks_room = False, True
@@ -456,12 +447,6 @@ def run_now(coroutine: Coroutine[Any, Any, Any]) -> Any:
     except StopIteration as end:
         return end.value
     raise AssertionError("a blocking call never yields")
-
-
-def awaiting_upgrade(number: int, at_least_ms: int = 0, what: str = "uses steps, sleep or a retry that doesn't count") -> dict[str, Any]:
-    wait_ms = max(at_least_ms, 1000 * min(number, UPGRADE_WAIT_MAX_SECONDS))
-    error = f"waiting for all members to be upgraded, because the job {what}"
-    return {"outcome": "declined", "error": error, "retry_after": f"{wait_ms}ms"}
 
 
 def _wake_fields(wake: Duration | datetime) -> dict[str, str]:

@@ -29,7 +29,7 @@ from ._job import Duration, instant
 from ._parking import Activity, Parking
 from ._step_errors import error_text, step_error
 from ._step_policy import WAIT_MAX_MS, Policy, milliseconds
-from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, awaiting_upgrade, enclosing, stored_steps, takes_key
+from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, enclosing, stored_steps, takes_key
 from ._turns import until_loop_idle
 from ._values import decode
 
@@ -120,7 +120,6 @@ class WorkflowSteps(Steps):
         #: The position after the newest outcome that the handler has got.
         self._given = 0
         self._calls = Calls(self._stored, self._waits)
-        self._can_stop: bool = workflow.get("can_stop", False)
         self._stops_on_failure = self.has_on_failure = False
         #: The stop that is under way. Until it returns, every other call is stopped as well.
         self._stopping: Label | None = None
@@ -192,13 +191,7 @@ class WorkflowSteps(Steps):
             return None if read is None else read(json.loads(end.get("result") or "null"))
 
     def stop_on_failure(self) -> None:
-        self._need_stops()
         self._stops_on_failure = True
-
-    def _need_stops(self) -> None:
-        if not self._can_stop:
-            self._ending = self._ending or awaiting_upgrade(self._attempt.number, what="uses stop_work or stop_on_failure")
-            raise AttemptOver("the attempt has ended")
 
     async def stop_work(self, name: str, blocks: bool) -> dict[str, WorkOutcome]:
         with self._lock:
@@ -206,7 +199,6 @@ class WorkflowSteps(Steps):
             if current_branch() not in self._unwound and not isinstance(sys.exc_info()[1], AttemptOver):
                 self._unwound = []
             self._raise_if_over()
-            self._need_stops()
             if self._stopping is not None:
                 self._drop(blocks)
             self._stopping = ("sleep", name)
@@ -548,7 +540,7 @@ class WorkflowSteps(Steps):
         if note is not None and not self._is_handed_back:
             log.warning("run %s: %s", self._attempt.execution_id, note)
             self._attempt.log(f"warn {note}")
-            own = {"note": note} if self._can_stop else {}
+            own = {"note": note}
         return {"outcome": "snoozed", "seen": len(self._stored), **own, **self._attempt._last_progress}
 
     def warning(self) -> str | None:

@@ -177,8 +177,6 @@ def _end(process: subprocess.Popen[bytes]) -> None:
 class _WatchedAttempt(Attempt):
     """A handler takes no simulated time, so nobody could poll its progress. The caller of `result()` gets it directly."""
 
-    offers_steps = has_workflows = True
-
     def __init__(self, sent: dict[str, Any], on_progress: OnProgress | None, ask: Callable[[dict[str, Any]], Any]) -> None:
         super().__init__(sent, store=self)
         self._runs_alone = True
