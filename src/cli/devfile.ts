@@ -2,7 +2,7 @@
 // readable by their owner only, and hold no token. Which one a command uses is decided by connect/local-clusters.ts.
 // (D1) A note whose process is gone counts as none.
 
-import { existsSync, linkSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { birthOf, folderOf, isAlive, isOfSystem, notesOf, readDevNotes, tried } from "../config/notes.ts";
 import type { DevNote, Env, NoteKind, Reachable, StoredNote } from "../config/notes.ts";
@@ -13,15 +13,8 @@ export { readDevNotes };
 export type NodeNote = DevNote & { readonly id: string; readonly members: readonly string[] };
 export type ClusterNote = Reachable & { readonly name: string; readonly folder: string };
 
-/** The first `pawl dev` gets dev.json, where older versions look. */
 export function writeDevNote(env: Env, note: DevNote): void {
-  const file = writeRunning(env, "dev", note);
-  try {
-    linkSync(file, join(folderOf(env), "dev.json"));
-    rmSync(file);
-  } catch (error) {
-    if (!isOfSystem(error)) throw error;
-  }
+  writeRunning(env, "dev", note);
 }
 
 export function removeDevNote(env: Env, pid: number): void {
@@ -62,11 +55,9 @@ export function readClusterNotes(env: Env): readonly ClusterNote[] {
   return notes.filter(({ name, folder }) => typeof name === "string" && typeof folder === "string");
 }
 
-function writeRunning(env: Env, kind: NoteKind, note: DevNote): string {
+function writeRunning(env: Env, kind: NoteKind, note: DevNote): void {
   remove(env, kind, (other) => other.pid === note.pid || !isAlive(other));
-  const file = join(folderOf(env), `${kind}-${note.pid}.json`);
-  write(file, { ...note, birth: birthOf(note.pid) });
-  return file;
+  write(join(folderOf(env), `${kind}-${note.pid}.json`), { ...note, birth: birthOf(note.pid) });
 }
 
 function write(file: string, note: object): void {

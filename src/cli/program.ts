@@ -12,7 +12,6 @@ import type { Connection } from "./connection.ts";
 import type { Context, ProcessParts } from "./context.ts";
 import { exitCodeMeanings, exitCodeOf, exitCodes } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
-import { replaceFormerIds } from "./connect/legacy-ids.ts";
 import { addCommands, commandNames } from "./parser/command-groups.ts";
 import { addHelp, helpSettings } from "./parser/help.ts";
 import { inOwnWords } from "./format/error-messages.ts";
@@ -139,7 +138,6 @@ async function program(context: Context, name: string): Promise<Command> {
     .showHelpAfterError("(use --help for usage)")
     .hook("preAction", (_, command) => warnOfMisspelledVariables(command, context.io))
     .hook("preAction", (_, command) => readShownTimes(command, context.io))
-    .hook("preAction", (_, command) => replaceFormerIds(command, context))
     // Every action finds the global options among its own.
     .hook("preAction", (_, command) => void Object.assign(command.opts(), command.optsWithGlobals()));
   await addCommands(root, context, name);

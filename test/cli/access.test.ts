@@ -150,7 +150,6 @@ test("the admin of one namespace gets no false alarm for the records of others, 
   const seen = records(5).filter(({ number }) => number !== 3);
   const team = { grants: ["audit:read@*"], may_everywhere: [] };
   assert.match(await verify(team, seen), /^0 access: the records in your namespaces match .* requires audit:read@\*\n$/);
-  assert.match(await verify({ grants: ["admin@reports"] }, seen), /^0 /, "an older server names only the grants");
   const forged = seen.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
   assert.equal(await verify(team, forged), "1 access: record 2 was changed\n");
   assert.equal(await verify({ grants: [], may_everywhere: ["audit:read"] }, seen), "1 access: record 3 is missing\n");

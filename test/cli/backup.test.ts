@@ -62,14 +62,15 @@ test("a backup goes through a pipe whole, or says that it did not", async (t) =>
   assert.match((await run(whole, ["backup", "-"], true)).stderr, /pawl backup - > FILE/);
 });
 
-test("an older node that is cut off is used only with --stale", async (t) => {
+test("a node that is cut off is used only with --stale", async (t) => {
   const dir = folder(t);
-  const olderNode = async (index: number, status: Canned): Promise<string> => {
+  const node = async (index: number, hasMajority: boolean): Promise<string> => {
     const body = Buffer.concat(await Array.fromAsync(fakeBackup({ index })));
-    const backup = (url: string): Canned => (url.includes("?") ? { status: 400, body: { code: "invalid" } } : { body });
-    return (await fakeServer(t, { "GET /api/v1/cluster": status, "GET /api/v1/cluster/backup": backup })).url;
+    const backup = (url: string): Canned =>
+      hasMajority || url.endsWith("=stale") ? { body } : { status: 503, body: { code: "no_quorum" } };
+    return (await fakeServer(t, { "GET /api/v1/cluster/backup": backup })).url;
   };
-  const [cutOff, current] = [await olderNode(5, { status: 503, body: { code: "no_quorum" } }), await olderNode(9, { body: {} })];
+  const [cutOff, current] = [await node(5, false), await node(9, true)];
   const backUp = (name: string, servers: string, ...flags: string[]): Promise<Ran> =>
     ranWith(["backup", join(dir, name), ...flags], { env: { PAWL_SERVER: servers, PAWL_TOKEN: "a-token-for-tests" } });
   const refused = await backUp("a", cutOff);
@@ -86,5 +87,6 @@ test("ls doesn't take a local folder for the one that the cluster writes to", as
   assert.match((await ranWith(["backup", "ls"], { env })).stderr, /run `sudo pawl backup ls .*` on b/);
   writeFileSync(location, "");
   assert.match((await ranWith(["backup", "ls"], { env })).stdout, /2027-01-01 00:00:00Z .*one-7\.pawl/);
-  assert.match((await ranWith(["backup", "ls"], { env: (await fakeServer(t, {})).env })).stderr, /no backups are scheduled; name the/);
+  const unscheduled = await fakeServer(t, { "GET /api/v1/cluster/backup/schedule": { body: {} } });
+  assert.match((await ranWith(["backup", "ls"], { env: unscheduled.env })).stderr, /no backups are scheduled; name the/);
 });

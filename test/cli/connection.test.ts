@@ -36,7 +36,7 @@ test("flags win over variables, variables over a running pawl dev", (t) => {
   const env = { HOME: dir };
   const tokenFile = file("dev.token", "of-dev\n");
   writeDevNote(env, { pid: process.pid, servers: ["http://127.0.0.1:1", "http://127.0.0.1:2"], tokenFile });
-  assert.equal(statSync(join(dir, ".pawl", "dev.json")).mode & 0o777, 0o600);
+  assert.equal(statSync(join(dir, ".pawl", `dev-${process.pid}.json`)).mode & 0o777, 0o600);
   const found = (options: ConnectionOptions, given: Record<string, string>) => {
     const { tokenFrom: _, ...connection } = findConnection(options, given);
     return connection;

@@ -139,11 +139,12 @@ test("a dead letter is shown with the details for triage", async (t) => {
 });
 
 test("--all redrives every match by execution id, page by page, and reports rejections", async (t) => {
-  const second = [{ ...deadLetter, job_id: "z", execution_id: null }];
+  const first = [{ ...deadLetter, refusal: null }];
+  const second = [{ ...deadLetter, job_id: "z", execution_id: null, refusal: null }];
   const next = { link: '</api/v1/dead-letters?cursor=load>; rel="next"' };
   const refused = [{ job_id: "z", code: "conflict", message: "somebody has decided about it already" }];
   const fake = await fakeServer(t, {
-    "GET /api/v1/dead-letters": (url): Canned => (url.includes("cursor=load") ? { body: second } : { body: [deadLetter], headers: next }),
+    "GET /api/v1/dead-letters": (url): Canned => (url.includes("cursor=load") ? { body: second } : { body: first, headers: next }),
     "POST /api/v1/dead-letters/redrive": { body: { redriven: 1, refused } },
     "POST /api/v1/dead-letters/load/redrive": { body: { status: "redriven", job_id: "load", execution_id: "x-8" } },
   });
@@ -238,11 +239,14 @@ const state = {
   paused: false, pending: 0, next_at: null, told_at: AT, muted_until: "2026-11-21T10:30:00.000Z", error: "HTTP 403",
 };
 
+const cluster = { cluster_id: "c", name: "n", term: 1, leader_id: "a", commit_index: 1, jobs: 0, jobs_max: 9, members: [] };
+const health = { class: "warning", problems: [{ class: "warning", code: "alert_undelivered" }], notes: [], members: [] };
+
 test("alerts are listed with their problems, can be muted, and appear in cluster status", async (t) => {
-  const member = { id: "a", role: "leader", state: "up", api: "x", peer: "y", healthy: true, version: "1" };
   const fake = await fakeServer(t, {
     "GET /api/v1/alerts": { body: [state] },
-    "GET /api/v1/cluster": { body: { cluster_id: "c", name: "n", term: 1, leader_id: "a", commit_index: 1, members: [member] } },
+    "GET /api/v1/cluster": { body: cluster },
+    "GET /api/v1/cluster/health": { body: health },
     "POST /api/v1/alerts/page/mute": { body: { status: "muted", job_id: "page", muted_until: null } },
   });
   assert.deepEqual(rowsOf(await ranWith(["alert", "ls"], { env: fake.env })), [
@@ -269,7 +273,8 @@ test("an undelivered message fails cluster status, while a late one is only show
   let alert: object = { ...quiet, undelivered: { count: 3, since: AT, next_attempt_at: "2026-11-21T09:05:00.000Z" } };
   const fake = await fakeServer(t, {
     "GET /api/v1/alerts": () => ({ body: [alert] }),
-    "GET /api/v1/cluster": { body: { cluster_id: "c", name: "n", term: 1, leader_id: "a", commit_index: 1, members: [] } },
+    "GET /api/v1/cluster": { body: cluster },
+    "GET /api/v1/cluster/health": () => ({ body: { ...health, problems: "undelivered" in alert ? health.problems : [] } }),
   });
   const shown = async (): Promise<unknown[]> => {
     const { code, stdout } = await ranWith(["cluster", "status"], { env: fake.env });
@@ -283,19 +288,14 @@ test("an undelivered message fails cluster status, while a late one is only show
 });
 
 test("a dry run with --resume leaves out the jobs whose payload has changed", async (t) => {
-  const body = [deadLetter, { ...deadLetter, job_id: "z", payload_changed: true }];
+  const refusal = { code: "conflict", message: "its payload has changed", reason: "needs_fresh" };
+  const body = [
+    { ...deadLetter, refusal: null },
+    { ...deadLetter, job_id: "z", refusal },
+  ];
   const { env } = await fakeServer(t, { "GET /api/v1/dead-letters": { body } });
   const { stdout, stderr } = await ranWith(["dead-letter", "redrive", "--all", "--dry-run", "--resume"], { env });
   assert.deepEqual([stdout, stderr], ["load\n", "1 job would run again\n1 job with a changed payload or inputs would need --fresh: z\n"]);
-});
-
-test("a dry run only reads from a server that has no preview", async (t) => {
-  const unknown = { status: 400, body: { code: "invalid", detail: "preview: unknown field", field: "preview" } };
-  const body = [deadLetter, { ...deadLetter, job_id: "z", needs_force: "it has an onFailure hook" }];
-  const fake = await fakeServer(t, { "GET /api/v1/dead-letters": (url): Canned => (url.includes("preview") ? unknown : { body }) });
-  const { stdout } = await ranWith(["dead-letter", "redrive", "--type", "t", "--dry-run", "--resume", "--json"], { env: fake.env });
-  assert.deepEqual(JSON.parse(stdout), { would_redrive: 1, jobs: ["load"], would_need_force: 1, jobs_needing_force: ["z"] });
-  assert.ok(fake.asked.every(({ method, url }) => method === "GET" && url.includes("job_type=t")));
 });
 
 test("a repeated --label gets a warning with --all, and an export refuses it", async (t) => {

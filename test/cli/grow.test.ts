@@ -19,5 +19,4 @@ test("the status shows the limit, and member capacities if they differ", () => {
   };
   assert.equal(line(10_000_000, null), "jobs: 1,200 of 10,000,000");
   assert.equal(line(50_000_000, null, 10_000_000), "jobs: 1,200 of 10,000,000; n1 has room for 50,000,000, n3 has room for 10,000,000");
-  assert.equal(jobsLine({ name: "old" } as Cluster), undefined, "an older server doesn't say");
 });

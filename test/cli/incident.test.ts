@@ -24,8 +24,6 @@ async function terminalOf(t: TestContext, app: Application): Promise<(line: stri
       url: path,
       headers: { accept = "*/*" },
     } = request;
-    // A simulated cluster has no previews, like an older server.
-    if (path?.endsWith("/preview")) return void response.writeHead(404).end('{"code":"not_found"}');
     const sent = { method, path, headers: { accept }, body: (await text(request)) || undefined };
     const reply = await app["stepper"].simulation.transport.send(sent as never);
     const body = await text(reply.body);

@@ -82,7 +82,7 @@ test("pawl dev wins over a running node, and a note mentions the node", async (t
 test("the newer of two pawl dev is used, then the remaining one", (t) => {
   const local = new LocalMachine(t);
   writeDevNote(local.env, local.note(1));
-  utimesSync(join(local.env.HOME, ".pawl", "dev.json"), 1, 1);
+  utimesSync(join(local.env.HOME, ".pawl", `dev-${process.pid}.json`), 1, 1);
   writeDevNote(local.env, local.note(2, process.ppid));
   assert.equal(local.found(), `${urlOf(2)} 2`);
   removeDevNote(local.env, process.ppid);

@@ -63,14 +63,6 @@ test("job ls shows the time and the result of a run that was triggered", async (
   assert.match((await ranWith(["job", "ls"], { env })).stdout, /^a +scheduled +2026-11-21 09:00:00Z +failed$/m);
 });
 
-test("job ls still lists the jobs of a server that can't send their recent runs", async (t) => {
-  const refusal = { status: 400, body: { code: "invalid", field: "recent", detail: "recent: there is no such field" } };
-  const listed = { body: [{ ...job.body, schedule_time: null }] };
-  const { env, asked } = await fakeServer(t, { "GET /api/v1/jobs": (url) => (url.includes("recent") ? refusal : listed) });
-  assert.match((await ranWith(["job", "ls"], { env })).stdout, /^a +scheduled$/m);
-  assert.equal(asked.length, 2);
-});
-
 test("job logs of a run without output is no error", async (t) => {
   const { env } = await fakeServer(t, {
     "GET /api/v1/jobs/a": job,

@@ -15,7 +15,11 @@ const refusals = [{ job_id: "job-3", code: "has_dependants", message: "others ru
 
 test("jobs are selected by filter, and the summary lists any that were rejected", async (t) => {
   const ended = { ...begun, status: "done", done: 8, refused: 1, left: 0, refusals };
-  const fake = await fakeServer(t, { "POST /api/v1/operations": { body: begun }, "GET /api/v1/operations/7": { body: ended } });
+  const fake = await fakeServer(t, {
+    "POST /api/v1/operations/preview": { body: { total: 9, refused: 0, paused: 0, managed: 0, sample: [], complete: true } },
+    "POST /api/v1/operations": { body: begun },
+    "GET /api/v1/operations/7": { body: ended },
+  });
   const paused = await ranWith(["job", "pause", "--select", "team=a,tier=b", "--status", "scheduled", "--rate", "5"], { env: fake.env });
   assert.deepEqual([paused.code, paused.stdout, paused.stderr], [1, "paused 8 jobs, refused 1\n", "job-3: others run after it\n"]);
   assert.deepEqual(fake.asked[0]?.body, { action: "pause", select: { labels: { team: "a", tier: "b" }, status: "scheduled" }, rate: 5 });
@@ -34,7 +38,7 @@ test("a bulk trigger or redrive says that it includes paused jobs, and a dry run
   const operations = { "POST /api/v1/operations": ended, "GET /api/v1/operations/7": ended };
   const body = { total: 3, refused: 1, paused: 2, managed: 0, sample: ["a", "b"], complete: true };
   const current = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { body } });
-  const older = await fakeServer(t, operations);
+  const busy = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { status: 429, body: { code: "overloaded" } } });
   for (const [{ env }, line, expected] of [
     [current, "trigger --all", /^this includes 2 paused jobs; --skip-paused /],
     [current, "redrive --all", /^this includes 2 paused jobs; --skip-paused /],
@@ -42,25 +46,12 @@ test("a bulk trigger or redrive says that it includes paused jobs, and a dry run
     [current, "trigger --status paused", /^$/],
     [current, "trigger --all --json", /^$/],
     [current, "rm --all --dry-run --dependants", /^a, b and 1 more\nany other jobs that run after these/],
-    [older, "trigger --all --dry-run", /^this includes paused jobs, if any match\n$/],
+    [busy, "trigger --all --dry-run", /^this includes paused jobs, if any match\n$/],
   ] as const) {
     const { code, stderr } = await ranWith(["job", ...line.split(" ")], { env });
     assert.equal(code, 0, line);
     assert.match(stderr, expected, line);
   }
-});
-
-test("a filter that an older server doesn't know stops the command", async (t) => {
-  const fake = await fakeServer(t, {
-    "GET /api/v1/dead-letters": { status: 400, body: { code: "invalid", field: "paused", detail: "paused: unknown field" } },
-    "GET /api/v1/counts/jobs": { status: 404, body: { code: "not_found", detail: "there is no /api/v1/counts/jobs" } },
-  });
-  for (const line of ["dead-letter redrive --all --skip-paused", "job ls --count"]) {
-    const words = line.split(" ");
-    const { stderr } = await ranWith(words, { env: fake.env });
-    assert.match(stderr, new RegExp(`^pawl: ${words.at(-1)}: the server runs an older version`));
-  }
-  assert.equal(fake.asked.length, 2);
 });
 
 test("giving neither or both of names and a filter is an error", async (t) => {

@@ -4,19 +4,21 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { NOW_MS, fakeServer, folder, ranWith, type Canned, type FakeServer } from "./helpers.ts";
+import { fakeServer, folder, ranWith, type Canned, type FakeServer } from "./helpers.ts";
 
-const DAY_MS = 86_400_000;
 const DEAD = "http://127.0.0.1:1";
 const detail = "no majority confirmed the leader in time; ask again, or read with ?consistency=stale";
-const noQuorum: Canned = { status: 503, body: { code: "no_quorum", detail } };
+const noQuorum: Canned = {
+  status: 503,
+  body: { type: "urn:pawl:problem:no_quorum", code: "no_quorum", reason: "read_unconfirmed", detail },
+};
 
-function member(id: string, state = "up", more: object = {}): object {
-  return { id, role: "voter", state, healthy: state === "up", api: "", peer: "", version: "", ...more };
+function member(id: string, state = "up"): object {
+  return { id, role: "voter", state, healthy: state === "up", api: "", peer: "", version: "" };
 }
 
 function cluster(members: readonly object[], more: object = {}): object {
-  return { cluster_id: "c1", name: "prod", term: 4, leader_id: "a", paused: null, members, ...more };
+  return { cluster_id: "c1", name: "prod", term: 4, leader_id: "a", paused: null, jobs: 0, jobs_max: 9, members, ...more };
 }
 
 /** Starts a fake server that acts as the only surviving node of a three-node cluster. */
@@ -29,6 +31,7 @@ function survivor(t: TestContext, age = "12000"): Promise<FakeServer> {
   const members = [member("a", "no_leader"), member("b", "unreachable"), member("c", "unreachable")];
   return fakeServer(t, {
     "GET /api/v1/cluster": stale({ body: cluster(members, { leader_id: null }) }),
+    "GET /api/v1/cluster/health": { body: { class: "ok", problems: [], notes: [], members: [] } },
     "GET /api/v1/queues/mail": stale({ body: { name: "mail" } }),
     "GET /api/v1/jobs/gone": stale({ status: 404, body: { code: "not_found", detail: "there is no job gone" } }),
     "PUT /api/v1/queues/mail": noQuorum,
@@ -98,20 +101,15 @@ test("a live node's response wins over errors from dead ones, wherever it is in 
 });
 
 test("--check prints one line and exits with the class of the worst problem", async (t) => {
-  const expiring = (days: number): object => {
-    const certificate = { file: "node.pem", expires_at: new Date(NOW_MS + days * DAY_MS).toISOString(), expires_soon: true };
-    return member("c", "up", { certificate });
-  };
-  const cases: readonly (readonly [object, string | null, number, string])[] = [
-    [cluster([member("a"), member("b")]), null, 0, "OK - 2 members up, leader a (this server is too old to report disks and waiting runs)"],
-    [cluster([member("a"), member("b", "unreachable")]), null, 1, "WARNING - b is unreachable"],
-    [cluster([member("b", "snapshot")], { paused: {} }), null, 1, "WARNING - b is catching up; the cluster is paused"],
-    [cluster([member("a")]), "HTTP 500", 1, "WARNING - the alert ops can't be delivered"],
-    [cluster([expiring(29)]), null, 1, "WARNING - node.pem of c expires in 29 d"],
-    [cluster([member("b", "unreachable"), expiring(6)]), null, 2, "CRITICAL - node.pem of c expires in 6 d; b is unreachable"],
-  ];
-  for (const [body, error, code, line] of cases) {
-    const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body }, "GET /api/v1/alerts": { body: [{ job_id: "ops", error }] } });
+  for (const [worst, texts, code, line] of [
+    ["ok", [], 0, "OK - 2 members up, leader a"],
+    ["warning", ["b is catching up", "the cluster is paused"], 1, "WARNING - b is catching up; the cluster is paused"],
+    ["critical", ["node.pem of b expires in 6 d"], 2, "CRITICAL - node.pem of b expires in 6 d"],
+  ] as const) {
+    const { env } = await fakeServer(t, {
+      "GET /api/v1/cluster": { body: cluster([member("a"), member("b")]) },
+      "GET /api/v1/cluster/health": { body: { class: worst, problems: texts.map((text) => ({ text })), notes: [], members: [] } },
+    });
     assert.deepEqual(await ranWith(["cluster", "status", "--check"], { env }), { code, stdout: `PAWL ${line}\n`, stderr: "" });
   }
   const check = async (env: Record<string, string>): Promise<string> => {
@@ -126,11 +124,14 @@ test("--check prints one line and exits with the class of the worst problem", as
 });
 
 test("without --check, an unreachable member keeps exit code 0", async (t) => {
-  const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: cluster([member("a"), member("b", "unreachable")]) } });
-  const { code, stdout } = await ranWith(["cluster", "status", "--json"], { env });
   const problems = [
     { class: "warning", code: "member_unreachable", text: "b is unreachable", command: "journalctl -u pawl", node_id: "b" },
   ];
+  const { env } = await fakeServer(t, {
+    "GET /api/v1/cluster": { body: cluster([member("a"), member("b", "unreachable")]) },
+    "GET /api/v1/cluster/health": { body: { class: "warning", problems, notes: [], members: [] } },
+  });
+  const { code, stdout } = await ranWith(["cluster", "status", "--json"], { env });
   assert.deepEqual([code, JSON.parse(stdout).health, JSON.parse(stdout).stale], [0, { class: "warning", problems }, null]);
 });
 

@@ -84,6 +84,7 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   const known = { applied_index: 9, match_index: 9, lag: 0, clock_skew_ms: -12 };
   const member = { id: "node-a", role: "leader", state: "up", ...addresses, healthy: true, ...known, version: "0.1.0" };
   const times = { start_time: "2026-11-21T09:30:00.000Z", end_time: "2026-11-21T09:30:00.250Z" };
+  const jobs = { jobs: 2, jobs_max: 9 };
   const node = { node_id: "node-a", state: "up", session: 1, slots: 100, running: 3, tags: ["eu", "gpu"] };
   const server = await fakeServer(t, {
     "GET /api/v1/jobs": { body: [] },
@@ -93,7 +94,13 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
       { attempt: 2, status: "running", node_id: "b", ...times, end_time: null, error: null },
     ] } },
     "GET /api/v1/nodes": { body: [node] },
-    "GET /api/v1/cluster": { body: { cluster_id: "c1", name: "dev", term: 4, leader_id: null, commit_index: 9, members: [member] } },
+    "GET /api/v1/cluster": {
+      body: { cluster_id: "c1", name: "dev", term: 4, leader_id: null, commit_index: 9, members: [member], ...jobs },
+    },
+    "GET /api/v1/cluster/health": { body: {
+      class: "critical", problems: [{ class: "critical", code: "no_majority" }], members: [],
+      notes: [{ text: "with one voter, the cluster stops whenever that node does", command: "pawl cluster add --help" }],
+    } },
   });
   const told = async (...argv: readonly string[]): Promise<string[]> =>
     (await ranWith(argv, { env: server.env })).stdout.trimEnd().split("\n");
@@ -118,20 +125,11 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
     "cluster dev (c1): leader none, term 4",
     "MEMBER  ROLE    STATE  APPLIED  LAG  CLOCK   VERSION  HEALTHY  API          PEER         DISK FREE",
     "node-a  leader  up     9        0    -12 ms  0.1.0    yes      127.0.0.1:1  127.0.0.1:2",
-    "health: critical (this server is too old to report disks and waiting runs)",
+    "jobs: 2 of 9",
+    "health: critical",
     "no leader has been elected; 1 of 1 voters must be up for jobs to start",
     "note: with one voter, the cluster stops whenever that node does; run `pawl cluster add --help`",
   ]);
-});
-
-test("the status from an older follower explains its blank fields", async (t) => {
-  const stderrWith = async (lag: number | null): Promise<string> => {
-    const members = [{ id: "a", role: "leader", state: "up", healthy: true, api: "10.0.0.1:7500", lag }];
-    const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: { leader_id: "a", members } } });
-    return (await ranWith(["cluster", "status"], { env })).stderr;
-  };
-  assert.match(await stderrWith(null), /only the leader knows .* --server 10.0.0.1:7500\n$/);
-  assert.equal(await stderrWith(0), "");
 });
 
 test("a terminal shows what a text would make it do, but for lines, tabs and colours; a pipe gets all of it (O2)", async (t) => {

@@ -21,7 +21,8 @@ test("a machine is named until it runs with its folder's settings", async (t) =>
   let running = install("web1");
   const members = [{ id: "web1", role: "leader", state: "up", healthy: true, api: "10.0.0.1:7500" }];
   const { env } = await fakeServer(t, {
-    "GET /api/v1/cluster": { body: { name: "pawl", leader_id: "web1", members } },
+    "GET /api/v1/cluster": { body: { name: "pawl", leader_id: "web1", jobs: 0, jobs_max: 9, members } },
+    "GET /api/v1/cluster/health": { body: { class: "ok", problems: [], notes: [], members: [] } },
     "GET /api/v1/nodes/web1/settings": () => ({ body: running.given }),
   });
   const status = async (): Promise<string> => (await ranWith(["cluster", "status"], { env: { ...env, HOME } })).stdout;

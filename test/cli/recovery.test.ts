@@ -151,7 +151,8 @@ function server(t: TestContext, ...statuses: readonly object[]): Promise<FakeSer
     },
   };
   const demoted = { status: 202, body: cluster("learner") };
-  return fakeServer(t, { "GET /api/v1/cluster": status, "POST /api/v1/cluster/members/a/demote": demoted });
+  const bodies = { "GET /api/v1/cluster/bodies": { body: { members: [] } } };
+  return fakeServer(t, { ...bodies, "GET /api/v1/cluster": status, "POST /api/v1/cluster/members/a/demote": demoted });
 }
 
 function used(place: Place): void {

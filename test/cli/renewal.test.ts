@@ -19,8 +19,9 @@ async function statusOf(t: TestContext, file: string, home: string, ...flags: st
     version: "0.1.0",
     certificate: { file, expires_at: "2026-12-01T00:00:00.000Z", expires_soon: n === 1, renew_with: BY_HAND },
   }));
-  const body = { cluster_id: "c1", name: "pawl", term: 4, leader_id: null, members };
-  const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body } });
+  const body = { cluster_id: "c1", name: "pawl", term: 4, leader_id: null, jobs: 0, jobs_max: 9, members };
+  const health = { class: "critical", problems: [{ class: "critical", code: "certificate_expires" }], notes: [], members: [] };
+  const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body }, "GET /api/v1/cluster/health": { body: health } });
   return ranWith(["cluster", "status", ...flags], { env: { ...env, HOME: home } });
 }
 
@@ -31,8 +32,8 @@ test("the advice fits the file, however the cluster was set up", async (t) => {
   ] as const;
   for (const [file, advice] of cases) {
     const { code, stdout } = await statusOf(t, file, folder(t));
-    const lines = stdout.trimEnd().split("\n").slice(6, -1);
-    assert.deepEqual([code, lines.length, lines[0]], [1, 2, `${file} on web1 expires at 2026-12-01 00:00:00Z`]);
+    const lines = stdout.trimEnd().split("\n").slice(-2);
+    assert.deepEqual([code, lines[0]], [1, `${file} on web1 expires at 2026-12-01 00:00:00Z`]);
     assert.match(lines[1] ?? "", advice);
   }
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { refusalText } from "../../src/cli/format/error-messages.ts";
-import { fakeServer, NOW_MS, ranWith } from "./helpers.ts";
+import { fakeServer, NOW_MS, ranWith, type Canned } from "./helpers.ts";
 
 const operations = ["pause", "resume", "trigger", "wake", "redrive", "rm"].map((name) => `job ${name}`);
 const letters = ["dead-letter redrive", "dead-letter aside --reason r"];
@@ -46,12 +46,20 @@ test("a selection that could be wider than was meant sends nothing", async (t) =
   for (const line of lines) assert.deepEqual([(await ranWith(line.split(" "), { env })).code, asked], [2, []], line);
 });
 
-test("a dry run that an older server refuses isn't sent again", async (t) => {
-  const body = { code: "invalid", field: "dry_run", detail: "dry_run: unknown field" };
-  const { env, asked } = await fakeServer(t, { "POST /api/v1/erasures": { status: 400, body } });
-  const { code, stderr } = await ranWith("job erase --prefix a --dry-run".split(" "), { env });
-  assert.deepEqual([code, asked.length], [2, 1]);
-  assert.match(stderr, /^pawl: --dry-run: the server runs an older version/);
+test("a request that an old server refuses isn't sent again, and the message says to upgrade the members", async (t) => {
+  const unknown = (field: string): Canned => ({ status: 400, body: { code: "invalid", field, detail: `${field}: unknown field` } });
+  const { env, asked } = await fakeServer(t, {
+    "GET /api/v1/auth/me": { body: { version: "0.6.0" } },
+    "POST /api/v1/erasures": unknown("dry_run"),
+    "GET /api/v1/dead-letters": unknown("paused"),
+    "GET /api/v1/cluster/backup": (url) => (url.includes("?") ? unknown("consistency") : { text: "stale" }),
+    "GET /api/v1/counts/jobs": { status: 404, body: { code: "not_found", detail: "there is no /api/v1/counts/jobs" } },
+  });
+  const stderr = "pawl: the server runs Pawl 0.6.0, but 0.7.0 or later is needed; upgrade the members first\n";
+  for (const line of ["job erase --prefix a --dry-run", "dead-letter redrive --all --skip-paused", "backup -", "job ls --count"]) {
+    assert.deepEqual(await ranWith(line.split(" "), { env }), { code: 1, stdout: "", stderr }, line);
+    assert.equal(asked.splice(0).filter(({ url }) => url !== "/api/v1/auth/me").length, 1, line);
+  }
 });
 
 test("--from takes how long ago", async (t) => {

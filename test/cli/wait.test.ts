@@ -14,15 +14,6 @@ test("the exit code tells a failed run from one that hasn't ended", async (t) =>
   assert.deepEqual(slow, { code: 5, stdout: "", stderr: "timed out: slow is still running\n" });
 });
 
-test("an older server is asked for the job and its run", async (t) => {
-  const { env } = await fakeServer(t, {
-    "GET /api/v1/jobs/a/result": { status: 404, body: { code: "not_found", detail: "there is no /api/v1/jobs/a/result" } },
-    "GET /api/v1/jobs/a": { body: { status: "completed", execution_id: "c-1", schedule: null } },
-    "GET /api/v1/executions/c-1": { body: { status: "completed", end_time: "2026-11-21T09:00:00Z", result: [1] } },
-  });
-  assert.deepEqual(await ranWith(["job", "wait", "a"], { env }), { code: 0, stdout: "[1]\n", stderr: "completed\n" });
-});
-
 test("`execution get` shows a user's JSON as it is, even with keys that Pawl uses for durations", async (t) => {
   const value = { after: "row 7" };
   const { env } = await fakeServer(t, { "GET /api/v1/executions/c-1": { body: { progress: value, result: value, checkpoint: value } } });

@@ -1,7 +1,7 @@
 // `pawl dev` as a process: what it prints, that the cluster behind it outlives its leader, and that nothing of it is left behind.
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { createClient } from "../../src/client/index.ts";
@@ -81,7 +81,7 @@ test("it prints the API, fires its samples, outlives its leader, and Ctrl-C ends
   assert.deepEqual(processesNaming(tmp), []);
   assert.deepEqual(await worker.ended, { code: 0, signal: null }, worker.tail);
   assert.equal(dev.stderr, "");
-  assert.deepEqual([existsSync(tokenFile), existsSync(join(home, ".pawl", "dev.json"))], [false, false], "its folder and note are gone");
+  assert.deepEqual([existsSync(tokenFile), readdirSync(join(home, ".pawl"))], [false, []], "its folder and note are gone");
 });
 
 test("the nodes end by themselves when `pawl dev` is killed", async (t) => {

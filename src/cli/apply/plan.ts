@@ -11,7 +11,7 @@ import { itemKey, upstreamsOf, type FileEntry } from "./entries.ts";
 import { atomicReplacements, capacityProblems } from "./replacements.ts";
 import { sendInBatches, requestItem, wavesOf, type NamedItem, type PlanEntry } from "./requests.ts";
 
-export type FullPlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
+export type FullPlan = Pick<AppliedName, "name" | "version" | "last_apply"> & {
   /** Items that are new or differ from the cluster, in file order. */
   readonly wanted: readonly PlanEntry[];
   /** Items that `pawl apply` manages but that are no longer in the files. */
@@ -55,9 +55,9 @@ export async function makePlan(client: Client, input: PlanInput): Promise<FullPl
   ];
   const problems = refusals.length > 0 ? [...refusals, ...absent] : planProblems();
   const unchangedCount = entries.size - wanted.filter(({ plan }) => isChange(plan)).length;
-  const { version, features = [], last_apply } = first;
-  const atomic = features.includes("atomic_replace") ? atomicReplacements(wanted, deleted, limits) : new Set<PlanEntry>();
-  return { name, version, features, last_apply, wanted, left, atomic, managedCount, unchangedCount, problems };
+  const { version, last_apply } = first;
+  const atomic = atomicReplacements(wanted, deleted, limits);
+  return { name, version, last_apply, wanted, left, atomic, managedCount, unchangedCount, problems };
 }
 
 /** Validates each entry separately, if the cluster is reachable. This is the fallback when errors in the files prevent a plan. */

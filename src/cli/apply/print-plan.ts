@@ -46,10 +46,8 @@ export function showPlan(plan: FullPlan, prunes: boolean, out: Output): void {
   out.line([...lines, summaryText(plan, prunes)].join("\n"));
 }
 
-function lossesOf(item: PlanEntry, { atomic, features }: FullPlan): string[] | undefined {
-  const { action, loses, keeps = [] } = item.plan;
-  // Older servers don't report what is lost when a job is replaced.
-  if (action === "replace" && features?.length === 0 && loses === undefined) return ["any skips, mute, run count and waiting run"];
+function lossesOf(item: PlanEntry, { atomic }: FullPlan): string[] | undefined {
+  const { loses, keeps = [] } = item.plan;
   return loses === undefined || atomic.has(item) ? loses : [...keeps, ...loses];
 }
 

@@ -129,7 +129,7 @@ class ApplyRun {
   /** Plans and applies once. Returns the reason if a new plan is needed. */
   private async once(): Promise<string | undefined> {
     const { flags, context, order } = this;
-    const plan = await makePlan(this.client, order).catch(ifTooOld);
+    const plan = await makePlan(this.client, order);
     this.knownApply ??= plan.last_apply?.id ?? 0;
     if (plan.problems.length > 0) throw refusal("unprocessable", plan.problems, this.soFar, flags, context);
     if (!flags.check && !flags.dryRun) this.checkRepository(plan);
@@ -173,16 +173,6 @@ class ApplyRun {
     throw new PawlError("conflict", `${other}; ${this.soFar}. ${hint}`);
   }
 
-  /**
-   * Returns the git commit to record. Older clusters can't record that the working tree had uncommitted changes. Rather than have them show
-   * such a commit as clean, this returns undefined.
-   */
-  private commitFor({ features }: FullPlan): ApplyCommit | undefined {
-    const { commit } = this;
-    if (commit === undefined || features?.includes("commit_details") === true) return commit;
-    return commit.dirty === true ? undefined : { id: commit.id, committed_at: commit.committed_at };
-  }
-
   private checkOrder(plan: FullPlan, age: CommitOrder): void {
     const { commit, flags } = this;
     const last = plan.last_apply;
@@ -221,7 +211,7 @@ class ApplyRun {
   private async carryOut(plan: FullPlan, isConfirmed: boolean): Promise<string | undefined> {
     const { client, order, context } = this;
     try {
-      const commit = isConfirmed ? this.commitFor(plan) : undefined;
+      const commit = isConfirmed ? this.commit : undefined;
       this.knownApply = await client.apply.begin(order.name, { planned_on: plan.version, commit });
     } catch (error) {
       if (error instanceof PawlError && error.code === "superseded") return `another apply changed ${order.name} after this plan`;
@@ -245,9 +235,4 @@ class ApplyRun {
     const problems = final.map(({ item, error }) => problemOf(item, refusalText(error)));
     throw refusal(first.error.code, problems, this.soFar, this.flags, context);
   }
-}
-
-function ifTooOld(error: unknown): never {
-  if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
-  throw new PawlError("upgrade_pending", "the server is too old for `pawl apply`; upgrade it first", { cause: error });
 }

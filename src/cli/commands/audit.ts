@@ -7,7 +7,6 @@ import { PawlError } from "../../base/errors.ts";
 import { textOfFile } from "../../base/textfile.ts";
 import { auditLabels } from "../../protocol/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
-import { Rights } from "../../jobs/access.ts";
 import { hashRecord } from "../../jobs/tables/audit.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -89,8 +88,8 @@ type Verdict = {
 };
 
 async function verifyCluster({ auth, audit }: Client, book: Book, head: Head | undefined): Promise<Verdict> {
-  const { may_everywhere: everywhere, grants } = await auth.me();
-  const seesAll = everywhere?.includes("audit:read") ?? new Rights(grants).may("audit:read", "*");
+  const { may_everywhere: everywhere } = await auth.me();
+  const seesAll = everywhere.includes("audit:read");
   const found = await verifyChain(audit.list({ book, limit: limits.pageMax }), head, !seesAll);
   return seesAll ? found : { ...found, partial: true };
 }

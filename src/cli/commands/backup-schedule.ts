@@ -3,7 +3,6 @@
 import { Option, type Command } from "commander";
 import { parseStoreAddress } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
-import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { BackupSchedule, Client, Execution, NewBackupSchedule } from "../../client/index.ts";
 import { BACKUP_JOB, type BackupResult } from "../../definition/backup-job.ts";
 import { limits } from "../../limits.ts";
@@ -77,8 +76,7 @@ async function schedule(flags: ScheduleFlags, context: Context): Promise<void> {
   const { out } = context;
   const waitMs = typedDuration(flags.wait, "--wait");
   const client = context.connect(flags);
-  const before = await client.backups.get().catch(ignoreErrors("not_found"));
-  if (before === undefined) throw new PawlError("upgrade_pending", "this server is too old to schedule backups; upgrade the cluster first");
+  const before = await client.backups.get();
   if (flags.off) {
     const off = await client.backups.off();
     if (flags.json) return out.json(off);

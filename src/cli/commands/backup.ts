@@ -4,7 +4,6 @@ import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { hasScheme } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
-import { ignoreErrors } from "../../base/fallbacks.ts";
 import { shellQuote } from "../../base/values.ts";
 import { ACCEPT_DAMAGE } from "../../config/damage-advice.ts";
 import type { BackupSource, BackupSummary } from "../../offline.ts";
@@ -84,11 +83,11 @@ async function list(named: string | undefined, options: BackupOptions, context: 
 /** The cluster supplies the address, but never its S3 key. */
 async function scheduledStore(options: BackupOptions, context: Context): Promise<{ readonly address: string; readonly flags: S3Flags }> {
   const byName = "name the folder or bucket: pawl backup ls ADDRESS";
-  const ask = async () => context.connect(options).backups.get({ consistency: "stale" }).catch(ignoreErrors("not_found"));
+  const ask = async () => context.connect(options).backups.get({ consistency: "stale" });
   const schedule = await ask().catch((error: unknown) => {
     throw error instanceof PawlError ? new PawlError(error.code, `${error.message}. Without the cluster, ${byName}`) : error;
   });
-  if (schedule?.to === undefined) throw new PawlError("not_found", `no backups are scheduled; ${byName}`);
+  if (schedule.to === undefined) throw new PawlError("not_found", `no backups are scheduled; ${byName}`);
   const { to, endpoint, region, last_backup: last } = schedule;
   // A folder of the same name on this machine may be a different one.
   if (!hasScheme(to) && !existsSync(last?.location ?? to)) {

@@ -2,7 +2,6 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { ignoreErrors } from "../../base/fallbacks.ts";
 import { formatCount } from "../../base/values.ts";
 import type { Client } from "../../client/index.ts";
 import { CopyProgress, hasAnswered, hasSoleHistory, recordsText, spanText, withLastAnswers } from "../../jobs/health/holders-view.ts";
@@ -66,10 +65,7 @@ export async function untilSpared(client: Client, id: string, context: Pick<Cont
   throw new PawlError("not_ready", `without ${id}, too few members would have the payloads and results of some finished jobs; ${next}`);
 }
 
-/**
- * Waits while the others are copying this member's bodies or history, but never refuses. Members of 0.5.0 don't wait by
- * themselves, and on newer ones a long copy would outlast the request.
- */
+/** Waits while the others are copying this member's bodies or history, since a long copy would outlast the request. Never refuses. */
 export async function whileCopying(client: Client, id: string, context: Pick<Context, "io">): Promise<void> {
   const isCopied = (members: Holders): boolean =>
     isHistoryCopied(members, id) || (isNeeded(members, id) && members.some((member) => member.id !== id && (member.missing ?? 0) > 0));
@@ -92,9 +88,8 @@ async function waitWhile(holds: (members: Holders) => boolean, client: Client, {
   const progress = new CopyProgress();
   let members: Holders = [];
   for (let stalledMs = 0; stalledMs < limits.memberWaitMs; stalledMs += limits.holdingsAskMs) {
-    // Earlier releases have no such route, and keep all bodies in the state.
-    const holders = await client.cluster.bodies().catch(ignoreErrors("not_found"));
-    const answers = (holders?.members ?? []).map((member) => ({ ...member, missingRecords: member.missing_runs }));
+    const holders = await client.cluster.bodies();
+    const answers = holders.members.map((member) => ({ ...member, missingRecords: member.missing_runs }));
     members = withLastAnswers(answers, members);
     if (!holds(members)) return true;
     if (stalledMs === 0) io.stderr.write("waiting for the other members to copy the bodies of finished jobs\n");

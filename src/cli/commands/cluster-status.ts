@@ -16,7 +16,6 @@ import { jobsLine } from "./grow.ts";
 
 const RENEW = "To renew, use `pawl cluster init --renew`, or `pawl cluster certs` in a cluster set up by hand; see docs/certificates.md.";
 const REPLACE_CA = "To replace the CA, see docs/certificates.md.";
-const PARTIAL = " (this server is too old to report disks and waiting runs)";
 const COLORS = { ok: "green", warning: "yellow", critical: "red" } as const;
 
 export function addStatus(cluster: Command, context: Context): void {
@@ -32,14 +31,14 @@ export function addStatus(cluster: Command, context: Context): void {
 
 async function check(options: GlobalOptions, context: Context): Promise<void> {
   const connectAndObserve = async (): Promise<Observation> => observe(context.connect(options), context);
-  const { status, health, isPartial } = await connectAndObserve().catch((error: unknown) => {
+  const { status, health } = await connectAndObserve().catch((error: unknown) => {
     if (!(error instanceof PawlError)) throw error;
-    return { status: undefined, health: healthWithout(error), isPartial: false };
+    return { status: undefined, health: healthWithout(error) };
   });
   context.stale?.markReported();
   context.exit(checkCodes[health.class]);
   if (options.json) context.out.json(health);
-  else context.out.line(checkLine(health, status) + (isPartial && health.class === "ok" ? PARTIAL : ""));
+  else context.out.line(checkLine(health, status));
 }
 
 async function show(options: GlobalOptions, context: Context): Promise<void> {
@@ -70,7 +69,7 @@ async function show(options: GlobalOptions, context: Context): Promise<void> {
   for (const note of notes) out.line(`note: ${withCommand(note)}`);
 }
 
-function printMembers({ status, health }: Observation, { out, io }: Context): void {
+function printMembers({ status, health }: Observation, { out }: Context): void {
   out.line(`cluster ${status.name} (${status.cluster_id}): leader ${status.leader_id ?? "none"}, term ${status.term}`);
   const { paused } = status;
   if (paused) out.line(`paused ${haltText(paused)}, since ${out.time(paused.at)}: no runs start`);
@@ -78,16 +77,12 @@ function printMembers({ status, health }: Observation, { out, io }: Context): vo
   const members = status.members.map((each) => (troubled.has(each.id) || each.state === "no_leader" ? { ...each, healthy: false } : each));
   const { head, rows } = memberTable({ members }, out.paint);
   out.table(head, rows);
-  // Older versions can't pass the question on to the leader.
-  const leader = members.find(({ id, lag, healthy }) => id === status.leader_id && lag === null && healthy);
-  if (leader) io.stderr.write(`only the leader knows each member's lag; to see it, add --server ${plain(leader.api)}\n`);
-  const jobs = jobsLine(status);
-  if (jobs !== undefined) out.line(jobs);
+  out.line(jobsLine(status));
 }
 
 function printProblems(seen: Observation, context: Context): void {
   const { out } = context;
-  out.line(`health: ${out.paint(COLORS[seen.health.class], seen.health.class)}${seen.isPartial ? PARTIAL : ""}`);
+  out.line(`health: ${out.paint(COLORS[seen.health.class], seen.health.class)}`);
   for (const [code, problems] of Map.groupBy(seen.health.problems, (problem) => problem.code)) {
     const details = detailsOf(code, seen, context);
     const color = COLORS[problems[0]?.class ?? "warning"];

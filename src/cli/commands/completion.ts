@@ -76,12 +76,10 @@ async function fetchJobIds(words: readonly string[], context: Context): Promise<
   const timeout = new AbortController();
   const timer = system.after(limits.completionMs, () => timeout.abort());
   const prefix = words.at(-1) ?? "";
-  const path = `/api/v1/jobs?consistency=stale&limit=${limits.pageMax}`;
+  const path = `/api/v1/jobs?consistency=stale&limit=${limits.pageMax}${prefix && `&prefix=${encodeURIComponent(prefix)}`}`;
   try {
     const { request } = context.connect(connectionIn(words));
-    const get = (more: string): ReturnType<typeof request> => request({ method: "GET", path: path + more, signal: timeout.signal });
-    // Older servers don't support `prefix`, so retry without it.
-    const { text } = await (prefix === "" ? get("") : get(`&prefix=${encodeURIComponent(prefix)}`).catch(() => get("")));
+    const { text } = await request({ method: "GET", path, signal: timeout.signal });
     return (JSON.parse(text) as { readonly job_id: string }[]).map((job) => job.job_id);
   } catch (error) {
     if (error instanceof PawlError) return [];

@@ -2,7 +2,7 @@
 // (D1) `--all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
 
 import { Option, type Command } from "commander";
-import { PawlError, isUnknownField } from "../../base/errors.ts";
+import { PawlError } from "../../base/errors.ts";
 import type { AllRedriven, Client, DeadLetter, DeadLetterErrors, DeadLetterFilter, Execution, Job, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -92,9 +92,7 @@ function lettersOf({ error, namespace, prefix, label, select = [], skipPaused, .
 }
 
 async function countLetters(filter: DeadLetterFilter, options: ListOptions, { connect }: Context): Promise<number> {
-  const { matching } = await connect(options).deadLetters.errors(filter);
-  if (matching === undefined) throw new PawlError("upgrade_pending", "--count: this node needs a newer Pawl to count dead letters");
-  return matching;
+  return (await connect(options).deadLetters.errors(filter)).matching;
 }
 
 async function byError(filter: DeadLetterFilter, options: ListOptions, { connect, out }: Context): Promise<void> {
@@ -308,7 +306,6 @@ async function* lookUp(
   }
 }
 
-/** Only reads, so it changes nothing on a server of any version. */
 async function previewRedrive(
   ids: readonly string[],
   deadLetters: Client["deadLetters"],
@@ -322,25 +319,17 @@ async function previewRedrive(
     preview_force: options.force === true,
     ...(options.largeValues && { preview_large_values: true }),
   };
-  const find = (preview: DeadLetterFilter): AsyncIterable<Target> =>
-    options.all ? deadLetters.list({ ...preview, ...lettersOf(options), limit: limits.redrivesMax }) : lookUp(ids, deadLetters, preview);
-  try {
-    await printDryRun(find({ preview: options.all ? "in_bulk" : "by_id", ...choice }), options, context);
-  } catch (error) {
-    if (!(error instanceof PawlError) || error.code !== "invalid" || !isUnknownField(error)) throw error;
-    await printDryRun(find({}), options, context);
-  }
+  const preview: DeadLetterFilter = { preview: options.all ? "in_bulk" : "by_id", ...choice };
+  const found = options.all
+    ? deadLetters.list({ ...preview, ...lettersOf(options), limit: limits.redrivesMax })
+    : lookUp(ids, deadLetters, preview);
+  await printDryRun(found, options, context);
 }
 
-/** Servers up to 0.5.0 have no preview, so this applies their rules. */
-function expectedRefusal(letter: Target, options: RedriveOptions): Refusal | null {
-  if (letter.refusal !== undefined) return letter.refusal && { job_id: letter.job_id, ...letter.refusal };
-  const refusal = (reason: string, message = ""): Refusal => ({ job_id: letter.job_id, code: "conflict", message, reason });
-  const { steps } = stepChoice(options);
-  if (letter.execution_id === undefined) return refusal("nothing_to_redrive", "it has no dead letter");
-  if (letter.needs_force !== undefined && !options.force) return refusal("needs_force");
-  if (steps === "resume" && letter.payload_changed) return refusal("needs_fresh");
-  return steps === undefined && (letter.steps ?? letter.workflow) !== undefined ? refusal("needs_steps") : null;
+/** Only a job without a dead letter has no preview. */
+function refusalOf({ job_id, refusal }: Target): Refusal | null {
+  if (refusal === undefined) return { job_id, code: "conflict", message: "it has no dead letter", reason: "nothing_to_redrive" };
+  return refusal && { job_id, ...refusal };
 }
 
 /** Counts all that is added, and keeps as many as are shown. */
@@ -358,7 +347,7 @@ async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions
   const [jobs, undone, withSteps, others] = [new Sample<string>(), new Sample<string>(), new Sample<string>(), new Sample<Refusal>()];
   let [paused, effects] = [0, sumOfEffects([])];
   for await (const letter of found) {
-    const refusal = expectedRefusal(letter, options);
+    const refusal = refusalOf(letter);
     if (refusal === null) jobs.add(letter.job_id);
     else if (refusal.reason === "needs_force" || (letter.needs_force !== undefined && !options.force)) undone.add(letter.job_id);
     else if (refusal.reason === "needs_steps" || refusal.reason === "needs_fresh") withSteps.add(letter.job_id);

@@ -35,14 +35,9 @@ async function countDeadLetters({ deadLetters }: Client, filter: Readonly<Record
   return (await bestEffort(deadLetters.errors(filter)))?.matching ?? 0;
 }
 
-async function* definitions({ jobs }: Client, filter: JobFilter, left: LeftBehind): AsyncGenerator<NewJob, void, undefined> {
-  try {
-    const listed = jobs.list({ ...filter, payload: true }) as AsyncIterable<Job>;
-    yield* definitionsOf(left.counting(listed), (ids) => jobs.find(ids));
-  } catch (error) {
-    if (!(error instanceof PawlError) || error.field !== "payload") throw error;
-    throw new PawlError("unavailable", "the server's version of Pawl is too old to export jobs; upgrade it first", { cause: error });
-  }
+function definitions({ jobs }: Client, filter: JobFilter, left: LeftBehind): AsyncIterable<NewJob> {
+  const listed = jobs.list({ ...filter, payload: true }) as AsyncIterable<Job>;
+  return definitionsOf(left.counting(listed), (ids) => jobs.find(ids));
 }
 
 async function toFile(jobs: AsyncIterable<NewJob>, file: string, { json }: GlobalOptions, { io, out, onSignal }: Context): Promise<void> {

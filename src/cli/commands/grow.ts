@@ -30,9 +30,8 @@ export function parseJobCount(text: string): number {
   throw new PawlError("invalid", `--jobs: expected a number of jobs ${range}, like 50M or 50000000, not ${JSON.stringify(text)}`);
 }
 
-/** Formats the job count and limit, if the server reports them. Adds the members' capacities if any differs from that limit. */
-export function jobsLine({ jobs, jobs_max: max, members }: Cluster): string | undefined {
-  if (jobs === undefined || max === undefined) return undefined;
+/** Formats the job count and limit. Adds the members' capacities if any differs from that limit. */
+export function jobsLine({ jobs, jobs_max: max, members }: Cluster): string {
   const capacities = members.flatMap(({ id, job_capacity: room }) => (typeof room === "number" ? [{ id, room }] : []));
   const line = `jobs: ${formatCount(jobs)} of ${formatCount(max)}`;
   if (capacities.every(({ room }) => room === max)) return line;

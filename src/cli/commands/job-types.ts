@@ -1,8 +1,6 @@
 // `pawl job types`: lists job types with their counts and workers.
 
 import type { Command } from "commander";
-import { PawlError } from "../../base/errors.ts";
-import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { JobTypeSummary } from "../../client/types.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
@@ -21,8 +19,7 @@ export function addJobTypes(job: Command, context: Context): void {
     .action(async (options: TypeOptions) => {
       const { out } = context;
       const { namespace, queue, wide = false } = options;
-      const types = await context.connect(options).jobs.types({ namespace, queue }).catch(ignoreErrors("not_found"));
-      if (types === undefined) throw new PawlError("upgrade_pending", "this node needs a newer Pawl to list job types");
+      const types = await context.connect(options).jobs.types({ namespace, queue });
       if (options.json) return out.json(types);
       const head = wide ? WIDE_HEAD : HEAD;
       const rows = shownTypes(types, wide).map((type) => cellsOf(type, out.time).slice(0, head.length));

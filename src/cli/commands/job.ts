@@ -1,8 +1,7 @@
 // Owns: `pawl job`, but for submitting and changing, which are job-add-update.ts's. How answers look is src/cli/views.ts's business.
 
 import type { Command } from "commander";
-import { PawlError } from "../../base/errors.ts";
-import type { Client, JobFilter, ListedJob } from "../../client/index.ts";
+import type { JobFilter } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { jobTable, runningText } from "../views.ts";
@@ -73,20 +72,10 @@ function addList(job: Command, context: Context): void {
       const filter = { ...selected, ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };
       const { jobs } = context.connect(options);
       // Whole for programs: what is shown can be imported.
-      const found = listWith(options.json ? { payload: true } : { recent: limits.listedRunsMax }, jobs, filter);
+      const found = jobs.list({ ...filter, ...(options.json ? { payload: true } : { recent: limits.listedRunsMax }) });
       const { out } = context;
       const shown = await showFirst(found, limit, options, context, (items) => withNames(jobTable(items, out), items, { jobs }, out));
       const needsHint = shown === 0 && options.search !== undefined && context.io.stderr.isTTY === true;
       if (needsHint) context.io.stderr.write("--match also looks in keys, types and errors\n");
     });
-}
-
-/** Leaves `extra` out if the server is older and refuses it. */
-async function* listWith(extra: JobFilter, jobs: Client["jobs"], filter: JobFilter): AsyncGenerator<ListedJob, void, undefined> {
-  try {
-    yield* jobs.list({ ...filter, ...extra });
-  } catch (error) {
-    if (!(error instanceof PawlError) || !Object.hasOwn(extra, error.field ?? "")) throw error;
-    yield* jobs.list(filter);
-  }
 }

@@ -2,8 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { ignoreErrors } from "../../base/fallbacks.ts";
-import type { Client, LoggedIn } from "../../client/index.ts";
+import type { LoggedIn } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { findPlace, tokenVariable } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -36,7 +35,7 @@ export function addLogin(program: Command, context: Context): void {
       const place = findPlace(options, context.io.env);
       const { code } = options;
       const { auth, companyLogin } = context.open(place);
-      if (name === undefined && code === undefined && (await offersOidc(companyLogin))) {
+      if (name === undefined && code === undefined && (await companyLogin.offer()).enabled) {
         const { logInWithCompany } = await import("../auth/oidc-login.ts");
         return finishLogin(await logInWithCompany(companyLogin, context.io, options.browser), place, options, context);
       }
@@ -71,14 +70,8 @@ export function addLogin(program: Command, context: Context): void {
     });
 }
 
-/** Whether the server offers OIDC login. False for an older server, which lacks this route and responds with "unauthorized". */
-async function offersOidc(calls: Client["companyLogin"]): Promise<boolean> {
-  const offer = await calls.offer().catch(ignoreErrors("unauthorized", "not_found"));
-  return offer?.enabled ?? false;
-}
-
 function finishLogin({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, options: GlobalOptions, { io, out }: Context): void {
-  if (token === undefined) throw new PawlError("unavailable", "the server returned no login token; it may run an older Pawl version");
+  if (token === undefined) throw new PawlError("unavailable", "the server returned no login token");
   const { servers, caFile } = place;
   saveLogin(io.env, { servers, name, token, expiresAt, ...(caFile === undefined ? {} : { caFile }) });
   if (options.json) out.json({ name, expires_at: expiresAt, servers });

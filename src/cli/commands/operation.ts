@@ -100,8 +100,8 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
   const mayRunPaused = startsRuns(action) && !skipPaused && !["paused", "scheduled", "waiting"].includes(options.status ?? "");
   const tellsOfDeletion = action === "cancel" && tellsConsequences(options, context);
   const hasPreview = !options.json && (dryRun === true || mayRunPaused || action === "trigger" || tellsOfDeletion);
-  // Older nodes have no previews. If the request is wrong, the operation's own refusal explains why.
-  const refusals = ignoreErrors("not_found", "invalid", "forbidden", "overloaded");
+  // If the request is wrong, the operation's own refusal explains why.
+  const refusals = ignoreErrors("invalid", "forbidden", "overloaded");
   const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
   if (mayRunPaused && preview?.paused) {
     context.io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; --skip-paused leaves paused jobs out\n`);

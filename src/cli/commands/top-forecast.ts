@@ -43,8 +43,7 @@ async function top(options: TopOptions, context: Context): Promise<void> {
 function lineOf(stats: Live, time: ShowTime): string {
   const late = stats.late_p99_ms === null ? "" : `, ${Math.round(stats.late_p99_ms)} ms late`;
   const rate = stats.started_per_second === null ? "" : `, ${stats.started_per_second} started/s`;
-  const failing = stats.dead_letters ?? stats.failing;
-  const trouble = failing === 0 ? "" : `, ${failing} failing`;
+  const trouble = stats.dead_letters === 0 ? "" : `, ${stats.dead_letters} failing`;
   const { healthy, all } = stats.members;
   const cluster = `${healthy} of ${all} members${stats.leader_id === null ? ", no leader" : `, leader ${plain(stats.leader_id)}`}`;
   const asleep = stats.sleeping ? `, ${stats.sleeping} sleeping` : "";

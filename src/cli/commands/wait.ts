@@ -1,8 +1,7 @@
 // `pawl job wait`: waits for a job's run to end, and prints its result.
 
 import type { Command } from "commander";
-import { PawlError } from "../../base/errors.ts";
-import type { Client, JobOutcome } from "../../client/index.ts";
+import type { JobOutcome } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
@@ -48,13 +47,7 @@ async function lastOutcome(id: string, options: Options, context: Context): Prom
   const untilMs = timeout === undefined ? Infinity : system.monotonicMs() + typedDuration(timeout, "--timeout");
   const client = context.connect(options);
   let seen = json ? undefined : "0";
-  const ask = (waitMs: number): Promise<JobOutcome> =>
-    client.jobs.result(id, { receipt, seen, wait: `${waitMs}ms` }).catch(async (error: unknown) => {
-      const lacksRoute = error instanceof PawlError && error.code === "not_found" && error.field === undefined;
-      if (!lacksRoute || receipt !== undefined) throw error;
-      if (waitMs > 0) await pause();
-      return polledOutcome(id, client);
-    });
+  const ask = (waitMs: number): Promise<JobOutcome> => client.jobs.result(id, { receipt, seen, wait: `${waitMs}ms` });
   const pause = (): Promise<void> => new Promise((resolve) => void system.after(limits.operationPollMs, resolve));
   for (let outcome = await ask(0); ;) {
     if (!json && outcome.seen !== undefined && outcome.seen !== seen) {
@@ -71,20 +64,4 @@ async function lastOutcome(id: string, options: Options, context: Context): Prom
       if (system.monotonicMs() >= untilMs) throw error;
     }
   }
-}
-
-/** The fallback for older servers, which lack the job result endpoint. Works out the outcome from the job and its newest run. */
-async function polledOutcome(id: string, { jobs, executions }: Client): Promise<JobOutcome> {
-  const job = await jobs.get(id);
-  const { status, execution_id: runId, schedule } = job;
-  const isActive = ["scheduled", "waiting", "paused", "queued", "running"].includes(status);
-  if (job.copies !== undefined && schedule !== null) throw new PawlError("unprocessable", `each node has its own run; wait for ${id}@NODE`);
-  const isOneOff = schedule === null && job.schedule_time !== null;
-  if (runId === null || (isOneOff && (isActive || job.last_run === null))) return { job_id: id, done: !isActive, status };
-  const run = await executions.get(runId);
-  const error = run.error ?? run.reason;
-  const outcome = { job_id: id, done: run.end_time !== null, status: run.status, execution_id: runId, result: run.result };
-  if (!outcome.done || run.result !== undefined) return outcome;
-  if (run.status !== "completed") return { ...outcome, error: error ?? run.status };
-  return { ...outcome, result_omitted: "none is stored, and this server is too old to say why" };
 }

@@ -1,5 +1,4 @@
-// The flags that select jobs, their runs and their dead letters. A command offers those that its route applies. Servers of every version
-// refuse a filter that they don't know, and no command repeats a request without one, so an older server never widens a change.
+// The flags that select jobs, their runs and their dead letters. A command offers those that its route applies.
 
 import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -114,7 +113,7 @@ async function whyOneLabel({ jobs }: Client, labels: readonly string[]): Promise
   if (first === undefined) return undefined;
   if (first.done !== true) return "a job has it. A bulk action would split it";
   const page = await jobs.page({ ...labelParameters(labels), limit: 1 }).catch(ignoreInvalid);
-  return page === undefined ? "its parts aren't labels, or the server is too old to require several" : undefined;
+  return page === undefined ? "its parts aren't labels" : undefined;
 }
 
 function ignoreInvalid(error: unknown): undefined {
@@ -128,7 +127,6 @@ export function warnOfLastLabel(given: readonly string[], last: readonly string[
   stderr.write(`warning: ${plain(`only the last --label counts: ${last.join()}${advice}`)}\n`);
 }
 
-/** One label goes into the parameter that servers of every version know. */
 export function labelParameters(labels: readonly string[]): { readonly label?: string; readonly labels?: string } {
   const [label, other] = labels;
   if (other === undefined) return label === undefined ? {} : { label };

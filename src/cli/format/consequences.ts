@@ -24,7 +24,7 @@ export function timeIn({ out }: Context): (instant: string) => string {
   return (instant) => `at ${out.time(instant)}`;
 }
 
-/** The jobs with what their actions would set off. It is empty if the server is too old to say, or the caller may not read them. */
+/** The jobs with what their actions would set off. It is empty if the caller may not read them. */
 export async function jobsWithActions(ids: readonly string[], { jobs }: Client): Promise<ListedJob[]> {
   const read = async (): Promise<ListedJob[]> => {
     const found: ListedJob[] = [];

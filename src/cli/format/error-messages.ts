@@ -111,22 +111,11 @@ export function refusalText(refusal: CodedError): string {
   return (byReason[reasonOf(refusal) ?? ""] ?? byCode[refusal.code])?.(refusal.message) ?? refusal.message;
 }
 
-/** Commands that select jobs send only fields that this version knows, so a server that doesn't know one is older. */
-function olderServerText(error: PawlError, invocation: Invocation): string | undefined {
-  const { command } = invocation;
-  if (command.name() !== "ls" && !["--prefix", "--type"].every((flag) => command.options.some(({ long }) => long === flag)))
-    return undefined;
-  const text = "the server runs an older version, which doesn't support this; upgrade it, or choose another with --server";
-  if (reasonOf(error) === "unknown_route" && command.opts()["count"] === true) return `--count: ${text}`;
-  if (reasonOf(error) !== "unknown_field" || error.field === undefined) return undefined;
-  return withFlags(`${error.field.endsWith("paused") ? "skip_paused" : error.field}: ${text}`, invocation);
-}
-
 export function inOwnWords(error: unknown, invocation: Invocation | undefined): unknown {
   if (!(error instanceof PawlError)) return error;
   const { code, field, outcome, reason } = error;
   const text = refusalText(error);
   const isAboutInput = field !== undefined && ["invalid", "unprocessable", "too_large"].includes(code);
   const message = isAboutInput && invocation !== undefined ? withFlags(text, invocation) : text;
-  return new PawlError(code, (invocation && olderServerText(error, invocation)) ?? message, { field, outcome, reason, cause: error });
+  return new PawlError(code, message, { field, outcome, reason, cause: error });
 }

@@ -4,7 +4,7 @@
 import { hookedJobId } from "../../base/abilities.ts";
 import { GROUP_LABEL } from "../../base/derived-ids.ts";
 import type { Client, JobFilter, ListedJob } from "../../client/index.ts";
-import { childIdsIn, fullJobName, jobName, nameWithId, splitChildId, withChildNames } from "../../definition/job-names.ts";
+import { childIdsIn, jobName, nameWithId, splitChildId, withChildNames } from "../../definition/job-names.ts";
 import { hasHashedId, subcommandOf } from "../../descriptions/imported-commands.ts";
 import { counted, plain, type Display } from "../output.ts";
 import type { TableView } from "../views.ts";
@@ -98,10 +98,9 @@ function namesIn(text: string, found: ReadonlyMap<string, ListedJob>): string {
   return withChildNames(text, (id) => nameCell({ job_id: id }, found));
 }
 
-/** Empty if the id is the name. An older node sends only the ancestors. */
+/** Empty if the id is the name. */
 function nameCell({ job_id: id, job_type: type }: Listed, found: ReadonlyMap<string, ListedJob>): string {
-  const job = found.get(id);
-  const name = job === undefined ? jobName(id, type ?? "") : (job.display_name ?? fullJobName(job));
+  const name = found.get(id)?.display_name ?? jobName(id, type ?? "");
   return name === id ? "" : plain(name);
 }
 

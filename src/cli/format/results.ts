@@ -80,7 +80,7 @@ export function whyNow(jobId: string, client: Client): Promise<Why | undefined> 
   return bestEffort(client.jobs.why(jobId));
 }
 
-/** The reasons why a job can't start. Undefined if the server is too old or the caller lacks permission. */
+/** The reasons why a job can't start. Undefined if the request fails, as when the caller lacks permission. */
 type Blockers = Why["blocked_by"];
 
 export async function blockersOf(jobId: string, client: Client): Promise<Blockers> {

@@ -31,19 +31,6 @@ export class UniqueNames {
   }
 }
 
-/** Returns the suffix of a derived id, such as "-6edcc5" or "-6edcc5-2". */
-export function hashIn(id: string): string | undefined {
-  return /-[0-9a-f]{6}(?:-\d{1,4})?$/.exec(id)?.[0];
-}
-
-/** Returns the id that earlier releases derived from `command`, or undefined if `id` wasn't derived from `command`. */
-export function formerIdOf(id: string, command: string): string | undefined {
-  const end = hashIn(id);
-  if (end === undefined) return undefined;
-  const own = programOf(command) + end;
-  return id.endsWith(own) ? id.slice(0, -own.length) + firstWordOf(command) + end : undefined;
-}
-
 /** Extracts the program's name, such as "backup" from ". ~/.profile; $HOME/bin/backup.sh >> log 2>&1". */
 function programOf(command: string): string {
   const bare = command

@@ -23,36 +23,30 @@ export type Observation = {
   readonly health: Pick<ClusterHealth, "class" | "problems">;
   readonly notes: ClusterHealth["notes"];
   readonly load?: ClusterHealth["load"];
-  /** The server is too old to judge its own health. */
-  readonly isPartial: boolean;
 };
 
 export async function observe(client: Client, context: Context): Promise<Observation> {
   const cluster = await client.cluster.status();
   const alerts = await orNone(client.alerts.list({ consistency: "stale" }));
-  const judged = await client.cluster.health().catch((error: unknown) => {
-    if (error instanceof PawlError && error.code === "not_found") return undefined;
-    throw error;
-  });
-  const members = cluster.members.map((member) => ({ ...member, ...judged?.members.find(({ id }) => id === member.id) }));
+  const judged = await client.cluster.health();
+  const members = cluster.members.map((member) => ({ ...member, ...judged.members.find(({ id }) => id === member.id) }));
   const status = { ...cluster, members };
   // Our own read has just failed for lack of a majority, which counts even if the node hasn't noticed yet.
-  const isOutdated = context.stale?.hasNoMajority === true && judged?.problems[0]?.code !== "no_majority";
-  const summary = judged === undefined || isOutdated ? await judgeHere(status, alerts, client, context) : judged;
+  const isOutdated = context.stale?.hasNoMajority === true && judged.problems[0]?.code !== "no_majority";
+  const summary = isOutdated ? await judgeHere(status, alerts, client, context) : judged;
   return {
     status,
     alerts,
     health: { class: summary.class, problems: summary.problems },
     notes: summary.notes,
-    load: isOutdated ? undefined : judged?.load,
-    isPartial: judged === undefined,
+    load: isOutdated ? undefined : judged.load,
   };
 }
 
-/** Judges from the facts that even an older server reports. */
+/** Judges from the facts in the status, for when the server's own verdict is out of date. */
 async function judgeHere(cluster: Cluster, alerts: readonly AlertState[], client: Client, { stale, io }: Context): Promise<HealthSummary> {
   const nodes = await orNone(client.nodes.list({ consistency: "stale" }));
-  const { jobs = 0, jobs_max: jobsMax = Infinity } = cluster;
+  const { jobs, jobs_max: jobsMax } = cluster;
   const findings = judgeHealth({
     nowMs: io.system.wallMs(),
     hasMajority: stale?.hasNoMajority !== true && cluster.leader_id !== null,
@@ -76,7 +70,7 @@ async function judgeHere(cluster: Cluster, alerts: readonly AlertState[], client
   return summarize(findings, everything, isInContainer(io.env) ? ownInstallation() : undefined);
 }
 
-/** The status is still shown if the server is too old for a list, or the caller may not read it. */
+/** The status is still shown if a list is unavailable, or the caller may not read it. */
 async function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
     return await list;

@@ -32,7 +32,7 @@ async function differences(folder: string, id: string, client: Client): Promise<
       return source === "file" && value !== find(planned, path)?.value;
     });
   } catch (error) {
-    // The member has no folder here, runs an older version, or the caller isn't an admin.
+    // The member has no folder here, or the caller isn't an admin.
     if (error instanceof PawlError) return [];
     throw error;
   }

@@ -49,7 +49,7 @@ export async function backlogSince(since: string, client: Client): Promise<Backl
   return { jobs, waiting: (await waitingRuns(client)).filter((run) => run.has_steps) };
 }
 
-/** Leaves out the backup job: a missed backup can't be taken later, and an older release rejects its id. */
+/** Leaves out the backup job, because a missed backup can't be taken later. */
 export async function jobsWhere(isWanted: (job: ListedJob) => boolean, { jobs }: Client): Promise<ListedJob[]> {
   const found: ListedJob[] = [];
   for await (const job of jobs.list()) if (job.job_id !== BACKUP_JOB && isWanted(job)) checkCount(found.push(job), "jobs");

@@ -30,7 +30,7 @@ export class RunAdder {
     return this.clockAt;
   }
 
-  /** Reads the cluster's clock once. `id` must be an existing job, because older releases report the time only in job responses. */
+  /** Reads the cluster's clock once. `id` must be an existing job. */
   async readClock(id: string): Promise<void> {
     this.clockAt ||= (await this.takeover.client.jobs.why(id)).at;
   }

@@ -1,5 +1,5 @@
 // `pawl cluster resume --from`: a restored cluster takes over the backlog of the cluster that it replaces (decision 0014). The restored
-// cluster may be running an older release, so the command uses only routes that older releases have.
+// cluster may be running the previous release, so the command uses only routes that it has.
 // (T1) Before any run can start, the command cancels or pauses everything in the backup that would repeat the old cluster's work.
 
 import { forEachLimited } from "../../base/concurrency.ts";

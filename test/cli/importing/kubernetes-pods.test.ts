@@ -7,7 +7,6 @@ import { readDocuments } from "../../../src/cli/import/documents/documents.ts";
 import type { ImportedFile } from "../../../src/cli/import/imported-jobs.ts";
 import { enginesIn } from "../../../src/cli/import/pod-templates.ts";
 import { unguardedIn } from "../../../src/cli/import/safeguards.ts";
-import { upgradePending } from "../../../src/jobs/versions.ts";
 import { parseTemplates } from "../../../src/kubernetes/templates.ts";
 import { NOW_MS, ranWith, type Ran } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason } from "./translated.ts";
@@ -93,10 +92,10 @@ test("a CronJob runs as a pod if a worker has its template, or if its job alread
   assert.equal(await engine([["template:default"]]), "none");
 });
 
-test("a CronJob gets its safeguards, unless the cluster is older or its job exists without them", async () => {
+test("a CronJob gets its safeguards, unless its job exists without them", async () => {
   const file = JSON.stringify(cronJob({ startingDeadlineSeconds: 9 }, { backoffLimit: 0, activeDeadlineSeconds: 9 }));
-  const imported = async (applied: object, existing?: Record<string, unknown>): Promise<unknown[]> => {
-    const cluster = { apply: { get: async () => applied }, jobs: { find: async () => new Map(existing && [["report", existing]]) } };
+  const imported = async (existing?: Record<string, unknown>): Promise<unknown[]> => {
+    const cluster = { jobs: { find: async () => new Map(existing && [["report", existing]]) } };
     const whyUnguarded = await unguardedIn(cluster, ["report"], "update it");
     const { jobs, notes } = readDocuments(file, "f", { serverZone: "UTC", prefix: "", nowMs: NOW_MS, whyUnguarded });
     const { job } = jobs[0] ?? assert.fail();
@@ -104,15 +103,7 @@ test("a CronJob gets its safeguards, unless the cluster is older or its job exis
     return [job.misfire?.policy, job.delivery, job.lost_if_evicted, job.give_up_on_timeout, remedy].filter(Boolean);
   };
   const guarded = ["fire_once_within", "at_most_once", true, true];
-  assert.deepEqual(await imported({ state_version: 5 }), guarded);
-  assert.deepEqual(await imported({ state_version: 5 }, { lost_if_evicted: true }), guarded);
-  assert.deepEqual(await imported({ state_version: 5 }, {}), ["skip", "update it"]);
-  for (const older of [{}, { state_version: 4 }]) assert.deepEqual(await imported(older), ["skip", "upgrade the cluster, then update it"]);
-});
-
-test("the safeguards need every member to be upgraded", () => {
-  const misfire = (policy: "skip" | "fire_once_within") => ({ class: { misfire: { policy, withinMs: 1, max: 1 } } });
-  const patches = [misfire("skip"), misfire("fire_once_within"), { class: { givesUpOnTimeout: true } }, { isLostIfEvicted: true }];
-  const refused = patches.map((patch) => upgradePending(4, { kind: "update", jobId: "a", patch })?.message.split(" requires")[0]);
-  assert.deepEqual(refused, [undefined, 'misfire: "fire_once_within"', "give_up_on_timeout", "lost_if_evicted"]);
+  assert.deepEqual(await imported(), guarded);
+  assert.deepEqual(await imported({ lost_if_evicted: true }), guarded);
+  assert.deepEqual(await imported({}), ["skip", "update it"]);
 });

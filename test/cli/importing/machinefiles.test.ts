@@ -174,25 +174,6 @@ test("the note on this machine's time zone is only for lines that have none", as
   assert.match((await bring("tab", "TZ=Asia/Tokyo\n0 9 * * * a", "--dry-run", "--tz", "UTC")).stderr, /for commands; use CRON_TZ/);
 });
 
-test("commands find an imported job by the id that the first importer gave it, and no other job", async (t) => {
-  const { bring, run } = await machine(t);
-  const line = "0 3 * * * $HOME/bin/backup.sh\n";
-  await bring("tab", line + line);
-  await bring("tab", `SHELL=/bin/bash\n${line}`, "--prefix", "web1-");
-  const found = async (id: string): Promise<unknown> => {
-    const { code, stdout } = await run(["get", id, "--json"]);
-    return code === 0 ? JSON.parse(stdout).job_id : code;
-  };
-  assert.equal(await found("cron-6edcc5"), "backup-6edcc5");
-  assert.equal(await found("cron-6edcc5-2"), "backup-6edcc5-2");
-  assert.equal(await found("web1-cron-6edcc5"), "web1-backup-6edcc5");
-  for (const id of ["web2-cron-6edcc5", "restore-6edcc5", "cron-6edcc5-3"]) assert.equal(await found(id), 4, id);
-  const paused = await run(["pause", "cron-6edcc5", "cron-6edcc5-2"]);
-  assert.deepEqual([paused.code, paused.stderr.split("\n")[0]], [0, "note: cron-6edcc5 is now named backup-6edcc5"]);
-  await bring("own", lines({ job_id: "cron-6edcc5", ...daily }));
-  assert.equal(await found("cron-6edcc5"), "cron-6edcc5");
-});
-
 test("an empty file imports nothing, with a note", async (t) => {
   const { bring, run } = await machine(t);
   for (const text of ["", " \r\n\n", "\ufeff", "# m h dom mon dow command\r\n"]) {

@@ -45,7 +45,7 @@ export async function dryRunImport(
   const all: JobPreview[] = [];
   const counts = new Map<State, number>();
   for await (const lines of chunksOf(source)) {
-    const refused = await checkLines(lines, client, calendars, nowMs, tally);
+    const refused = await checkLines(lines, client, calendars, nowMs);
     refused.push(...(await upstreams.refused(without(lines, refused))));
     tally.add({ cursor: lines.at(-1)?.line ?? 0, bytes: 0, submitted: 0, refused: refused.length, errors: refused }, refused, []);
     const valid = without(lines, refused);
@@ -73,7 +73,7 @@ export async function checkEach(source: Source, tally: ImportTally, client: Clie
     () => undefined,
   );
   for await (const lines of chunksOf(source)) {
-    const serverErrors = await checkOnServer(lines, remote, tally).catch((error: unknown) => {
+    const serverErrors = await checkOnServer(lines, remote).catch((error: unknown) => {
       if (!(error instanceof PawlError)) throw error;
       return undefined;
     });
@@ -118,26 +118,19 @@ async function checkLines(
   client: Client | undefined,
   calendars: ClusterCalendars | undefined,
   nowMs: number,
-  tally: ImportTally,
 ): Promise<RefusedLine[]> {
-  const refused = (await checkOnServer(lines, client, tally)) ?? checkLocally(lines, nowMs);
+  const refused = (await checkOnServer(lines, client)) ?? checkLocally(lines, nowMs);
   return [...refused, ...((await calendars?.refused(without(lines, refused))) ?? [])];
 }
 
-/** Validates the lines on the server. Returns undefined if there is no server, or it doesn't support dry runs. */
-async function checkOnServer(lines: readonly Line[], client: Client | undefined, tally: ImportTally): Promise<RefusedLine[] | undefined> {
+/** Validates the lines on the server. Returns undefined if there is no server. */
+async function checkOnServer(lines: readonly Line[], client: Client | undefined): Promise<RefusedLine[] | undefined> {
   if (client === undefined) return undefined;
   const text = async function* (): AsyncGenerator<Uint8Array, void, undefined> {
     yield utf8Bytes(lines.map((line) => `${line.text}\n`).join(""));
   };
   const refused: RefusedLine[] = [];
-  try {
-    for await (const { errors } of client.jobs.importLines(text(), { dryRun: true })) refused.push(...errors);
-  } catch (error) {
-    if (!(error instanceof PawlError) || error.field !== "dry_run") throw error;
-    tally.note("checked locally only: the server is too old to dry-run an import");
-    return undefined;
-  }
+  for await (const { errors } of client.jobs.importLines(text(), { dryRun: true })) refused.push(...errors);
   return refused.map((error) => ({ ...error, line: error.line - 1 + (lines[0]?.line ?? 1) }));
 }
 
