@@ -54,7 +54,7 @@ export function effectsText(effects: CancelEffects = {}, isOne = true): string {
   );
 }
 
-/** Missing effects prove nothing, because an older member never reports any. */
+/** A run that has just ended reports no effects, which proves nothing. */
 export function cancelText(effects: CancelEffects | undefined): string {
   if (effects === undefined) return "The work that it has already done isn't undone, unless it has a hook for that.";
   return effectsText(effects) || NO_HOOK;
@@ -93,9 +93,7 @@ export function namedDeletionText(jobs: readonly DeletedJob[], letters: readonly
     return sentences(deletionText(effects, false, isOne), hooks > 0 && `${who} only if you cancel permanently.`, freed);
   }
   if (jobs.every(({ status }) => status === "cancelled")) return `${isOne ? "It is" : "They are"} already cancelled, so no hook runs.`;
-  const known = letters.filter(({ workflow, has_on_cancel: hasHook }) => !workflow || hasHook !== undefined);
-  // An older member doesn't report whether a failed workflow has the hook.
-  if (known.length < jobs.filter(endsDeadLetter).length) {
+  if (letters.length < jobs.filter(endsDeadLetter).length) {
     return sentences(effectsText(effects, isOne), "A failed workflow runs its onCancel hook, if it has one.", keyText(true, isOne));
   }
   const aside = jobs.filter((job) => hasFailed(job.status) && !endsDeadLetter(job)).length;

@@ -48,12 +48,3 @@ test("a member that reports no effects may still run a hook", () => {
   assert.match(cancelText(undefined), /unless it has a hook/);
   assert.match(cancelText({}), /^No hook runs/);
 });
-
-test("a member that can't leave out children lists all failures", async (t) => {
-  t.mock.method(globalThis, "fetch", async (url: string) =>
-    url.includes("child=") ? Response.json({ code: "invalid", field: "child" }, { status: 400 }) : Response.json(url),
-  );
-  assert.equal((await fetchApi("/dead-letters?child=false&limit=5")).body, "/api/v1/dead-letters?limit=5");
-  assert.equal((await fetchApi("/dead-letters/errors?by=type&child=false")).body, "/api/v1/dead-letters/errors?by=type");
-  await assert.rejects(fetchApi("/dead-letters?child=true"), Problem);
-});

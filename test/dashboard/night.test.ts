@@ -207,7 +207,6 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
   await fill(client);
   const home = nodes[0] as RealNode;
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, timezoneId: eveningZone() });
-  await context.addInitScript(`localStorage.setItem("pawl.zone", "local")`);
   const scene = { page: new BrowserPage(await context.newPage(), home.api), nodes, client, home };
   await scene.page.open(`/#code=${(await client.signInCode()).code}`);
   await t.test("sums up last night", () => lastNight(scene));

@@ -50,5 +50,4 @@ test("a run held by a limit or a pause isn't late, but one awaiting a slot is", 
   assert.equal(isLate(held), false);
   assert.equal(isLate({ ...held, waiting_by_reason: { slot: 1 } }), true);
   assert.equal(isLate({ ...held, unheld_late_p99_ms: 2_000 }), true);
-  assert.equal(isLate({ due_waiting: 1, late_p99_ms: null }), true, "an older node gives no reasons");
 });

@@ -21,9 +21,9 @@ test("a button says which permission it needs, and where", () => {
     assert.equal(missingPermission(rightsOf({ grants }), permission, spaces), expected);
 });
 
-test("a session without a grants field is the admin, and a signed-out user may do nothing", () => {
+test("the admin may do everything, and a signed-out user may do nothing", () => {
   for (const permission of permissions) {
-    assert.equal(missingPermission(rightsOf({}), permission, "*"), undefined);
+    assert.equal(missingPermission(rightsOf({ grants: ["admin@*"] }), permission, "*"), undefined);
     assert.ok(missingPermission(rightsOf(undefined), permission));
   }
 });

@@ -9,11 +9,9 @@ export type { Permission };
 export type Spaces = string | readonly string[] | undefined;
 
 export const ALL_NAMESPACES = "*";
-/** The fallback for older nodes, where the only user is the admin. */
-const ADMIN_GRANTS: readonly string[] = ["admin@*"];
 
-export function rightsOf(me: { readonly grants?: readonly string[] } | undefined): Rights {
-  return new Rights(me === undefined ? [] : (me.grants ?? ADMIN_GRANTS));
+export function rightsOf(me: { readonly grants: readonly string[] } | undefined): Rights {
+  return new Rights(me?.grants ?? []);
 }
 
 /** Returns a message like "Needs jobs:write in reports", or undefined if the user has the permission. */

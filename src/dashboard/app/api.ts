@@ -61,7 +61,6 @@ const TAKES_STALE = /^\/(jobs|job-types|executions|counts|suggestions|nodes|queu
 
 export async function fetchApi<T>(path: string, options: FetchOptions = {}): Promise<FetchResult<T>> {
   if ((options.method ?? "GET") !== "GET") return fetchOnce(path, options);
-  if (path.startsWith("/dead-letters")) return fetchLetters(path, options);
   if (!TAKES_STALE.test(path)) return fetchOnce(path, options);
   const stale = `${path}${path.includes("?") ? "&" : "?"}consistency=stale`;
   if (asOfMs.value !== undefined) return fetchOnce(stale, options);
@@ -69,17 +68,6 @@ export async function fetchApi<T>(path: string, options: FetchOptions = {}): Pro
     return await fetchOnce(path, options);
   } catch (error) {
     if (error instanceof Problem && error.code === "no_quorum") return fetchOnce(stale, options);
-    throw error;
-  }
-}
-
-/** An older member can't leave out children, so it is asked for all failures instead. */
-async function fetchLetters<T>(path: string, options: FetchOptions): Promise<FetchResult<T>> {
-  try {
-    return await fetchOnce(path, options);
-  } catch (error) {
-    const wider = path.replace(/(?<=[?&])child=false&|[?&]child=false$/, "");
-    if (error instanceof Problem && error.field === "child" && wider !== path) return fetchOnce(wider, options);
     throw error;
   }
 }

@@ -21,8 +21,7 @@ export function writeStored(name: string, value: string): void {
   }
 }
 
-/** The old key "pawl.zone" is the fallback. If it says UTC, it is ignored, because earlier versions stored UTC by default. */
-const storedZone = readStored("pawl.times") ?? (readStored("pawl.zone") === "job" ? "job" : "local");
+const storedZone = readStored("pawl.times");
 export const zoneChoice = signal<ZoneChoice>(storedZone === "UTC" || storedZone === "job" ? storedZone : "local");
 const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 export const localZone = typeof browserZone === "string" && isZone(browserZone) ? browserZone : "UTC";

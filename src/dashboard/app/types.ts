@@ -4,7 +4,7 @@ import type { Static } from "typebox";
 import type * as company from "../../protocol/oidc.ts";
 import type * as forms from "../../protocol/access.ts";
 import type * as answers from "../../api/answers.ts";
-import type { AddedLater, Shape } from "../../protocol/derive.ts";
+import type { Shape } from "../../protocol/derive.ts";
 
 export type Job = Static<typeof answers.job>;
 export type ListedJob = Static<typeof answers.jobs>[number];
@@ -40,5 +40,4 @@ export type ProblemBody = Static<typeof answers.problem>;
 /** One frame of GET /live. */
 export type { Live } from "../../client/types.ts";
 
-/** Older nodes omit `grants` and `via`, because their only user is the admin. */
-export type Me = AddedLater<Omit<Shape<typeof answers.me>, "may" | "may_everywhere">, "grants" | "via">;
+export type Me = Omit<Shape<typeof answers.me>, "may" | "may_everywhere">;

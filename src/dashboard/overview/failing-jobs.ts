@@ -5,7 +5,6 @@ import { failureStreak, isBad } from "../jobs/last-run.ts";
 import { badgesOf } from "./headline.ts";
 import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
 import { failurePlace } from "../runs/dead-letters.ts";
-import { nodeNowMs } from "../app/node-time.ts";
 
 /** If more than this many jobs are failing, they are grouped by error instead of being listed one by one. */
 export const JOBS_MAX = 10;
@@ -27,20 +26,6 @@ export async function findUnhandled(signal: AbortSignal, maxAgeS: number): Promi
   const jobs = await fetchPages(`/jobs?job_ids=${encodeURIComponent(order.join(","))}&recent=${RUNS}`, order.length, options);
   const found = jobs.map((job) => ({ ...job, letter: letters.find(({ job_id: id }) => id === job.job_id) }));
   return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
-}
-
-/** Finds failing jobs by status. This is the fallback while dead letters are unavailable because a member runs an older version. */
-export async function findFailing(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
-  const found = await Promise.all(["unknown", "failed"].map((status) => jobsWithStatus(status, signal, maxAgeS)));
-  const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? nodeNowMs() : Date.parse(end));
-  return found
-    .flat()
-    .sort((a, b) => endedMs(b) - endedMs(a))
-    .slice(0, JOBS_MAX);
-}
-
-function jobsWithStatus(status: string, signal: AbortSignal, maxAgeS: number): Promise<ListedJob[]> {
-  return fetchPages(`/jobs?last_status=${status}&recent=${RUNS}&limit=${JOBS_MAX}`, JOBS_MAX, { signal, ...allowCached(maxAgeS) });
 }
 
 export async function fetchPages(path: string, most: number, options: Parameters<typeof fetchApi>[1]): Promise<ListedJob[]> {

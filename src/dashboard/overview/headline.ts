@@ -34,7 +34,7 @@ const alarm = (text: string, page = "cluster"): Sentence => ({ text, address: to
 
 export function badgesOf(now: Live | undefined): { readonly failures: number; readonly cluster: number } {
   // A child's failure is its parent's to handle. If the parent doesn't, it fails too, and is counted.
-  const failures = Math.max(0, (now?.dead_letters ?? now?.failing ?? 0) - (now?.dead_children ?? 0));
+  const failures = Math.max(0, (now?.dead_letters ?? 0) - (now?.dead_children ?? 0));
   return { failures, cluster: now?.health?.problem_count ?? 0 };
 }
 

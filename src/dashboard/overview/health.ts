@@ -7,15 +7,11 @@ export const LATE_MS = 1_000;
 /** A placeholder leader id during an election. It is never a valid node id. */
 export const ELECTING = " ";
 
-type Waiting = Pick<Live, "due_waiting" | "late_p99_ms" | "unheld_late_p99_ms" | "waiting_by_reason" | "jobs_by_condition">;
-
-export function latenessMs({ unheld_late_p99_ms: unheld, late_p99_ms: all }: Waiting): number | null {
-  return unheld === undefined ? all : unheld;
-}
+type Waiting = Pick<Live, "unheld_late_p99_ms" | "waiting_by_reason" | "jobs_by_condition">;
 
 export function isLate(now: Waiting): boolean {
-  const waiting = now.waiting_by_reason === undefined ? now.due_waiting : (now.waiting_by_reason?.["slot"] ?? 0);
-  return (waiting > 0 && now.jobs_by_condition?.overdue !== 0) || (latenessMs(now) ?? 0) > LATE_MS;
+  const waiting = now.waiting_by_reason?.["slot"] ?? 0;
+  return (waiting > 0 && now.jobs_by_condition?.overdue !== 0) || (now.unheld_late_p99_ms ?? 0) > LATE_MS;
 }
 
 export function isMajority({ healthy, all }: Live["members"]): boolean {

@@ -1,10 +1,9 @@
 // The Overview page: health headline, live statistics, activity chart, failing jobs, job types, upcoming runs and nodes.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { jobActions } from "../actions/actions.ts";
 import { deadLetterActions } from "../actions/dead-letter-actions.ts";
 import { useQuery } from "../app/use-query.ts";
-import { JOBS_MAX, sortByFailure, findFailing, findUnhandled } from "../overview/failing-jobs.ts";
+import { JOBS_MAX, sortByFailure, findUnhandled } from "../overview/failing-jobs.ts";
 import { failureCount, failedRuns, failingSince, failureSummary, streakOf } from "../overview/failing-jobs.ts";
 import type { FailingJob } from "../overview/failing-jobs.ts";
 import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
@@ -34,7 +33,7 @@ import { NoNode, Sentences } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../app/types.ts";
-import { LATE_MS, latenessMs } from "../overview/health.ts";
+import { LATE_MS } from "../overview/health.ts";
 import { count, duration } from "../../descriptions/humanize.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { JobName } from "../ui/list-parts.tsx";
@@ -150,7 +149,7 @@ function Headline({ failures, types }: Readonly<{ failures: number | undefined; 
 
 function Facts({ now }: { readonly now: Live }) {
   const { members } = now;
-  const lateMs = latenessMs(now) ?? 0;
+  const lateMs = now.unheld_late_p99_ms ?? 0;
   return (
     <ul class="facts">
       <li>
@@ -196,7 +195,6 @@ export function useFailing() {
   const [found, setFound] = useState<readonly FailingJob[] | undefined>(undefined);
   const [pulse, again] = useState(0);
   const failing = failureCount(live.value);
-  const hasLetters = live.value === undefined ? undefined : live.value.dead_letters !== undefined;
   const seen = useRef(pulse);
   useEffect(() => {
     const stop = new AbortController();
@@ -204,15 +202,14 @@ export function useFailing() {
     const isOwn = seen.current !== pulse;
     seen.current = pulse;
     // If a request fails, keep the current list; the connection banner reports network errors.
-    const fetchFailing = hasLetters === false ? findFailing : findUnhandled;
-    const poll = (maxAgeS: number): void => void fetchFailing(stop.signal, maxAgeS).then(setFound, () => undefined);
+    const poll = (maxAgeS: number): void => void findUnhandled(stop.signal, maxAgeS).then(setFound, () => undefined);
     poll(isOwn ? 0 : 1);
     const timer = setInterval(() => document.hidden || poll(8), FAILING_POLL_MS);
     return () => {
       stop.abort();
       clearInterval(timer);
     };
-  }, [failing, hasLetters, pulse]);
+  }, [failing, pulse]);
   return { found, again: () => again((n) => n + 1) };
 }
 
@@ -257,7 +254,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
   const what = withNames(failureSummary(job));
   const { failures, isWhole } = streakOf(job);
   const run = to(["executions", newest?.execution_id ?? ""]);
-  const redrive = live.value?.dead_letters === undefined ? jobActions.trigger : deadLetterActions(new Map()).redrive;
+  const { redrive } = deadLetterActions(new Map());
   return (
     <tr>
       <td class="fit">
