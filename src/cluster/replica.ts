@@ -365,7 +365,7 @@ export class Replica {
     return endMs;
   }
 
-  /** A leader's first entry of its term, or its raise (R6), is applied: it listens from now on, and if it is this node, it may lead (R3). */
+  /** A leader's first entry of its term, or its raise (R6), is applied: it listens from now on, and may lead if it is this node (R3). */
   private termBegun(term: number): void {
     const status = this.raft.status();
     if (status.term !== term) return;

@@ -28,7 +28,7 @@ export function raisingEntry({ clockMs }: State): Uint8Array {
 /** Whether the state, or an entry that it has yet to apply, has a version that this build serves. */
 export function reachesServedVersion(state: Pick<State, "version" | "appliedIndex">, log: Log): boolean {
   if (state.version >= OLDEST_SERVED_STATE_VERSION) return true;
-  for (let next = state.appliedIndex + 1; next <= log.lastIndex; ) {
+  for (let next = state.appliedIndex + 1; next <= log.lastIndex;) {
     const entries = log.entries(next, log.lastIndex, limits.appendMaxBytes);
     if (entries.some(raisesToServed)) return true;
     next += entries.length;

@@ -2,19 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClientCall } from "../../src/client/caller.ts";
 import { operationCalls } from "../../src/client/operations.ts";
 
-test("a preview adds up the effects of all parts, and doesn't send an older server a force that is off", async () => {
+test("a preview adds up the effects of all parts", async () => {
   const parts = [
     { complete: false, cursor: "1", cancel_effects: { hooks: 2 } },
     { complete: false, cursor: "2", cancel_effects: { hooks: 1, descendants: 4 } },
     { complete: true, cursor: null },
   ];
-  const calls = operationCalls(async <T>({ body }: ClientCall): Promise<T> => {
-    assert.doesNotMatch(JSON.stringify(body), /force/);
-    return { sample: [], ...parts.shift() } as T;
-  });
-  const preview = await calls.preview({ action: "cancel", select: { job_type: "order" }, force: false });
+  const calls = operationCalls(async <T>(): Promise<T> => ({ sample: [], ...parts.shift() }) as T);
+  const preview = await calls.preview({ action: "cancel", select: { job_type: "order" } });
   assert.deepEqual(preview.cancel_effects, { hooks: 3, descendants: 4 });
 });

@@ -281,10 +281,10 @@ test("a copy's refusal is certain only if it has looked for the key, and the clu
 
 test("a copy's refusal that proves nothing waits for the first request, which may be refused too or succeed", async () => {
   const [network, change] = await copiedChange();
-  network.calls[1]?.reply(400, "invalid", "rejected");
+  network.calls[1]?.reply(413, "too_large", "rejected");
   await network.pass(3_000);
   assert.deepEqual([change.value, network.calls.length], [undefined, 2]);
-  network.calls[0]?.reply(400, "invalid", "rejected");
+  network.calls[0]?.reply(413, "too_large", "rejected");
   await network.pass(0);
   assert.equal(Reflect.get(change.value ?? {}, "outcome"), "rejected");
   const [second, done] = await copiedChange();

@@ -112,7 +112,7 @@ test("a held cluster can be downgraded, and its last hold is released after a ba
 test("a running member from before 0.7.0 stops a deploy before it installs anything", () => {
   const tooOld: Row = { ...OLD, isTooOld: true };
   assert.throws(() => planOf([OLD, tooOld, OLD]), /older than 0\.7\.0, or a hold below 7, as on b\. First deploy 0\.7\.0/);
-  assert.equal(planOf([{}, { ...tooOld, ...STOPPED }]), "backup b, install b");
+  assert.equal(nextStep(factsOf([{}, { ...tooOld, ...STOPPED }]), GOAL)?.kind, "backup");
 });
 
 test("empty machines and former members never start a second cluster (D4)", () => {

@@ -25,7 +25,7 @@ const frozenSystem: System = { ...realSystem, wallMs: () => NOON, monotonicMs: (
 
 /** "reports" has 3 jobs due now and 2 hourly jobs, and "sales" has 1 of each. The only node has 2 slots. */
 class Cluster {
-  readonly leader = new Leader();
+  readonly leader = new Leader(new Machine());
   readonly queries = queriesOf(this.leader.machine, frozenSystem);
 
   private get machine(): Machine {
@@ -33,11 +33,11 @@ class Cluster {
   }
 
   /** `version` is the state version under which the jobs are created. */
-  constructor(version = 2) {
+  constructor(version = 7) {
     const { machine } = this;
     machine.state.clockMs = NOON;
     this.queries.activity.start();
-    if (version === 2) machine.entry([{ kind: "raiseVersion", to: 2 }]);
+    if (version > 1) machine.entry([{ kind: "raiseVersion", to: version }]);
     machine.up("a", { slots: 2 });
     const grants = [["viewer@reports"], ["viewer@sales"], ["viewer@reports", "viewer@sales"], ["jobs:write@reports"]];
     grants.forEach((each, i) => {
@@ -52,7 +52,7 @@ class Cluster {
       for (let i = 0; i < due; i++) machine.create(`${namespace}-now-${i}`, spec(at(NOON), own, { namespace }), NOON);
       for (let i = 0; i < hourly; i++) machine.create(`${namespace}-${i}`, spec(halfPast, own, { namespace }), NOON + HOUR / 2);
     }
-    if (version === 1) machine.entry([{ kind: "raiseVersion", to: 2 }]);
+    if (version === 1) machine.entry([{ kind: "raiseVersion", to: 7 }]);
     this.leader.settle();
   }
 

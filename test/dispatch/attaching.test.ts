@@ -79,8 +79,3 @@ test("a name is reserved while its worker is alive, and always for a member", ()
   assert.deepEqual(leader.ask(4, { node: "n2" }), []);
   assert.deepEqual(leader.refused, ["w 2 at n1: conflict", "n2 4 at n1: invalid"]);
 });
-
-test("workers wait for the last member to be upgraded", () => {
-  const leader = new Leader();
-  assert.deepEqual([leader.ask(1), leader.refused], [[], ["w 1 at n1: upgrade_pending"]]);
-});

@@ -29,7 +29,7 @@ export const access: readonly Mutant[] = [
   mutant("H11a", "a renewed token doesn't find the keys of its name", "test/cluster/keyscopes.test.ts", {
     file: "src/jobs/tables/keys.ts",
     find: "if (key?.nameScope === undefined) return key;",
-    put: "if (key === undefined || key.scope !== \"\") return key;",
+    put: 'if (key === undefined || key.scope !== "") return key;',
   }),
   mutant("H11a", "keys that an older version stored aren't looked up", "test/cluster/keyscopes.test.ts", {
     file: "src/jobs/tables/keys.ts",

@@ -11,7 +11,7 @@ const editCopy = (find: string, put: string): Edit => ({ file: "src/jobs/apply/a
 
 // oxfmt-ignore
 export const everyNode: readonly Mutant[] = [
-  mutant("H14", "a node's name is a tag before every member knows that", plays, {
+  mutant("H14a", "a node's name is a tag before every member knows that", plays, {
     file: "src/jobs/apply/admission.ts", find: "node.rules.nameTags && ", put: "",
   }),
   mutant("H26a", "the copies of a paused job go on", plays,

@@ -16,7 +16,7 @@ const tidy = "test/tidy.test.ts";
 const workerRunner = "test/worker/runner.test.ts";
 
 export const jobs: readonly Mutant[] = [
-  mutant("62 H14", "the order of a job's executions depends on when the replica restarted", jobsRegressions, {
+  mutant("62 H14a", "the order of a job's executions depends on when the replica restarted", jobsRegressions, {
     file: "src/jobs/state.ts",
     find: "    slots.sort((a, b) => (live.sequence[a] as number) - (live.sequence[b] as number));\n",
     put: "",
@@ -288,32 +288,32 @@ export const jobs: readonly Mutant[] = [
     find: "    if (state.live.version[slot] === version) return;\n",
     put: "",
   }),
-  mutant("H14", "a kind is proposed as soon as the leader knows it", jobsVersions, {
+  mutant("H14a", "a kind is proposed as soon as the leader knows it", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "if (needed <= state.version) return;",
     put: "if (needed <= state.versions.max) return;",
   }),
-  mutant("H14", "items aren't checked for their version", jobsVersions, {
+  mutant("H14a", "items aren't checked for their version", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "return Math.max(needed, versionOfItems(versions, body));",
     put: "return needed;",
   }),
-  mutant("H14", "an entry that is not understood is applied in part", jobsVersions, {
+  mutant("H14a", "an entry that is not understood is applied in part", jobsVersions, {
     file: "src/jobs/apply/apply.ts",
     find: "  if (data.length > 0) checkUnderstood(state.versions, index, data);\n",
     put: "",
   }),
-  mutant("H14", "a node accepts a version that its build doesn't know", jobsVersions, {
+  mutant("H14a", "a node accepts a version that its build doesn't know", jobsVersions, {
     file: "src/jobs/versions.ts",
     find: "checkVersion(versions, body.u32(), `log entry ${index}`)",
     put: "void body.u32()",
   }),
-  mutant("H14", "the state's version goes back", jobsVersions, {
+  mutant("H14a", "the state's version goes back", jobsVersions, {
     file: "src/jobs/state.ts",
     find: "this.version = Math.max(this.version, to);",
     put: "this.version = to;",
   }),
-  mutant("H14", "a state of a newer build is loaded", jobsVersions, {
+  mutant("H14a", "a state of a newer build is loaded", jobsVersions, {
     file: "src/jobs/state.ts",
     find: "    checkVersion(this.versions, this.version, `checkpoint at ${appliedIndex}`);\n",
     put: "",

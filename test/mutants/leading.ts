@@ -100,7 +100,7 @@ export const leading: readonly Mutant[] = [
     find: "isUnsure(state, job) ? state.unsureUntilMs : 0",
     put: "isUnsure(state, job) ? 0 : 0",
   }),
-  mutant("H14", "a node forwards a change that an older leader doesn't know", "test/sim/versions.test.ts", {
+  mutant("H14a", "a node forwards a change that an older leader doesn't know", "test/sim/versions.test.ts", {
     file: "src/cluster/replica.ts",
     find: "pendingUpgradeOf(state, change) ?? this.send(",
     put: "this.send(",
@@ -125,47 +125,47 @@ export const leading: readonly Mutant[] = [
     find: "if (stateVersion >= OLDEST_SERVED_STATE_VERSION) return undefined;",
     put: "if (stateVersion >= 1) return undefined;",
   }),
-  mutant("H14", "a new cluster begins with what its first leader understands", "test/sim/versions.test.ts", {
+  mutant("H14a", "a new cluster begins with what its first leader understands", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/bootstrap.ts",
     find: "return Math.min(heldVersion, ...this.others.flatMap((id) => this.heard.get(id) ?? []));",
     put: "return heldVersion;",
   }),
-  mutant("H14", "a new cluster ignores its first leader's hold", "test/sim/versions.test.ts", {
+  mutant("H14a", "a new cluster ignores its first leader's hold", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/bootstrap.ts",
     find: "return Math.min(heldVersion,",
     put: "return Math.min(state.versions.max,",
   }),
-  mutant("H14", "a leader raises the version despite its own hold", "test/sim/versions.test.ts", {
+  mutant("H14a", "a leader raises the version despite its own hold", "test/sim/versions.test.ts", {
     file: "src/cluster/upkeep/housekeeping.ts",
     find: "return Math.min(heldVersion,",
     put: "return Math.min(state.versions.max,",
   }),
-  mutant("H14", "a new cluster begins without having heard of all its members", "test/sim/versions.test.ts", {
+  mutant("H14a", "a new cluster begins without having heard of all its members", "test/sim/versions.test.ts", {
     file: "src/cluster/leading/bootstrap.ts",
     find: "if (this.silent.length > 0 && nowMs < this.untilMs) return undefined;",
     put: "",
   }),
-  mutant("H14", "a stored schedule is read with the newer day rule", "test/schedule/readings.test.ts", {
+  mutant("H14a", "a stored schedule is read with the newer day rule", "test/schedule/readings.test.ts", {
     file: "src/migrations/first-reading.ts",
     find: "both: dayOfMonth.isWildcard || dayOfWeek.isWildcard,",
     put: "both: [dayOfMonth, dayOfWeek].some((field) => /^[*?]/.test(field.options.rawValue)),",
   }),
-  mutant("H14", "a schedule that older builds misread is stored unmarked", "test/schedule/readings.test.ts", {
+  mutant("H14a", "a schedule that older builds misread is stored unmarked", "test/schedule/readings.test.ts", {
     file: "src/schedule/schedule.ts",
     find: "first !== undefined && sameTimes(first, fields) ? undefined : 2",
     put: "first === undefined || sameTimes(first, fields) ? undefined : 2",
   }),
-  mutant("H14", "a run fires twice after time zone data changes", "test/planner/duecheck.test.ts", {
+  mutant("H14a", "a run fires twice after time zone data changes", "test/planner/duecheck.test.ts", {
     file: "src/planner/schedulebook.ts",
     find: "ownMs !== atMs && standsForLater(compiled, schedule, atMs, ownMs);",
     put: "ownMs < atMs;",
   }),
-  mutant("H14", "a time zone correction schedules the last run again", "test/planner/duecheck.test.ts", {
+  mutant("H14a", "a time zone correction schedules the last run again", "test/planner/duecheck.test.ts", {
     file: "src/planner/schedulebook.ts",
     find: "lastMs === 0 ? 0 : following(compiled, schedule, lastMs)",
     put: "lastMs === 0 ? 0 : (schedule.nextAfter(lastMs) ?? 0)",
   }),
-  mutant("H14", "a time zone correction postpones a run that is already due", "test/planner/duecheck.test.ts", {
+  mutant("H14a", "a time zone correction postpones a run that is already due", "test/planner/duecheck.test.ts", {
     file: "src/planner/schedulebook.ts",
     find: "return firstMs <= dueMs || standsForLater(compiled, schedule, dueMs, firstMs) ? firstMs : dueMs;",
     put: "return firstMs;",

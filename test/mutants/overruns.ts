@@ -4,7 +4,6 @@ import { mutant, type Mutant } from "./mutant.ts";
 
 const units = "test/cluster/overruns.test.ts";
 const member = "src/cluster/assignments.ts";
-const leader = "src/planner/deadlines.ts";
 
 // oxfmt-ignore
 export const overruns: readonly Mutant[] = [

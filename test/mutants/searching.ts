@@ -3,7 +3,6 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const model = "test/cluster/textsearch.test.ts";
-const wide = "test/cluster/widesearch.test.ts";
 const surveys = "test/cluster/surveys.test.ts";
 
 export const searching: readonly Mutant[] = [

@@ -94,7 +94,7 @@ export const working: readonly Mutant[] = [
     find: " && socket.bytesRead === this.readBytes",
     put: "",
   }),
-  mutant("H14", "history counts lost attempts while older members don't", "test/cluster/retries.test.ts", {
+  mutant("H14a", "history counts lost attempts while older members don't", "test/cluster/retries.test.ts", {
     file: "src/jobs/apply/executions.ts",
     find: "record.rangeCount = state.version > 2 ?",
     put: "record.rangeCount = state.version > 1 ?",

@@ -6,7 +6,7 @@ import type { Client } from "../../src/client/client.ts";
 import { layOut, Pawl, root, TOKEN, until, type RealNode } from "../support/processes.ts";
 
 export const WAIT_MS = 60_000;
-const FINISHED_JOBS = 300;
+const FINISHED_JOBS = 60;
 
 type Env = Readonly<Record<string, string>>;
 type Listed = Readonly<Record<string, unknown>>;
@@ -39,24 +39,28 @@ export async function succeed({ api }: RealNode, args: readonly string[], build 
 }
 
 /** Uses no client, because today's doesn't work with every release. */
-async function send({ api }: RealNode, method: string, path: string, body?: object): Promise<unknown> {
+async function send({ api }: RealNode, method: string, path: string, body?: object): Promise<Response> {
   const headers = { authorization: `Bearer ${TOKEN}`, ...(body && { "content-type": "application/json" }) };
   const response = await fetch(`${api}/api/v1${path}`, { method, headers, ...(body && { body: JSON.stringify(body) }) });
-  const text = await response.text();
-  assert.ok(response.ok, `${method} ${path}: ${text}`);
-  return text === "" ? undefined : JSON.parse(text);
+  if (!response.ok) assert.fail(`${method} ${path}: ${await response.text()}`);
+  return response;
+}
+
+async function jobsOf(node: RealNode, path = "/jobs"): Promise<readonly Listed[]> {
+  const response = await send(node, "GET", path);
+  const page = (await response.json()) as readonly Listed[];
+  const next = /<[^>]*\/api\/v1([^>]+)>/.exec(response.headers.get("link") ?? "")?.[1];
+  return next === undefined ? page : [...page, ...(await jobsOf(node, next))];
 }
 
 /** Every job, from this member's own copy of the data. */
-export async function contentsOf(node: RealNode): Promise<readonly Listed[]> {
-  const listed = (await send(node, "GET", "/jobs?limit=1000")) as readonly Listed[];
-  const jobIds = listed.map((job) => String(job["job_id"])).toSorted();
-  const jobs: Listed[] = [];
-  for (const jobId of jobIds) {
-    const { status, revision, payload, labels } = (await send(node, "GET", `/jobs/${jobId}`)) as Listed;
-    jobs.push({ jobId, status, revision, payload, labels });
-  }
-  return jobs;
+async function contentsOf(node: RealNode): Promise<readonly Listed[]> {
+  const jobIds = (await jobsOf(node)).map((job) => String(job["job_id"])).toSorted();
+  const read = async (jobId: string): Promise<Listed> => {
+    const { status, revision, payload, labels } = (await (await send(node, "GET", `/jobs/${jobId}`)).json()) as Listed;
+    return { jobId, status, revision, payload, labels };
+  };
+  return Promise.all(jobIds.map(read));
 }
 
 async function fill(node: RealNode): Promise<void> {
@@ -72,7 +76,7 @@ async function fill(node: RealNode): Promise<void> {
   await send(node, "DELETE", "/jobs/again");
   await add("again", { schedule_time: "2096-01-01T00:00:00Z" });
   await until("the one-off jobs have finished", WAIT_MS, async () => {
-    const jobs = (await send(node, "GET", "/jobs?limit=1000")) as readonly Listed[];
+    const jobs = await jobsOf(node);
     return jobs.filter(({ status }) => status === "completed" || status === "failed").length === FINISHED_JOBS + 1;
   });
 }

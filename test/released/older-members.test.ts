@@ -26,6 +26,12 @@ async function assertStepsAside(node: RealNode): Promise<void> {
   assert.match(upgraded.tail, /[bc] runs Pawl \S+ at state version \d, but the new version works only with 0\.7\.0 or newer/);
 }
 
+/** The environment in which a build runs with other values in one of its tables of limits. */
+function withLimits(file: string, table: string, values: Readonly<Record<string, number>>): Readonly<Record<string, string>> {
+  const code = `import { ${table} } from "${pathToFileURL(file).href}"; Object.assign(${table}, ${JSON.stringify(values)});`;
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` };
+}
+
 function peerOf({ id, configFile }: RealNode): string {
   return new RegExp(`id = "${id}"\\npeer = "(.*)"`).exec(readFileSync(configFile, "utf8"))?.[1] ?? assert.fail("no peer address");
 }
@@ -35,7 +41,7 @@ function filesOf({ dataDir }: RealNode): readonly string[] {
 }
 
 for (const version of older) {
-  test(`H14c: a cluster that was killed on version ${version} serves without a member that is gone for good`, async (t) => {
+  test(`H14c: a cluster that was killed on version ${version} serves without a member that is permanently gone`, async (t) => {
     const cluster = await olderCluster(t, buildOf(version));
     const [a, b, c] = cluster.nodes;
     await killAll(cluster.nodes);
@@ -63,7 +69,9 @@ for (const version of older) {
     await startAll([a], buildOf(version));
 
     await killAll(cluster.nodes);
-    await startAll(cluster.nodes, root);
+    // A log that never ages stays whole.
+    const ageless = withLimits(join(root, "dist/limits/erasure.js"), "erasureLimits", { logAgeMs: Number.MAX_SAFE_INTEGER });
+    await startAll(cluster.nodes, root, ageless);
     await c.kill("SIGKILL");
     await succeed(a, ["resync", "--config", c.configFile, "--discard"]);
     await startAll([c], root);
@@ -124,15 +132,14 @@ test("data that 0.7.0 had only begun to convert is served whole, and converted t
   const unmoved = (): Promise<number> => gauge(cluster.nodes[0], "pawl_finished_jobs_unmoved");
   const finished = cluster.contents.filter(({ status }) => status === "completed" || status === "failed").length;
   await killAll(cluster.nodes);
-  // With these limits, the release moves 100 finished jobs, and then rests for hours.
-  const slowly = `import { limits } from "${pathToFileURL(join(buildOf(7), "dist/limits.js")).href}";
-    Object.assign(limits, { forgetKeysMax: 100, forgetKeysPerSecond: 0.01 });`;
-  await startAll(cluster.nodes, buildOf(7), { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(slowly)}` });
-  await until("some jobs are moved", WAIT_MS, async () => (await unmoved()) === finished - 100);
+  // With these limits, the release moves 25 finished jobs, and then rests for hours.
+  const slow = withLimits(join(buildOf(7), "dist/limits.js"), "limits", { forgetKeysMax: 25, forgetKeysPerSecond: 0.001 });
+  await startAll(cluster.nodes, buildOf(7), slow);
+  await until("some jobs are moved", WAIT_MS, async () => (await unmoved()) === finished - 25);
   await killAll(cluster.nodes);
   await startAll(cluster.nodes, root);
   await assertWhole(cluster, cluster.nodes, NEWEST_STATE_VERSION);
   await until("all jobs are moved", WAIT_MS, async () => (await unmoved()) === 0);
-  const found = await Array.fromAsync(cluster.client.jobs.list({ labels: { team: "ops" } }));
+  const found = await Array.fromAsync(cluster.client.jobs.list({ labels: "team=ops" }));
   assert.equal(found.length, cluster.contents.length);
 });

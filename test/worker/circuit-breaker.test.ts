@@ -77,8 +77,7 @@ test("an http job is handed back unsent, with a reason and a delay, until its ta
   await listen(first, 0);
   const { port } = first.address() as AddressInfo;
   await new Promise((resolve) => void first.close(resolve));
-  const run = async (deliverOnce = false) =>
-    executor.run(contextOf({ url: `http://127.0.0.1:${port}/secret` }, { deliverOnce }).context);
+  const run = async (deliverOnce = false) => executor.run(contextOf({ url: `http://127.0.0.1:${port}/secret` }, { deliverOnce }).context);
   for (let n = 0; n < circuitFailures; n++) {
     const outcome = await run(n % 2 === 1);
     assert.deepEqual(outcome, { ok: false, error: `127.0.0.1:${port}: connection refused (ECONNREFUSED)` });

@@ -22,7 +22,10 @@ function sift(stateVersion: number, jobIds: readonly string[]): SiftedStarts {
 test("an older worker gets only the starts that it understands, and the others are handed back", () => {
   const { starts, givenBack } = sift(maxStateVersion - 1, ["new-1", "old-1", "new-2", "old-2"]);
   assert.deepEqual([...starts.tokens], [12, 14]);
-  assert.deepEqual([0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId), ["old-1", "old-2"]);
+  assert.deepEqual(
+    [0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId),
+    ["old-1", "old-2"],
+  );
   assert.deepEqual([givenBack?.tokens, givenBack?.outcomes[0]], [Float64Array.of(11, 13), resultOutcome.notStarted]);
   assert.match(givenBack?.texts?.[0] ?? "", /w1 runs an older version of Pawl that doesn't support novelty/);
 });

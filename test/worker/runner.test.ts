@@ -40,7 +40,8 @@ test("the context names the attempt, and its end is reported with times and erro
   const { runner, system, rows } = runnerWith([executor]);
   const details = { payload: { a: 1 }, jobId: "j", deliverOnce: true };
   runner.start(startBatch([{ sequence: 5, token: 7, attempt: 3, type: "hand", details }, hand(6, 8)]));
-  const { signal, output, logger, save, progress: _, settings: __, stepHost: ___, ...seen } = executor.contexts[0] ?? assert.fail("not started");
+  const context = executor.contexts[0] ?? assert.fail("not started");
+  const { signal, output, logger, save, progress: _, settings: __, stepHost: ___, ...seen } = context;
   assert.deepEqual(seen, {
     executionId: "x-5", jobId: "j", attempt: 3, token: String(7 * 64 + 3), tokenCounter: 7, scheduledAtMs: 1_800_000_000_000,
     payload: { a: 1 }, timeoutMs: 60_000, deliverOnce: true,

@@ -1,5 +1,5 @@
 // Keeps a node from raising old data while a member still runs an older release, or holds the data for one (H14). The raise needs only a
-// majority, and would shut that member out and end its way back. A member that is down can't hold it up, since it may be gone for good.
+// majority, and would shut that member out and end its way back. A member that is down can't hold it up, since it may never return.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
