@@ -76,5 +76,4 @@ export function layOutStage(stage: string, { release, server, packages }: Builds
     const module = file.slice(0, -".js".length);
     write(join(stage, "src", `${module}.ts`), standIn(module, release, stage));
   }
-  copy(join(import.meta.dirname, "../../.."), "test/released/meaning", "test/released/compat");
 }

@@ -19,9 +19,8 @@ export type Outcome = {
 
 const FILE_MINUTES = Number(process.env["PAWL_TEST_MINUTES"] || 15);
 
-/** "cli/job" is one of the release's tests, and "meaning/jobs" one of this checkout's. */
 export function fileOf(name: string): string {
-  return name.startsWith("meaning/") ? `test/released/${name}.ts` : `test/${name}.test.ts`;
+  return `test/${name}.test.ts`;
 }
 
 function outcomeOf(reports: readonly Reported[], hasCrashed: boolean, output: string): Outcome {

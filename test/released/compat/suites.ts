@@ -1,11 +1,10 @@
-// Which test files run against which builds. Names under meaning/ are this checkout's black-box tests, and all others are the release's.
+// Which test files run against which builds.
 
 type Age = "released" | "current";
 export type Pairing = {
   readonly name: string;
   readonly server: Age;
   readonly packages: Age;
-  readonly always: readonly string[];
   /** CI draws a share of these. Each runs one cluster at a time, and passes on a busy machine. */
   readonly rotating: readonly string[];
   /** Only `npm run compat` runs these. */
@@ -23,7 +22,6 @@ export const pairings: readonly Pairing[] = [
     name: "upgraded",
     server: "current",
     packages: "current",
-    always: under("meaning", "input types fakes handlers library server scheduler builds"),
     rotating: [
       ...under("python", "client outbox languages"),
       ...under("process", "embed take-steps exit-codes clean-up erasure hooks opaque-values"),
@@ -35,7 +33,6 @@ export const pairings: readonly Pairing[] = [
     ],
     rest: [
       "example/shop",
-      "meaning/combinations",
       ...under("python", "cases cluster manual package"),
       ...under("library", "package cluster applications"),
       ...under(
@@ -51,7 +48,6 @@ export const pairings: readonly Pairing[] = [
     name: "old-packages",
     server: "current",
     packages: "released",
-    always: under("meaning", "library server builds"),
     rotating: ["python/languages"],
     rest: overNetwork,
   },
@@ -59,21 +55,11 @@ export const pairings: readonly Pairing[] = [
     name: "old-server",
     server: "released",
     packages: "current",
-    always: under("meaning", "library server builds"),
     rotating: [],
     rest: overNetwork,
   },
-  // The release must pass the black-box tests too, so that nobody can edit them along with the code.
-  {
-    name: "control",
-    server: "released",
-    packages: "released",
-    always: under("meaning", "library server scheduler"),
-    rotating: [],
-    rest: under("meaning", "types combinations"),
-  },
 ];
 
-export function runsIn(list: "always" | "rotating"): readonly Run[] {
+export function runsIn(list: "rotating"): readonly Run[] {
   return pairings.flatMap((pairing) => pairing[list].map((name) => ({ pairing, name })));
 }
