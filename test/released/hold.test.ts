@@ -18,10 +18,9 @@ import { builtRelease } from "./compat/builds.ts";
 import type { DatedNode } from "./dated.ts";
 import { assertCompatible } from "./kept.ts";
 import { readData, writeData } from "./stored.ts";
-import { LAST_RELEASE, versions } from "./versions.ts";
+import { lastRelease as version } from "./versions.ts";
 
-const commit = process.env["PAWL_TEST_RELEASE"] || LAST_RELEASE;
-const version = versions.find((each) => each.commit === commit) ?? assert.fail(`${commit} isn't a release`);
+const { commit } = version;
 const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: String(version.number) };
 const WAIT_MS = 30_000;
 
@@ -117,12 +116,12 @@ test("an embedded node goes back under a hold, and can't once the hold is gone",
     const { stdout, stderr } = spawnSync(process.execPath, ["--input-type=module"], { input: program, env: { ...env }, timeout: 60_000 });
     return `${stdout}${stderr}`;
   }
-  assert.equal(embedded(released, "a", {}), "undefined a");
+  assert.equal(embedded(released, "a", {}), `${version.number} a`);
   assert.equal(embedded(root, "b", {}, hold), `${version.number} a,b`);
   assert.equal(embedded(root, "c", { maxStateVersion: version.number }), `${version.number} a,b,c`);
-  assert.equal(embedded(released, "d", { maxStateVersion: version.number }, hold), "undefined a,b,c,d");
+  assert.equal(embedded(released, "d", { maxStateVersion: version.number }, hold), `${version.number} a,b,c,d`);
   assert.equal(embedded(root, "e", {}), `${NEWEST_STATE_VERSION} a,b,c,d,e`);
   assert.match(embedded(root, "late", {}, hold), /the hold came too late/);
-  assert.match(embedded(root, "wrong", { maxStateVersion: "0.6.0" }), /maxStateVersion: expected a state version/);
+  assert.match(embedded(root, "wrong", { maxStateVersion: "0.7.0" }), /maxStateVersion: expected a state version/);
   assert.match(embedded(released, "f", {}), /a newer Pawl wrote/);
 });

@@ -13,11 +13,13 @@ export const versions: readonly Version[] = [
   { number: 4, commit: "5a88416f" },
   { number: 5, commit: "b43ae8fc" },
   { number: 6, commit: "30979327" },
-  { number: 7, commit: "beda6741" },
+  { number: 7, commit: "2422cd13" },
 ];
 
-/** The release whose tests judge this build. */
-export const LAST_RELEASE = "30979327";
+/** The release whose programs must keep working, and from which nodes upgrade one by one. */
+export const LAST_RELEASE = "2422cd13";
+
+export const lastRelease: Version = versions.find(({ commit }) => commit === LAST_RELEASE) as Version;
 
 export function folderOf({ number }: Version): string {
   return join(import.meta.dirname, String(number));
