@@ -15,9 +15,6 @@ class Scenario {
   readonly executions: Execution[] = [];
   readonly visits: Visit[] = [];
   readonly messages: Message[] = [];
-  isUpgrade = false;
-  /** Set to false to simulate a build whose runs have no `for_run`. */
-  isNumbered = true;
 
   add(jobId: string, status: Status = "completed", rest: Partial<Execution> = {}): string {
     const number = this.executions.length + 30;
@@ -31,7 +28,7 @@ class Scenario {
 
   follow(jobId: string, forRun: string, named: readonly string[], status: Status = "completed"): string {
     const upstream = named.map((id) => ({ job_id: "", execution_id: id, status: "completed" }));
-    return this.add(jobId, status, { upstream, ...(this.isNumbered && { for_run: forRun }) });
+    return this.add(jobId, status, { upstream, for_run: forRun });
   }
 
   branch(jobId: "left" | "right", run: string, status: Status = "completed"): string {
@@ -54,8 +51,8 @@ class Scenario {
   }
 
   kinds(judge: (evidence: FeatureEvidence) => Finding[]): string[] {
-    const { executions, visits, messages, isUpgrade } = this;
-    return judge({ executions: executions.toReversed(), visits, messages, isUpgrade, turnedAway: 0 }).map(({ kind }) => kind);
+    const { executions, visits, messages } = this;
+    return judge({ executions: executions.toReversed(), visits, messages, turnedAway: 0 }).map(({ kind }) => kind);
   }
 }
 
@@ -140,27 +137,6 @@ test("the header may omit an id, but never has a wrong one", () => {
   assert.deepEqual(scenario.kinds(judgeChain), ["wrong"]);
   scenario.visits.pop();
   assert.deepEqual(scenario.kinds(judgeChain), ["lost"]);
-});
-
-test("before an upgrade a join may mix runs and lack for_run, and the run that straddles it may go unreported", () => {
-  const scenario = new Scenario();
-  scenario.isNumbered = false;
-  const [, , right] = scenario.night("failed");
-  const [run, left] = scenario.night();
-  scenario.report(run, left, right);
-  assert.deepEqual(scenario.kinds(judgeChain), ["wrong", "wrong", "wrong"]);
-  scenario.isUpgrade = true;
-  const straddling = scenario.add("extract");
-  scenario.branch("left", straddling);
-  scenario.isNumbered = true;
-  scenario.branch("right", straddling);
-  assert.deepEqual(scenario.kinds(judgeChain), []);
-  const night = scenario.night();
-  assert.deepEqual(scenario.kinds(judgeChain), ["lost"]);
-  scenario.report(...night);
-  scenario.isNumbered = false;
-  scenario.branch("left", scenario.add("extract", "failed"));
-  assert.deepEqual(scenario.kinds(judgeChain), ["wrong", "wrong"]);
 });
 
 function afterEachRan(): Scenario {

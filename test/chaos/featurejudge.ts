@@ -19,8 +19,6 @@ export type FeatureEvidence = {
   readonly visits: readonly Visit[];
   readonly messages: readonly Message[];
   readonly turnedAway: number;
-  /** True if the nodes started on an older build, whose runs have no `for_run` field. */
-  readonly isUpgrade: boolean;
 };
 
 /**
@@ -32,7 +30,6 @@ type Run = {
   readonly id: string;
   readonly number: number;
   readonly named: readonly string[];
-  readonly isNumbered: boolean;
   readonly after: number;
   readonly to: number;
 };
@@ -47,8 +44,7 @@ export function featureSummary({ executions, visits, messages, turnedAway }: Fea
   const starts = Object.keys(keyLimits).map((id) => `${id} ${visits.filter(({ jobId }) => jobId === id).length}`);
   const counted = countedIn(messages);
   return [
-    `chain: ${runsOf(executions, diamond.first).length} runs of the first job, ${joins.length} of the join, ` +
-      `${joins.filter(({ isNumbered }) => isNumbered).length} of those with for_run`,
+    `chain: ${runsOf(executions, diamond.first).length} runs of the first job, ${joins.length} of the join`,
     `starts with one key: ${starts.join(", ")}`,
     `alert: ${failuresIn(executions).length} failures in ${messages.length} messages, ${counted} only counted, ${turnedAway} turned away`,
   ];
@@ -80,12 +76,12 @@ function runsOf(executions: readonly Execution[], jobId: string): Run[] {
     const { upstream = [], for_run: forRun } = run.execution;
     const named = upstream.map((each) => each.execution_id ?? "");
     const to = numberOf(jobId === diamond.join ? forRun : named[0]);
-    runs.push({ ...run, named, isNumbered: forRun !== undefined, after: runs.at(-1)?.to ?? 0, to });
+    runs.push({ ...run, named, after: runs.at(-1)?.to ?? 0, to });
   }
   return runs;
 }
 
-export function judgeChain({ executions, visits, isUpgrade }: FeatureEvidence): Finding[] {
+export function judgeChain({ executions, visits }: FeatureEvidence): Finding[] {
   const firsts = runsOf(executions, diamond.first).filter(isCompleted);
   const branches = diamond.branches.map((id) => runsOf(executions, id));
   const joins = runsOf(executions, diamond.join);
@@ -94,18 +90,16 @@ export function judgeChain({ executions, visits, isUpgrade }: FeatureEvidence): 
     ...branches.flatMap((runs, at) => judgeBranch(diamond.branches[at] as string, runs, firsts)),
     ...joins.flatMap((join, at) => judgeJoin(join, joins[at - 1], branches)),
     ...judgeLastJoin(joins, branches),
-    ...[...branches, joins].flatMap((runs) => judgeNumbering(runs, isUpgrade)),
     ...[...branches, joins].flat().flatMap((run) => judgeVisits(run, visitsOf.get(run.id) ?? [])),
   ];
 }
 
 function judgeBranch(jobId: string, runs: readonly Run[], firsts: readonly Run[]): Finding[] {
   const completed = new Set(firsts.map(({ id }) => id));
-  const findings = runs.flatMap(({ execution, named: [followed = ""], isNumbered, after, to }): Finding[] => {
+  const findings = runs.flatMap(({ execution, named: [followed = ""], after, to }): Finding[] => {
     if (!completed.has(followed))
       return [finding("wrong", execution, `followed "${followed}", which is no completed run of the first job`)];
-    if (isNumbered && execution.for_run !== followed)
-      return [finding("wrong", execution, `followed ${followed}, not ${execution.for_run}`)];
+    if (execution.for_run !== followed) return [finding("wrong", execution, `followed ${followed}, not ${execution.for_run}`)];
     return to > after ? [] : [finding(to === after ? "doubled" : "wrong", execution, `ran for ${followed}, which is not its next run`)];
   });
   const newest = firsts.at(-1);
@@ -114,16 +108,9 @@ function judgeBranch(jobId: string, runs: readonly Run[], firsts: readonly Run[]
 }
 
 function judgeJoin(join: Run, before: Run | undefined, branches: readonly (readonly Run[])[]): Finding[] {
-  const { execution, named, isNumbered, to } = join;
+  const { execution, named, to } = join;
   const ends = branches.flatMap((runs, at) => runs.find((run) => run.id === named[at] && isCompleted(run)) ?? []);
   if (ends.length < branches.length) return [finding("wrong", execution, `names ${named.join(", ")}, not a completed run of each branch`)];
-  if (!isNumbered) {
-    // If runs have no `for_run`, the join must not use the same run of a branch twice.
-    const isReused = ends.some((end, at) => end.number <= numberOf(before?.named[at]));
-    return isReused
-      ? [finding("doubled", execution, `names ${named.join(", ")} after ${before?.id} named ${before?.named.join(", ")}`)]
-      : [];
-  }
   if (to <= join.after)
     return [finding("doubled", execution, `is for ${execution.for_run}, but ${before?.id} was for that or a newer run`)];
   const isInStep = to === Math.min(...ends.map((end) => end.to)) && ends.every((end, at) => countsFor(end, join, branches[at] ?? []));
@@ -146,16 +133,10 @@ function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
 /**
  * Checks that the join has caught up. Among the runs of the chain's first job, take the newest one that both branches have processed. The
  * join must have run for it.
- * If a branch skips some upstream runs, its next run normally counts as processing them too. This doesn't apply to the branch's first run
- * after the upgrade that added `for_run`, because a join never pairs runs from before and after that upgrade.
+ * If a branch skips some upstream runs, its next run normally counts as processing them too.
  */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
-  const spans = branches.map((runs) =>
-    runs.flatMap((run, at) => {
-      const after = at === 0 || runs[at - 1]?.isNumbered === true ? run.after : run.to - 1;
-      return run.isNumbered && isCompleted(run) ? [{ ...run, after }] : [];
-    }),
-  );
+  const spans = branches.map((runs) => runs.filter(isCompleted));
   const isCommon = ({ to }: Run): boolean => spans.every((runs) => runs.some((run) => run.after < to && to <= run.to));
   const newest = spans
     .flat()
@@ -165,12 +146,6 @@ function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[]
   if (newest === undefined || (last !== undefined && last.to >= newest.to && isCompleted(last))) return [];
   const what = last === undefined ? "never ran" : `last ran for ${last.execution.for_run} (${last.execution.status})`;
   return [finding("lost", newest.execution, `and the other branch completed ${newest.named[0]}, but the join ${what}`)];
-}
-
-/** Checks that every run has a `for_run` field, except for runs from before an upgrade. */
-function judgeNumbering(runs: readonly Run[], isUpgrade: boolean): Finding[] {
-  const odd = runs.find(({ isNumbered }, at) => !isNumbered && (!isUpgrade || runs[at - 1]?.isNumbered === true));
-  return odd === undefined ? [] : [finding("wrong", odd.execution, "has no for_run")];
 }
 
 /** Checks a run's requests. A node whose history lags may omit an id from Pawl-Upstream, but must never send a wrong id. */

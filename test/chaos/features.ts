@@ -2,10 +2,9 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { PawlError } from "../../src/base/errors.ts";
+import { NEWEST_STATE_VERSION } from "../../src/base/state-versions.ts";
 import type { Execution, NewJob } from "../../src/client/index.ts";
 import { seeded } from "../schedule/random.ts";
-import { listed } from "../support/listed.ts";
 import { root, until } from "../support/processes.ts";
 import { ALERT, diamond, keyLimits, type FeatureEvidence } from "./featurejudge.ts";
 import { acknowledged } from "./load.ts";
@@ -23,8 +22,6 @@ const recurringIds = [diamond.first, BROKEN, ...Object.keys(keyLimits)];
 export const featureIds: readonly string[] = [...recurringIds, ...diamond.branches, diamond.join, ALERT];
 
 export class Features {
-  /** False if the nodes were first started on an old build that doesn't support alerts, chains or concurrency keys. */
-  isOn = false;
   private readonly stage: Stage;
   private readonly targets: Targets;
   private calmTimer: NodeJS.Timeout | undefined;
@@ -37,8 +34,7 @@ export class Features {
   /** Call before any other job exists, so the alert sees every failure. The mock stops injecting faults after `troubleMs`. */
   async start(troubleMs: number | undefined): Promise<void> {
     await this.targets.listen();
-    this.isOn = await this.submitAlert(troubleMs !== undefined || this.stage.options.from !== undefined);
-    if (!this.isOn) return;
+    await this.submitAlert(troubleMs !== undefined);
     await Promise.all([this.submitDiamond(), ...this.recurringJobs().map((job) => this.submit(job))]);
     if (troubleMs !== undefined) this.calmTimer = setTimeout(() => this.targets.calmDown(), troubleMs);
   }
@@ -46,20 +42,15 @@ export class Features {
   /** Keeps the load running until the state version is raised, which happens a few seconds after the last node is upgraded. */
   async outlastUpgrade(): Promise<void> {
     const { options, nodes, client } = this.stage;
-    if (!this.isOn || options.from === undefined || nodes.some(({ program }) => program !== root)) return;
-    await until("the join has a run with for_run", RAISED_WITHIN_MS, () =>
-      acknowledged(async () => {
-        const [newest] = await listed(client.executions, { job_id: diamond.join }, 1);
-        const id = newest?.execution_id ?? null;
-        return id !== null && (await client.executions.get(id)).for_run !== undefined;
-      }),
+    if (options.from === undefined || nodes.some(({ program }) => program !== root)) return;
+    await until("the state version has risen", RAISED_WITHIN_MS, () =>
+      acknowledged(async () => (await client.cluster.status()).state_version === NEWEST_STATE_VERSION),
     );
   }
 
   async stop(): Promise<void> {
     const { jobs } = this.stage.client;
-    const ids = this.isOn ? recurringIds : [];
-    await Promise.all(ids.map((id) => acknowledged(() => jobs.pause(id, { idempotencyKey: `pause-${id}` }))));
+    await Promise.all(recurringIds.map((id) => acknowledged(() => jobs.pause(id, { idempotencyKey: `pause-${id}` }))));
     this.targets.calmDown();
   }
 
@@ -73,7 +64,7 @@ export class Features {
    * found idle.
    */
   async isAtRest(): Promise<boolean> {
-    for (const id of this.isOn ? featureIds : []) {
+    for (const id of featureIds) {
       const { next_run: next, running } = await acknowledged(() => this.stage.client.jobs.get(id));
       if (next !== null || running > 0) return false;
     }
@@ -91,7 +82,7 @@ export class Features {
       }),
     );
     const { visits, messages, turnedAway } = this.targets;
-    const evidence = { executions, visits, messages, turnedAway, isUpgrade: this.stage.options.from !== undefined };
+    const evidence = { executions, visits, messages, turnedAway };
     writeFileSync(join(this.stage.folder, "features.json"), JSON.stringify(evidence));
     return evidence;
   }
@@ -111,21 +102,13 @@ export class Features {
     return { job_id: id, job_type: "http", payload: { url: this.targets.url(behavior), method: "POST" } };
   }
 
-  /** Returns whether the nodes support alerts. */
-  private async submitAlert(hasOwnRetry: boolean): Promise<boolean> {
-    try {
-      await this.submit({
-        ...this.calling(ALERT, "webhook"),
-        alert: { on: ["failed"], at_most_every: "PT10S" },
-        // Override the retry policy: an older leader gives up after three attempts, and the default delays are too long for a short test.
-        ...(hasOwnRetry ? { retry: { max_attempts: 1_000, backoff: "fixed", initial_delay: "PT1S" } } : {}),
-      });
-      return true;
-    } catch (error) {
-      const isUnknown = error instanceof PawlError && (error.code === "invalid" || error.code === "upgrade_pending");
-      if (isUnknown && this.stage.options.from !== undefined) return false;
-      throw error;
-    }
+  private async submitAlert(hasOwnRetry: boolean): Promise<void> {
+    await this.submit({
+      ...this.calling(ALERT, "webhook"),
+      alert: { on: ["failed"], at_most_every: "PT10S" },
+      // The default delays are too long for a short test.
+      ...(hasOwnRetry ? { retry: { max_attempts: 1_000, backoff: "fixed", initial_delay: "PT1S" } } : {}),
+    });
   }
 
   /** Keeps the chain's first job paused until the downstream jobs exist, so that they miss none of its runs. */

@@ -104,21 +104,26 @@ async function reportOf(stage: Stage, load: Load, features: Features, trials: re
   });
   const { jobs, executions } = await everything(stage);
   const lines = load.journals.map((journal) => journal.lines);
-  const seen = new Map(jobs.filter((job) => !featureIds.includes(job.job_id)).map((job) => [job.job_id, seenOf(job)]));
+  const seen = new Map(jobs.filter(isOfLoad).map((job) => [job.job_id, seenOf(job)]));
   const evidence = { journals: lines, recurring: load.recurring, asked: stage.ledger.asked, executions, jobs: seen };
   const unlike = await compareNodes(stage);
-  const ofFeatures = features.isOn ? await features.evidence(executions) : undefined;
+  const ofFeatures = await features.evidence(executions);
   const ends = trials.flatMap((trial) => trial.wrong.map((text): Finding => ({ kind: "wrong", atMs: trial.struckMs, text })));
   const seconds = (load.stoppedMs - load.startedMs) / 1_000;
   const accepted = stage.ledger.accepted;
   const changes = load.acks.length;
   return {
     network: stage.network.kind, nodes: stage.nodes.length, folder: stage.folder, trials, seconds, changes,
-    findings: [...judge(evidence), ...(ofFeatures ? judgeFeatures(ofFeatures) : []), ...unlike, ...ends], executions: accepted.length,
-    features: ofFeatures ? featureSummary(ofFeatures) : ["chain, key and alert: NOT TRIED, the older build has none"],
+    findings: [...judge(evidence), ...judgeFeatures(ofFeatures), ...unlike, ...ends], executions: accepted.length,
+    features: featureSummary(ofFeatures),
     again: accepted.filter((each) => each.attempt > 1).length, refusedByTarget: stage.ledger.asked.length - accepted.length,
     refusals: refusalsOf(load), isEnough: changes / seconds >= CHANGES_FLOOR && accepted.length / seconds >= EXECUTIONS_FLOOR,
   };
+}
+
+/** A test's own jobs, in another namespace, aren't judged. */
+function isOfLoad({ job_id: id, namespace }: ListedJob): boolean {
+  return namespace === "default" && !featureIds.includes(id);
 }
 
 async function all<T>(pages: AsyncIterable<T>): Promise<T[]> {

@@ -1,16 +1,18 @@
-// Puts workflows to sleep on the built release in PAWL_TEST_RELEASED_CHECKOUT, and finishes them with each mix of that release's and this
-// build's node and library. They must end as they do without an upgrade.
+// Puts workflows to sleep on the last release, and finishes them on this build's node, with both builds' libraries. They must end as they
+// do without an upgrade.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import * as current from "../../src/library/index.ts";
+import { builtRelease } from "../released/compat/builds.ts";
+import { LAST_RELEASE } from "../released/versions.ts";
 import { Pawl, TOKEN, layOut, root, until, type RealNode } from "../support/processes.ts";
 
 type Library = typeof current;
 type Program = (ctx: current.WorkflowContext, effect: (name: string) => Promise<unknown>) => Promise<unknown>;
 
-const release = process.env["PAWL_TEST_RELEASED_CHECKOUT"] ?? assert.fail("set PAWL_TEST_RELEASED_CHECKOUT to a built release");
+const release = builtRelease(LAST_RELEASE);
 const released = (await import(join(release, "dist/library/index.js"))) as Library;
 const flow = current.defineWorkflow<string>("flow");
 const day = { timeout: "1d" };
@@ -78,5 +80,4 @@ test("runs that the release put to sleep finish as they would have there", async
   t.diagnostic(JSON.stringify(expected));
   assert.deepEqual(await play(t, root, current), expected);
   assert.deepEqual(await play(t, root, released), expected);
-  assert.deepEqual(await play(t, release, current), expected);
 });

@@ -49,9 +49,14 @@ async function crash(node: RealNode): Promise<void> {
   await node.ready(PATIENCE_MS);
 }
 
-/** The last node raises the state version. Then each node crashes once more, while the old rows move. */
-async function upgrade({ nodes }: Rig): Promise<void> {
-  for (const node of nodes) await crash(node);
+/** Only the last release can be upgraded one node at a time. */
+async function upgradeStopped({ nodes }: Rig): Promise<void> {
+  await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
+  for (const node of nodes) node.start();
+  for (const node of nodes) await node.ready(PATIENCE_MS);
+}
+
+async function crashWhileRowsMove({ nodes }: Rig): Promise<void> {
   for (const [at, node] of nodes.entries()) {
     await reaches(node, "pawl_bodies_bytes", (bytes) => bytes > 150 * JOBS * at);
     await crash(node);
@@ -122,7 +127,9 @@ test("finished jobs survive an upgrade, new members and a restore", async (t) =>
   for (const node of nodes) node.process = new Pawl(["start", "--config", node.configFile], {}, release);
   for (const node of nodes) await node.ready();
   const handlers = { [TYPE]: ({ payload }: { payload: unknown }) => resultOf(payload as Parameters<typeof resultOf>[0]) };
-  const worker = await createWorker({ servers: nodes.map(({ api }) => api), token: TOKEN, handlers, concurrency: 200 });
+  const options = { servers: nodes.map(({ api }) => api), token: TOKEN, handlers, slots: 200 };
+  const released = (await import(join(release, "dist/index.js"))) as { createWorker: typeof createWorker };
+  let worker = await released.createWorker(options);
   try {
     while (rig.load.count < JOBS) {
       await rig.load.submit(100);
@@ -131,7 +138,10 @@ test("finished jobs survive an upgrade, new members and a restore", async (t) =>
     await reaches(first, "pawl_jobs", (jobs) => jobs === 0);
     await rig.load.compare(first);
     passed("as submitted");
-    await underLoad(rig, () => upgrade(rig));
+    await worker.stop();
+    await upgradeStopped(rig);
+    worker = await createWorker(options);
+    await underLoad(rig, () => crashWhileRowsMove(rig));
     await compareAll(rig);
     passed("after the upgrade");
     await underLoad(rig, () => replaceAll(rig));

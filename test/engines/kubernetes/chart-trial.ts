@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { parseAllDocuments } from "yaml";
 import type { WorkerNode } from "../../../src/client/index.ts";
-import { LAST_RELEASE, versions } from "../../released/versions.ts";
+import { lastRelease } from "../../released/versions.ts";
 import { installed, requires } from "../../support/requires.ts";
 import { busyboxImage, kubeconfig, pawlImage, releasedCheckout, releasedImage } from "../engines.ts";
 import { connectFromShop, loadValues, startLedger } from "./chart-load.ts";
@@ -97,13 +97,14 @@ test("under a hold, `helm rollback` returns to the release, and loses and repeat
   await reader.sh(`helm install pawl ${releasedCheckout.value}/docs/install/chart -n pawl -f pawl.yaml --wait --timeout 10m`);
   await connectFromShop(reader);
   const checkLedger = await startLedger(t, reader, [1, 1, 5]);
-  const held = versions.find(({ commit }) => commit === LAST_RELEASE);
-  const env = { ...(values["env"] as object), PAWL_CLUSTER_MAX_STATE_VERSION: held?.number };
+  const env = { ...(values["env"] as object), PAWL_CLUSTER_MAX_STATE_VERSION: lastRelease.number };
   await reader.follow("Upgrade", 0, { image: pawlImage.value, env });
   await reader.expect("kubectl -n pawl exec pawl-0 -- pawl cluster status", /pawl-0, pawl-1 and pawl-2 holds the data/);
   await reader.sh("helm rollback pawl -n pawl --wait --timeout 10m");
   await reader.voters(3);
-  assert.doesNotMatch(await reader.pawl("cluster status --json"), /state_version/, "the release answers");
+  await reader.expect("kubectl -n pawl get pod pawl-0 -o jsonpath='{.spec.containers[0].image}'", (image) =>
+    image.includes(releasedImage.value),
+  );
   await checkLedger();
 });
 
