@@ -6,37 +6,18 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { NEWEST_STATE_VERSION } from "../../src/base/state-versions.ts";
-import type { Fault } from "../chaos/faults/fault.ts";
 import { faultOf } from "../chaos/faults/index.ts";
-import { change } from "../chaos/faults/upgrade.ts";
-import type { ChaosNode } from "../chaos/node.ts";
-import { run } from "../chaos/run.ts";
 import type { Stage } from "../chaos/stage.ts";
-import { seeded } from "../schedule/random.ts";
 import { root, temporaryFolder, until } from "../support/processes.ts";
 import { builtRelease } from "./compat/builds.ts";
 import type { DatedNode } from "./dated.ts";
 import { assertCompatible } from "./kept.ts";
+import { leadFrom, playUnderLoad, restart, WAIT_MS } from "./rolling.ts";
 import { readData, writeData } from "./stored.ts";
 import { lastRelease as version } from "./versions.ts";
 
 const { commit } = version;
 const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: String(version.number) };
-const WAIT_MS = 30_000;
-
-/** Kills a member, and starts it on another build. The hold stays in its environment, also for the release. */
-function restart(at: number, build: string, before?: (stage: Stage) => Promise<void>): Fault {
-  return {
-    name: build === root ? "upgrade" : "rollback",
-    holdMs: 300,
-    async strike(stage) {
-      await before?.(stage);
-      const node = stage.nodes[at] as ChaosNode;
-      node.env = hold;
-      return change(node, build);
-    },
-  };
-}
 
 async function assertHeld({ client }: Stage): Promise<void> {
   const { problems, notes } = await until("every member reports its hold", WAIT_MS, async () => {
@@ -47,47 +28,19 @@ async function assertHeld({ client }: Stage): Promise<void> {
   assert.equal((await client.cluster.status()).state_version, version.number);
 }
 
-/** The release's followers must understand a held leader, and its leader a held follower. */
-function leadFrom(at: number): (stage: Stage) => Promise<void> {
-  return async (stage) => {
-    const { id } = stage.nodes[at] as ChaosNode;
-    await until(`${id} leads`, WAIT_MS, async () => {
-      await stage.client.cluster.transfer(id).catch(() => undefined);
-      return (await stage.leader()).id === id;
-    });
-  };
-}
-
 test("three members are upgraded under load, are all killed, and go back to the release without losing anything", async (t) => {
   const from = builtRelease(commit);
+  // The hold stays in the environment, also for the release.
   const steps = [
-    restart(0, root),
-    restart(1, root, leadFrom(2)),
-    restart(2, root, leadFrom(0)),
+    restart(0, root, hold),
+    restart(1, root, hold, leadFrom(2)),
+    restart(2, root, hold, leadFrom(0)),
     faultOf("kill-all"),
-    restart(0, from, assertHeld),
-    restart(1, from, leadFrom(2)),
-    restart(2, from, leadFrom(0)),
+    restart(0, from, hold, assertHeld),
+    restart(1, from, hold, leadFrom(2)),
+    restart(2, from, hold, leadFrom(0)),
   ];
-  const report = await run({
-    stage: {
-      ids: ["a", "b", "c"],
-      network: "relay",
-      random: seeded(1),
-      from,
-      withDiskFaults: false,
-      withFakeClocks: false,
-      withSmallDisk: false,
-    },
-    load: { processes: 1, loops: 3, paceMs: 40, seed: 1 },
-    troubleMs: 6_000,
-    next: ({ length }) => steps[length],
-    tell: (line) => t.diagnostic(line),
-    keep: false,
-  });
-  t.diagnostic(`${report.changes} changes, ${report.executions} runs`);
-  assert.deepEqual(report.findings, []);
-  assert.ok(report.changes >= 50 && report.executions >= 50);
+  assert.deepEqual(await playUnderLoad(t, steps), []);
 });
 
 test("the release reads every kind of data and backup that this build stores under a hold", async (t) => {
