@@ -1,9 +1,10 @@
-// Tests that the current code can open data written by each release. There are five cases:
+// Tests that the current code can open data written by each release. The cases are:
 // - a single node that was killed while it was working
 // - the same node, opened years later
 // - the only surviving member of a three-node cluster
 // - a scheduled backup
 // - an incremental backup
+// - the single node after more work: killed with a long log tail, stopped cleanly, and from a backup (see endings.ts)
 // The responses must match what the release itself returned for that data (see make.ts).
 
 import assert from "node:assert/strict";
@@ -12,6 +13,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
+import { endings, endingsOf, openEnding, TAIL, type Ending } from "./endings.ts";
 import type { Credentials } from "./fill2.ts";
 import { assertCompatible } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, unpack } from "./opened.ts";
@@ -65,11 +67,11 @@ type Recorded = {
   readonly incremental?: unknown;
 };
 
-async function nodeOn(t: TestContext, version: Version, id: string): Promise<DatedNode> {
+async function nodeOn(t: TestContext, version: Version, id: string, ending?: Ending): Promise<DatedNode> {
   const nodes: DatedNode[] = [];
   const folder = temporaryFolder(t, () => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
-  unpack(join(folderOf(version), "data.tar.gz"), folder);
-  nodes.push(...(await DatedNode.cluster(root, folder, [id])));
+  unpack(ending === undefined ? join(folderOf(version), "data.tar.gz") : endingsOf(version), folder);
+  nodes.push(...(await DatedNode.cluster(root, join(folder, ending ?? ""), [id])));
   return nodes[0] as DatedNode;
 }
 
@@ -83,12 +85,22 @@ function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows 
 }
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
-function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): object {
+function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): { readonly jobs: Rows; readonly executions: Rows } {
   const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5, addedInV6, addedInV7].slice(0, number).flat();
   // `readV4` sets the debounced jobs again, and a body with a `keep` is gone by then.
   const untouched = filterMapRows(jobs, (row) => (/:(?:debounced|note:kept|kept-.+)$/.test(String(row["job_id"])) ? undefined : row));
   const defined = filterMapRows(untouched, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: filterMapRows(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
+}
+
+/** What an ending must keep. A backup has no run history, so its jobs show nothing of their last runs. */
+function keptBy(ending: Ending, version: Version, seen: ApiSnapshot): object {
+  const { jobs, executions } = timeless(version, seen);
+  const tail = filterMapRows(seen.jobs, (row) => (String(row["job_id"]).startsWith(TAIL) ? row : undefined));
+  const states = Object.values(tail).map(({ job_id, status, next_run, running }) => ({ job_id, status, next_run, running }));
+  // A restore pauses the backup schedule, which is a job too.
+  const { "pawl~backup": _, ...restored } = jobs;
+  return ending === "backup" ? { jobs: restored, states } : { jobs, states, tail, executions };
 }
 
 function tokenOf({ executions }: ApiSnapshot, id: string): bigint {
@@ -128,6 +140,13 @@ for (const version of versions) {
     const stillThere = { ...timeless(version, later.seen), next: later.next };
     assertCompatible(version, "data of a node, years later", { ...timeless(version, alone), next }, stillThere);
   });
+
+  for (const ending of endings) {
+    test(`the work of ${version.commit} is all there (${ending})`, async (t) => {
+      const [before, after] = await openEnding(await nodeOn(t, version, ids.alone, ending), ending);
+      assertCompatible(version, `data after more work (${ending})`, keptBy(ending, version, before), keptBy(ending, version, after));
+    });
+  }
 
   if (restored !== undefined) {
     test(`a scheduled backup of ${version.commit} is restored, and its runs finish`, async (t) => {

@@ -13,8 +13,8 @@ const SETTLED_MAX_MS = 30_000;
 /** Node ids. `alone` is the standalone node, and `member` is the leader of the three-node cluster. */
 export const ids = { alone: "alone", member: "a" } as const;
 
-export function pack(folder: string, file: string, others: readonly string[]): void {
-  tar(["-czf", file, "-C", folder, ...Object.values(ids), ...others]);
+export function pack(folder: string, file: string, names: readonly string[]): void {
+  tar(["-czf", file, "-C", folder, ...names]);
 }
 
 export function unpack(file: string, folder: string): void {

@@ -41,7 +41,7 @@ export async function writeData(version: Version, build: string, folder: string,
   const [alone] = (await cluster([ids.alone], LOOPBACK + backups)) as [DatedNode];
   const filled = await fillSingleNode(alone, version, takeSnapshot);
   await fillCluster(await cluster([ids.member, "b", "c"]), takeSnapshot);
-  pack(folder, file, isV4 ? [BACKUPS] : []);
+  pack(folder, file, [...Object.values(ids), ...(isV4 ? [BACKUPS] : [])]);
   return { ...filled, version, file };
 }
 
