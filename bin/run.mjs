@@ -23,7 +23,7 @@ const tasks = {
   format: () => [node, [join(root, "bin", "format.mjs"), ...rest]],
   sim: () => [node, [join(root, "test", "sim", "main.ts"), ...rest]],
   mutants: () => [node, [join(root, "test", "mutants", "main.ts"), ...rest]],
-  compat: () => [node, [join(root, "test", "released", "compat", "main.ts"), ...rest]],
+  compat: () => [node, [join(root, "bin", "tests.mjs"), "released"]],
   "finished-jobs": () => [node, [join(root, "test", "released", "finished.ts"), ...rest]],
   chaos: () => [node, [join(root, "test", "chaos", "main.ts"), ...rest]],
   "on-time": () => [node, [join(root, "test", "chaos", "on-time", "main.ts"), ...rest]],
@@ -41,11 +41,11 @@ if (!Object.hasOwn(tasks, task ?? "")) {
   process.stderr.write(`usage: node bin/run.mjs ${Object.keys(tasks).join("|")}\n`);
   process.exit(2);
 }
-if (rest.length > 0 && ["lint", "docs", "pictures", "bench:docs"].includes(task)) {
+if (rest.length > 0 && ["lint", "compat", "docs", "pictures", "bench:docs"].includes(task)) {
   process.stderr.write(`${task} takes no arguments\n`);
   process.exit(2);
 }
-const isTest = task === "test" || task === "test:all";
+const isTest = task === "test" || task === "test:all" || task === "compat";
 const testMinutes = Number(process.env.PAWL_TEST_MINUTES || 15);
 if (isTest && !(testMinutes > 0 && testMinutes <= 1_440)) {
   process.stderr.write("PAWL_TEST_MINUTES must be a number above 0, and at most 1440\n");

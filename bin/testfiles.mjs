@@ -49,7 +49,13 @@ const quick = ["process/failover.", "dashboard/pages.", ...under("sim", "failove
 const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
 
 /** These run in every share of CI. */
-const required = ["sim/sim.", "process/small-machine.", ...under("lifecycle", "pairs settings families")];
+const required = [
+  "sim/sim.",
+  "process/small-machine.",
+  ...under("lifecycle", "pairs settings families"),
+  ...under("released", "breaks command-line data hold kept names upgrade compat/same-result"),
+  "released/older-",
+];
 /** These depend on how long elections and leases take, so no other cluster runs beside them. */
 const alone = under("process", "failover pause chaos on-time health payload-costs oidc");
 /** These run several clusters at once. */
@@ -58,6 +64,7 @@ const wide = [...under("process", "deploy workercheck"), "python/cases.", "dashb
 const splitFiles = {
   "docs/typed.test.ts": { module: "../test/docs/typed-pages.ts", variable: "PAWL_PAGES" },
   "bench/smoke.test.ts": { module: "../test/bench/smoke-runs.ts", variable: "PAWL_BENCHMARKS" },
+  "released/manual.test.ts": { module: "../test/released/compat/programs.ts", variable: "PAWL_PROGRAMS" },
 };
 
 const isIn = (prefixes, file) => prefixes.some((prefix) => file.startsWith(prefix));

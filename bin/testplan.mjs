@@ -5,7 +5,17 @@ import { shuffled } from "../test/support/seeds.ts";
 export const CLUSTERS_MAX = 3;
 
 /** The seconds of test/costs.json that each part may use in CI's share. A part that isn't listed always runs whole. */
-export const budgets = { simulator: 345, properties: 80, browser: 120, manual: 120, processes: 305, example: 90, bench: 50, engines: 500 };
+export const budgets = {
+  simulator: 345,
+  properties: 80,
+  browser: 120,
+  manual: 120,
+  processes: 305,
+  example: 90,
+  released: 540,
+  bench: 50,
+  engines: 500,
+};
 
 /** Draws groups until the budget is spent. Required groups always run, and so do new ones, which have no recorded cost. */
 export function drawShare(groups, costs, budget, seed) {

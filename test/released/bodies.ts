@@ -1,7 +1,5 @@
 // Request bodies that create jobs. They cover every field and every kind of schedule in version 2, with both default and unusual values.
-// Two scripts use them:
-// - definitions.ts records what version 2 produces for each body.
-// - fill.ts creates the jobs in a release's data directory.
+// fill2.ts creates these jobs in a release's data directory.
 
 export type Body = { readonly job_id: string } & Readonly<Record<string, unknown>>;
 type Bodies = Readonly<Record<string, object>>;

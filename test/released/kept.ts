@@ -61,21 +61,3 @@ export function assertCompatible(version: Version, call: string, was: unknown, n
     ].join("\n"),
   );
 }
-
-function failureOf(check: () => void): string | undefined {
-  try {
-    check();
-    return undefined;
-  } catch (error) {
-    if (error instanceof assert.AssertionError) return error.message;
-    throw error;
-  }
-}
-
-/** Like `assertCompatible`, for whole recordings. Reports every call that differs. */
-export function assertAllCompatible(recordings: readonly (readonly [Version, Fields])[], now: Fields): void {
-  const failures = recordings.flatMap(([version, then]) =>
-    Object.entries(then).flatMap(([call, was]) => failureOf(() => assertCompatible(version, call, was, now[call])) ?? []),
-  );
-  if (failures.length > 0) assert.fail(`${failures.length} calls differ\n${failures.join("\n")}`);
-}

@@ -1,7 +1,7 @@
 // Reads back the data written by fill2.ts, and resumes its unfinished work.
 
 import { until } from "../support/processes.ts";
-import { normalize } from "./calls/normal.ts";
+import { normalize } from "./normal.ts";
 import type { DatedNode } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
 import { PASSWORD, type Credentials } from "./fill2.ts";

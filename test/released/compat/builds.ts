@@ -2,8 +2,8 @@
 
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { root } from "../../support/processes.ts";
 
 type Manifest = { readonly dependencies: Readonly<Record<string, string>> };
@@ -28,10 +28,12 @@ function install(checkout: string): void {
 }
 
 /** Like `npm run build`, but without the type check, which takes most of its time. */
-export function compile(checkout: string): void {
+function compile(checkout: string): void {
   install(checkout);
   run(checkout, process.execPath, "node_modules/.bin/tsc", "--noCheck");
-  run(checkout, process.execPath, "bin/dashboard.mjs", "dist/dashboard");
+  for (const [script, folder] of Object.entries({ "bin/dashboard.mjs": "dist/dashboard", "bin/commonjs.mjs": "dist" })) {
+    if (existsSync(join(checkout, script))) run(checkout, process.execPath, script, join(checkout, folder));
+  }
   const native = join(checkout, "src/base/native");
   if (existsSync(native)) cpSync(native, join(checkout, "dist/base/native"), { recursive: true });
 }
@@ -39,8 +41,8 @@ export function compile(checkout: string): void {
 /** Returns the folder of a built checkout of this commit. */
 export function builtRelease(commit: string): string {
   const hash = execFileSync("git", ["rev-parse", "--verify", `${commit}^{commit}`], { cwd: root, encoding: "utf8" });
-  const dependencies = createHash("sha256").update(dependenciesOf(root).join()).digest("hex");
-  const checkout = join(cache, `${hash.slice(0, 8)}-${dependencies.slice(0, 8)}`);
+  const inputs = createHash("sha256").update(dependenciesOf(root).join()).update(String(compile)).digest("hex");
+  const checkout = join(cache, `${hash.slice(0, 8)}-${inputs.slice(0, 8)}`);
   if (existsSync(checkout)) return checkout;
   mkdirSync(cache, { recursive: true });
   const partial = mkdtempSync(`${checkout}-`);
@@ -56,4 +58,14 @@ export function builtRelease(commit: string): string {
     rmSync(partial, { recursive: true, force: true });
   }
   return checkout;
+}
+
+/** Returns the single executable of this checkout or of a built release, and builds it if needed. */
+export function builtExecutable(checkout: string): string {
+  const given = process.env["PAWL_TEST_EXECUTABLE"];
+  if (checkout === root && given) return resolve(given);
+  // The script expects the stamp that `npm run build` leaves.
+  if (checkout !== root) writeFileSync(join(checkout, "dist/.built"), "");
+  run(checkout, process.execPath, "bin/binary.mjs");
+  return join(checkout, "dist.binary/pawl");
 }

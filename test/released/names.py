@@ -1,0 +1,29 @@
+"""Prints the Python package's public names, with their members and parameters."""
+
+import inspect
+
+import pawl.outbox
+import pawl.testing
+
+
+def show(path, value):
+    print(path)
+    if inspect.isclass(value) and value.__module__.startswith("pawl"):
+        for name in {*dir(value), *getattr(value, "__annotations__", ())}:
+            if not name.startswith("_"):
+                print(path, name)
+                show_parameters(f"{path} {name}", getattr(value, name, None))
+        value = value.__init__
+    show_parameters(path, value)
+
+
+def show_parameters(path, value):
+    for name in inspect.signature(value).parameters if inspect.isfunction(value) else ():
+        print(path, name)
+
+
+for module in pawl, pawl.outbox, pawl.testing:
+    for name in getattr(module, "__all__", None) or vars(module):
+        value = getattr(module, name)
+        if not name.startswith("_") and getattr(value, "__module__", "").startswith("pawl"):
+            show(f"python {module.__name__} {name}", value)
