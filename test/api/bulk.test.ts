@@ -116,7 +116,7 @@ test("each line is answered in its place, a wrong one alone, and the last line s
   assert.deepEqual([...backend.jobs.keys()], ["job-0", "job-1", "job-2"]);
 });
 
-test("while a member is older, only the lines that it does not know are refused, also when the list comes again", async () => {
+test("while a member is older, a list that needs the upgrade is refused by name, and can be sent again afterward", async () => {
   const { api, backend } = await face();
   const isUsedBy = (change: Change): boolean => change.kind === "create_many" && Buffer.from(change.batch).includes("stdin");
   const versions = { ...ownVersions, newFeatures: [{ field: "payload.stdin", isUsedBy }] };
@@ -129,17 +129,13 @@ test("while a member is older, only the lines that it does not know are refused,
   };
   const [first = "", last = ""] = jobs(2);
   const newer = { job_id: "n", job_type: "shell", schedule_time: "2026-12-01T00:00:00Z", payload: { argv: ["cat"], stdin: "x" } };
-  const list = [first, JSON.stringify(newer), "{", last].join("\n");
-  for (let round = 0; round < 2; round++) {
-    const answer = await send(api, list, "?results=errors", { "idempotency-key": "k" });
-    assert.deepEqual(answer.slice(0, 2).map(({ line, error }) => [line, error?.code]), [[2, "upgrade_pending"], [3, "invalid"]]);
-    assert.match(answer[0]?.error?.message ?? "", /^payload\.stdin requires every member to run the same newer version/);
-    assert.deepEqual(answer.at(-1), { done: true, cursor: "4", submitted: 2, refused: 2 });
-    assert.deepEqual([...backend.jobs.keys()], ["job-0", "job-1"]);
-  }
-  assert.deepEqual((await send(api, JSON.stringify(newer))).at(-1), { done: true, cursor: "1", submitted: 0, refused: 1 });
+  const list = [first, JSON.stringify(newer), last].join("\n");
+  const [refusal] = await send(api, list, "?results=errors", { "idempotency-key": "k" });
+  assert.match(refusal?.error?.message ?? "", /payload\.stdin requires every member to run the same newer version/);
+  assert.deepEqual([refusal?.error?.code, backend.jobs.size], ["upgrade_pending", 0]);
   version = versions.max;
-  assert.deepEqual((await send(api, JSON.stringify(newer))).at(-1), { done: true, cursor: "1", submitted: 1, refused: 0 });
+  const answer = await send(api, list, "?results=errors", { "idempotency-key": "k" });
+  assert.deepEqual(answer.at(-1), { done: true, cursor: "3", submitted: 3, refused: 0 });
 });
 
 test("only what was refused is told when only that is asked for; lines are counted from the cursor", async () => {
