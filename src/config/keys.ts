@@ -144,7 +144,7 @@ export const keys = {
   ),
   containerMounts: key(
     "container.mounts", "list", "absolute paths", "/srv/jobs",
-    "folders that container jobs may mount, including subfolders; default: none",
+    "folders that container jobs may mount, including subfolders, and named volumes as /volume:NAME; default: none",
     (value) => typeof value === "string" && isAbsolute(value) && filled(value),
   ),
   containerCapabilities: key(

@@ -251,11 +251,11 @@ test("an image is asked for by name and tag, never all of its tags", () => {
   );
 });
 
-test("volumes are mounted by name, and folders only where allowed, even through symlinks", async () => {
+test("volumes and folders are mounted only where allowed, even through symlinks", async () => {
   const folder = tempFolder();
   for (const name of ["open/in", "closed"]) mkdirSync(join(folder, name), { recursive: true });
   symlinkSync(join(folder, "closed"), join(folder, "open/way"));
-  const { engine, run, errorOf } = await setUp([join(folder, "open")]);
+  const { engine, run, errorOf } = await setUp([join(folder, "open"), "/volume:cache"]);
   const mountsOf = (source: string) => ({ mounts: [{ source, target: "/work", read_only: true }] });
   for (const [source, type] of [
     ["cache", "volume"],
@@ -270,15 +270,20 @@ test("volumes are mounted by name, and folders only where allowed, even through 
   for (const name of ["closed", "open/way", "open/../closed", "", "opened"]) {
     assert.match(await errorOf(mountsOf(join(folder, name))), /is outside the directories that container\.mounts allows on this node$/);
   }
+  for (const name of ["pawl_ca", "cache2", "Cache"]) {
+    assert.match(await errorOf(mountsOf(name)), new RegExp(`the volume ${name} isn't one that .* add /volume:${name} there$`));
+  }
   assert.match(await errorOf(mountsOf(join(folder, "open/none"))), /^refused: payload\.mounts\.0\.source: \S+ doesn't exist/);
 });
 
-test("a worker hands back a run whose folder it may not mount", async () => {
+test("a worker hands back a run whose folder or volume it may not mount", async () => {
   const { executor, system } = await setUp();
-  const { context } = contextOf({ image: "tool:1", mounts: [{ source: tempFolder(), target: "/work" }] });
-  const outcome = await handingBack(executor, "w1", system).run(context);
-  assert.ok(!outcome.ok && outcome.isGivenBack);
-  assert.match(outcome.error, /^on the worker w1: .*--container-mounts/);
+  for (const source of [tempFolder(), "cache"]) {
+    const { context } = contextOf({ image: "tool:1", mounts: [{ source, target: "/work" }] });
+    const outcome = await handingBack(executor, "w1", system).run(context);
+    assert.ok(!outcome.ok && outcome.isGivenBack);
+    assert.match(outcome.error, /^on the worker w1: .*--container-mounts/);
+  }
 });
 
 test("a container finds all upstream results in its file, even if they don't fit a variable", async () => {

@@ -64,7 +64,7 @@ function withFlags(command: Command, defaultName: string): Command {
     .option("--shell-user <user>", "run shell jobs as this user; implies --shell (PAWL_WORKER_SHELL_USER)")
     .option("--container", "allow container jobs (PAWL_WORKER_CONTAINER)")
     .option("--container-socket <path>", "Docker or Podman socket, if not the standard one (PAWL_WORKER_CONTAINER_SOCKET)")
-    .option("--container-mounts <folders>", "folders (with subfolders) jobs can mount, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
+    .option("--container-mounts <folders>", "folders or /volume:NAME that jobs can mount, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
     .option("--container-capabilities <names>", "capabilities that containers get, like CHOWN,SETUID (PAWL_WORKER_CONTAINER_CAPABILITIES)")
     .option("--plugins <list>", "plugin modules by job type, like resize=./resize.js,crop=./crop.js (PAWL_WORKER_PLUGINS)")
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")

@@ -142,12 +142,19 @@ function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLog
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
-/** Resolves each directory to its real path (O1). Throws if this node doesn't allow mounting it. */
+/** How container.mounts lists a named volume. It looks like a path, so that 0.7.0 accepts the setting before an upgrade. */
+const LISTED_VOLUME = "/volume:";
+
+/** Resolves each directory to its real path (O1). Throws if this node doesn't allow mounting a directory or a volume. */
 export function resolveMounts(mounts: readonly Mount[], folders: readonly string[]): Mount[] {
   const allowed = folders.flatMap((folder) => realPathOf(folder) ?? []);
   return mounts.map((mount, at) => {
-    if (!isAbsolute(mount.source)) return mount;
     const field = `payload.mounts.${at}.source`;
+    if (!isAbsolute(mount.source)) {
+      const listed = LISTED_VOLUME + mount.source;
+      if (folders.includes(listed)) return mount;
+      throw unprocessable(field, `the volume ${mount.source} isn't one that container.mounts allows on this node; add ${listed} there`);
+    }
     const source = realPathOf(mount.source);
     if (source !== undefined && allowed.some((folder) => isWithin(source, folder))) return { ...mount, source };
     // Report a missing path only if it is inside an allowed directory. Otherwise a job could find out which other paths exist.

@@ -14,7 +14,7 @@ const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
     "$1 httpAllowAddresses (--http-allow-addresses)",
   ],
   [/^(\S+ the target's certificate is signed by a CA that .* and set) http\.ca_file/, "$1 NODE_EXTRA_CA_CERTS"],
-  [/^(payload\.mounts\.\d+\.source: .* is outside the directories that) container\.mounts/, "$1 container.mounts (--container-mounts)"],
+  [/^(payload\.mounts\.\d+\.source: .* that) container\.mounts/, "$1 container.mounts (--container-mounts)"],
 ];
 
 const TEMPLATE_REFUSAL = /^[\w.-]+: the pod template /;

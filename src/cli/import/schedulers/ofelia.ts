@@ -116,7 +116,8 @@ function runOf(settings: OfeliaSettings, note: AddNote): Fields {
     return docker("run", ...(isDeleted ? ["--rm"] : []), ...processFlags(settings), ...flags, image, ...command);
   }
   note("it becomes a container job, which runs as the image's user and without Linux capabilities");
-  for (const text of volumes.length > 0 ? [placeAdvice.ofelia, "its folders must be allowed in container.mounts"] : []) note(text);
+  for (const text of volumes.length > 0 ? [placeAdvice.ofelia, "its folders and volumes must be allowed in container.mounts"] : [])
+    note(text);
   const mounts = volumes.map((parts) =>
     definedFields({ source: parts?.[1], target: parts?.[2], read_only: parts?.[3] === "ro" || undefined }),
   );
