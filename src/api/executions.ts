@@ -14,6 +14,7 @@ import { nextLink, pageLimit, pagesSummary, read } from "./reading.ts";
 import { executionsQuery, jobExecutionsQuery, logsQuery, noQuery, readQuery, verifying, wakeQuery } from "./schemas.ts";
 import type { ExecutionsQuery } from "./schemas.ts";
 import type { Permission } from "../jobs/access.ts";
+import { mayHear } from "../jobs/alert-rights.ts";
 import { executionFilterOf } from "./routes/list-filters.ts";
 
 export function executionRoutes(backend: Backend, followed: FollowedOutputs): readonly Route[] {
@@ -117,7 +118,7 @@ async function checkMayRead(backend: Backend, executionId: string, caller: Reque
   if (number === 0 || rights.where("logs:read") === undefined) return;
   const { execution } = (await read(backend, "itself", { kind: "execution", executionId }, consistency)).answer;
   const job = execution && (await read(backend, "itself", { kind: "job", jobId: execution.jobId }, consistency)).answer.job;
-  if (job !== undefined && rights.may("logs:read", job.spec.namespace)) return;
+  if (job !== undefined && rights.may("logs:read", job.spec.namespace) && mayHear(rights, job.spec)) return;
   throw unknownOutput(executionId);
 }
 

@@ -4,6 +4,7 @@
 import { PawlError } from "../base/errors.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";
 import { everything, parseGrant, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
+import { coveredBy } from "../jobs/alert-rights.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import { Bulk, mayReplace } from "../jobs/bulk.ts";
 import type { Actor, AuditTold } from "../jobs/command.ts";
@@ -246,6 +247,8 @@ class Authorizer {
     const { namespace } = spec;
     if (!this.rights.may("jobs:read", namespace)) throw new PawlError("not_found", "no such job");
     this.need(permission, namespace);
+    this.mayHear(spec.schedule);
+    if (spec.schedule.kind === "alert" && permission === "jobs:write") this.need("settings:write", namespace);
     if (change.kind === "update") this.mayChange(spec, change.patch);
     return { book: "work", action, target: change.jobId, namespace, ...auditedDetails(change) };
   }
@@ -276,12 +279,13 @@ class Authorizer {
     const isNewCommand = shared?.jobType !== undefined || payload !== undefined || isOtherInputs(spec.inputs, inputs);
     if (runsPrograms(jobType) && isNewCommand) this.need("shell:write", spec.namespace);
     if (schedule?.kind === "alert") this.need("settings:write", spec.namespace);
-    this.mayHear(schedule ?? (isNewCommand ? spec.schedule : undefined));
+    this.mayHear(schedule);
   }
 
   /** Requires read access to the jobs that an alert matches, because the alert can send their ids and errors anywhere. */
   private mayHear(schedule: WhenSpec | undefined): void {
-    if (schedule?.kind === "alert") this.need("jobs:read", schedule.match.namespace ?? "*");
+    const covered = coveredBy(schedule);
+    if (covered !== undefined) this.need("jobs:read", covered);
   }
 
   /** Fails early if the caller isn't allowed to change any of the selected jobs. Individual jobs are checked later. */
@@ -317,11 +321,12 @@ class Authorizer {
     const { live, idSpace } = this.state;
     const slot = live.find(parseExecutionId(idSpace, id) ?? 0);
     if (slot === 0) return undefined;
-    const { namespace } = settingsOf(definitionOf(this.state, live.job[slot] as number));
+    const { namespace, schedule } = settingsOf(definitionOf(this.state, live.job[slot] as number));
     // Reporting progress doesn't require read access.
     const isVisible = this.rights.may(permission === "executions:report" ? permission : "executions:read", namespace);
     if (!isVisible && !this.rights.may("executions:read", namespace)) throw new PawlError("not_found", "no such execution");
     this.need(permission, namespace);
+    if (permission !== "executions:report") this.mayHear(schedule);
     return namespace;
   }
 

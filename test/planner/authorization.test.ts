@@ -284,7 +284,7 @@ test("an idempotency key that expires in flight doesn't bypass authorization", (
   assert.equal(cluster.ask(ours, create("y", "b", { jobType: "shell" }), "key", expire), "stale");
 });
 
-test("nobody makes, widens or redirects an alert about jobs that they can't see", () => {
+test("nobody makes, widens, redirects or stops an alert about jobs that they can't see", () => {
   const cluster = new Cluster();
   const ours = cluster.grant("a", "operator@a");
   const about = (match: object): WhenSpec => ({ kind: "alert", on: ["failed"], match, everyMs: 0 });
@@ -297,6 +297,15 @@ test("nobody makes, widens or redirects an alert about jobs that they can't see"
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { schedule: about({}) } }), refusal);
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "all", patch: { payload: {} } }), refusal);
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { payload: {} } }), "updated");
+  const application = cluster.grant("s", "submitter@a");
+  for (const change of [
+    { kind: "pause" },
+    { kind: "cancel", running: "leave" },
+    { kind: "update", patch: { schedule: hourly } },
+  ] as const) {
+    assert.equal(cluster.ask(ours, { ...change, jobId: "all" }), refusal);
+    assert.equal(cluster.ask(application, { ...change, jobId: "own" }), "forbidden: s lacks settings:write in a");
+  }
 });
 
 test("a personal token without grants is logged with its user's grants", () => {

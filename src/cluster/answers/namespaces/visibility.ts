@@ -6,13 +6,14 @@
 import { PawlError } from "../../../base/errors.ts";
 import type { JobSpec } from "../../../definition/spec.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
+import { mayHear } from "../../../jobs/alert-rights.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
 import type { CalendarView } from "../../../jobs/followups.ts";
 import type { State } from "../../../jobs/state.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
-import type { Answer, MarkedAnswer, OperationView, Page, Query } from "../../../jobs/views.ts";
+import type { Answer, ExecutionView, MarkedAnswer, OperationView, Page, Query } from "../../../jobs/views.ts";
 import type { GraphView } from "../../../jobs/views/chainviews.ts";
 import { searchBy } from "../../../jobs/views/searchtext.ts";
 import { wholeDefinition } from "../../../jobs/views/bodies.ts";
@@ -137,7 +138,7 @@ class VisibilityFilter {
       case "job":
         return { kind: "job", job: response.job && this.seen([response.job])[0] };
       case "execution":
-        return { kind: "execution", execution: response.execution && this.seen([response.execution])[0] };
+        return { kind: "execution", execution: response.execution && this.executionOf(response.execution) };
       case "jobs":
         return { kind: "jobs", page: page(response.page) };
       case "executions":
@@ -170,6 +171,17 @@ class VisibilityFilter {
       default:
         return response;
     }
+  }
+
+  /** An alert's run holds what it reported. The alert may have covered more when it ran than it does now. */
+  private executionOf(execution: ExecutionView): ExecutionView | undefined {
+    const { state, rights } = this;
+    if (!this.sees(execution.jobId)) return undefined;
+    if (execution.news === undefined) return execution;
+    const alert = findSpec(state, execution.jobId, true);
+    const reported = execution.news.events.flatMap(({ jobId }) => (jobId && namespaceOf(state, jobId)) ?? []);
+    const isHeard = alert !== undefined && mayHear(rights, alert) && reported.every((namespace) => rights.may("jobs:read", namespace));
+    return isHeard ? execution : { ...execution, news: undefined, result: undefined };
   }
 
   /** Removes the jobs that the caller can't see from the calendar's `stopped` list, and lowers the count to match. */

@@ -23,6 +23,7 @@ import { limits } from "../../../limits.ts";
 import { byLabels, labelTerms } from "../../../jobs/views/filters.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 import type { JobSpec } from "../../../definition/spec.ts";
+import { mayChangeAlert } from "../../../jobs/alert-rights.ts";
 import { hookedJobId } from "../../../base/abilities.ts";
 import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
@@ -165,7 +166,9 @@ export class JobSelector {
   }
 
   mayChange(job: number): boolean {
-    return this.mayIn(this.state.spaceOf(job).name);
+    const { state, rights } = this;
+    if (state.alerts.rows.has(job) && !mayChangeAlert(rights, specOf(definitionOf(state, job)))) return false;
+    return this.mayIn(state.spaceOf(job).name);
   }
 
   private mayIn(namespace: string): boolean {
@@ -213,7 +216,7 @@ export class JobSelector {
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     const isFreed = operation.action === "cancel" && job !== 0 && !this.isKeptForFollowers(job);
     return {
-      isForbidden: !this.mayIn(spec.namespace),
+      isForbidden: !this.mayIn(spec.namespace) || !mayChangeAlert(this.rights, spec),
       jobId,
       sequence,
       specBytes: definition.specJson.length,
