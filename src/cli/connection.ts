@@ -1,7 +1,6 @@
 // Owns: which cluster a command speaks to, and with which token. The client itself is src/client.
 // (N1) A token that is found rather than given goes only to the servers that it belongs to: that of `pawl dev`, of a node or of a login.
-// (N2) Beyond this machine a token goes over TLS, unless http:// was written out, or a server that was named without a scheme speaks none
-//      (connect/tls-fallback.ts).
+// (N2) Beyond this machine a token goes over TLS, unless http:// was written out.
 
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
@@ -12,7 +11,7 @@ import { tokenInFile } from "../config/admin-token.ts";
 import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
 import { reasonOf } from "../protocol/error-reasons.ts";
-import { withAdvice } from "./connect/tls-fallback.ts";
+import { withAdvice } from "./connect/connection-advice.ts";
 import { findLogin } from "./auth/login-file.ts";
 import { allNearby, distinct, isReadable, serverVariable } from "./connect/local-clusters.ts";
 import type { Nearby } from "./connect/local-clusters.ts";
@@ -31,8 +30,8 @@ type Token = {
   readonly loginName?: string;
 };
 
-/** `ca`: PEM text of the authority to trust instead of the system's. `guessed`: servers whose https:// nobody wrote. */
-export type Place = { readonly servers: readonly string[]; readonly ca?: string | undefined; readonly guessed?: readonly string[] };
+/** `ca`: PEM text of the authority to trust instead of the system's. */
+export type Place = { readonly servers: readonly string[]; readonly ca?: string | undefined };
 export type Connection = Token & Place;
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -47,8 +46,7 @@ export function findConnection(options: ConnectionOptions, env: Env): Connection
   const ofLogin = login && { token: login.token, tokenFrom: "your login", loginName: login.name };
   const given = givenToken(options, env) ?? ofLogin ?? (near === undefined ? noToken() : nearbyToken(near));
   const ca = givenCa(options, env, login?.caFile ?? near?.caFile);
-  const guessed = ca === undefined ? guessedServers(options, env) : [];
-  return { servers, ...given, ca, ...(guessed.length > 0 && { guessed }) };
+  return { servers, ...given, ca };
 }
 
 /** For who has no token yet. */
@@ -110,11 +108,6 @@ function namedServers(options: ConnectionOptions, env: Env): readonly string[] |
 
 function textsOf({ server }: ConnectionOptions, env: Env): readonly string[] | undefined {
   return (server ?? serverVariable(env))?.split(",").map((text) => text.trim());
-}
-
-function guessedServers(options: ConnectionOptions, env: Env): readonly string[] {
-  const bare = textsOf(options, env)?.filter((text) => !text.includes("://")) ?? [];
-  return bare.map((text) => serverUrl(text, "--server")).filter((url) => url.startsWith("https:"));
 }
 
 function noServer(): never {

@@ -6,7 +6,6 @@ import { version } from "../base/version.ts";
 import { createClient } from "../client/index.ts";
 import { networkTransport } from "../client/transport.ts";
 import type { Client } from "../client/index.ts";
-import { clearTextToo } from "./connect/tls-fallback.ts";
 import { findConnection, noteOnChoice, whoseToken } from "./connection.ts";
 import type { Connection } from "./connection.ts";
 import type { Context, ProcessParts } from "./context.ts";
@@ -85,12 +84,7 @@ async function hintAtKey(error: unknown, command: Command, client: Client, io: I
 }
 
 function clientFor(connection: Connection, io: Io, stale: StaleAnswers, clock: NodeClock): Client {
-  const { guessed = [], ca } = connection;
-  const warn = (server: string): void => {
-    io.stderr.write(`warning: ${server} doesn't use TLS, so the token is sent unencrypted; if that's intended, use http://\n`);
-  };
-  const transport = guessed.length === 0 ? networkTransport(ca) : clearTextToo(networkTransport(ca), guessed, warn);
-  return createClient({ ...connection, system: io.system, stale, transport: clock.watching(transport) });
+  return createClient({ ...connection, system: io.system, stale, transport: clock.watching(networkTransport(connection.ca)) });
 }
 
 function isJson(argv: readonly string[]): boolean {

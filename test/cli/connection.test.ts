@@ -3,13 +3,9 @@
 import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Readable } from "node:stream";
 import { test } from "node:test";
 import { adminTokens } from "../../src/api/auth.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { TransportError } from "../../src/client/index.ts";
-import type { Transport } from "../../src/client/index.ts";
-import { clearTextToo } from "../../src/cli/connect/tls-fallback.ts";
 import { findConnection } from "../../src/cli/connection.ts";
 import type { ConnectionOptions } from "../../src/cli/connection.ts";
 import { readDevNote, removeDevNote, writeDevNote } from "../../src/cli/devfile.ts";
@@ -104,31 +100,13 @@ test("digits alone are a port of this machine", () => {
   assert.match(refusal({ server: "75000" }, { PAWL_TOKEN: "x" }), /^--server: expected http/);
 });
 
-test("a server that was named without a scheme is asked in clear text only when it speaks no TLS", async () => {
-  const guessed = (server: string, env = {}): unknown => findConnection({ server }, { PAWL_TOKEN: "x", ...env }).guessed;
-  assert.deepEqual(guessed("cron:7500,https://b:1,http://c:2,127.0.0.1:3"), ["https://cron:7500"]);
-  assert.equal(guessed("https://cron:7500"), undefined);
-  const asked: string[] = [];
-  const warned: string[] = [];
-  const answers = (message: string): Transport => ({
-    send: async ({ server }) => {
-      asked.push(server);
-      if (server.startsWith("https:")) throw new TransportError(`${server}: ${message}`, false, undefined);
-      return { status: 200, header: () => undefined, body: Readable.from([]) };
-    },
-    close: async () => undefined,
-  });
-  const send = (transport: Transport, server: string) => transport.send({ server, method: "GET", path: "/", headers: {} });
-  const guess = ["https://cron:7500"];
-  const plain = clearTextToo(answers("SSL routines:ssl3_get_record:wrong version number"), guess, (server) => warned.push(server));
-  await send(plain, "https://cron:7500");
-  await send(plain, "https://cron:7500");
-  await assert.rejects(send(plain, "https://other:7500"));
-  assert.deepEqual([asked, warned], [
-    ["https://cron:7500", "http://cron:7500", "http://cron:7500", "https://other:7500"], ["http://cron:7500"],
-  ]);
-  const strict = clearTextToo(answers("self-signed certificate"), guess, (server) => assert.fail(server));
-  await assert.rejects(send(strict, "https://cron:7500"));
+test("a server that was named without a scheme never gets the token in clear text", async (t) => {
+  const server = await fakeServer(t, {});
+  // This address reaches the loopback server, but doesn't count as loopback.
+  const { code, stderr } = await ranWith(["job", "ls", "--server", server.url.replace("http://127.0.0.1", "0.0.0.0")], { env: { PAWL_TOKEN: "x" } });
+  assert.notEqual(code, 0);
+  assert.match(stderr, /it doesn't use TLS on this port; if it's safe to send the token unencrypted, use http:\/\//);
+  assert.deepEqual(server.asked, []);
 });
 
 test("token files as people save them are read, or refused with the cause", (t) => {

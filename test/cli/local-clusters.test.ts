@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { withAdvice } from "../../src/cli/connect/tls-fallback.ts";
+import { withAdvice } from "../../src/cli/connect/connection-advice.ts";
 import { findConnection, findPlace } from "../../src/cli/connection.ts";
 import { removeDevNote, writeClusterNote, writeDevNote, writeNodeNote } from "../../src/cli/devfile.ts";
 import { saveLogin } from "../../src/cli/auth/login-file.ts";

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { TransportError, networkTransport, type Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
-import { withAdvice } from "../connect/tls-fallback.ts";
+import { withAdvice } from "../connect/connection-advice.ts";
 import { findPlace } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";

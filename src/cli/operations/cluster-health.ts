@@ -7,7 +7,7 @@ import { everything } from "../../jobs/access.ts";
 import { judgeHealth } from "../../jobs/health/conditions.ts";
 import { summarize, type HealthSummary } from "../../jobs/health/summary.ts";
 import { isInContainer } from "../connect/local-clusters.ts";
-import { withAdvice } from "../connect/tls-fallback.ts";
+import { withAdvice } from "../connect/connection-advice.ts";
 import type { Context } from "../context.ts";
 import { counted, plain } from "../output.ts";
 
