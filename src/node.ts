@@ -33,7 +33,7 @@ import { expectDetachedBuffers, letHeapGrow } from "./threads/v8settings.ts";
 import type { CoreOptions } from "./cluster/port.ts";
 import type { Config } from "./config/config.ts";
 import { readAuthorities } from "./config/authorities.ts";
-import { exposures, exposureSamples } from "./config/exposure.ts";
+import { exposures, exposureSamples, makePrivate, secretFilesOf } from "./config/exposure.ts";
 import { claimIdentity, makeDataDir } from "./config/identity.ts";
 import type { Claim } from "./config/identity.ts";
 import { advisedFor } from "./config/damage-advice.ts";
@@ -100,6 +100,7 @@ export type RunningNode = {
 export async function startNode(config: Config, options: NodeOptions): Promise<RunningNode> {
   checkLimits();
   checkAddressSpace();
+  makePrivate(secretFilesOf(config), config.shell.account?.name);
   const { dataDir, id } = config.node;
   makeDataDir(dataDir, config.cluster.name, id);
   withholdDescriptors();

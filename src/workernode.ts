@@ -15,7 +15,7 @@ import { makeTemporaryFolder } from "./base/temporary.ts";
 import { version } from "./base/version.ts";
 import { accountOf } from "./config/account.ts";
 import { isCapability } from "./config/capabilities.ts";
-import { isWorldReadable } from "./config/exposure.ts";
+import { makePrivate } from "./config/exposure.ts";
 import { MembersFile } from "./config/members-file.ts";
 import { isTemplateTag } from "./definition/pod-templates.ts";
 import type { SavedProgress } from "./jobs/about.ts";
@@ -143,9 +143,7 @@ export async function startWorker(
   const container = containerOf(options);
   const { shellUser, shell: shellEnabled = shellUser !== undefined } = options;
   const shellAccount = shellEnabled && shellUser !== undefined ? shellAccountOf(shellUser) : undefined;
-  if (shellAccount !== undefined && options.tokenFile !== undefined && isWorldReadable(absolute(options.tokenFile))) {
-    logger.warn({}, `${options.tokenFile} is readable by every user of this machine, including ${shellAccount.name}: chmod 600 it`);
-  }
+  if (options.tokenFile !== undefined) makePrivate([absolute(options.tokenFile)], shellAccount?.name);
   const folder = shellEnabled || container !== undefined ? makeTemporaryFolder("pawl-worker-", runtimeFolder()) : undefined;
   if (folder !== undefined) startGuardian({ folder, socket: container?.socket }, logger);
   const executors = await buildExecutors({

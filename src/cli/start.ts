@@ -15,7 +15,7 @@ import { limits } from "../limits.ts";
 import { apiUrlsOf, loadConfig } from "../config/config.ts";
 import type { Config } from "../config/config.ts";
 import { makeAdminToken } from "../config/admin-token.ts";
-import { exposures } from "../config/exposure.ts";
+import { exposures, makePrivate, secretFilesOf } from "../config/exposure.ts";
 import { allKeys } from "../config/keys.ts";
 import { flagOf, variableOf } from "../config/place.ts";
 import { certificateTerm } from "../net/certificatecheck.ts";
@@ -66,6 +66,7 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   if (options["check"] === true) {
     // A sole member would start with an expired certificate, but no caller would accept it.
     const warning = certificateTerm(config, context.io.system.wallMs(), false)?.warning;
+    makePrivate(secretFilesOf(config), config.shell.account?.name);
     const told = exposures(config).map(({ text }) => text);
     const unused = config.tls && unusedCertificateWarning(dirname(config.tls.ca), config.node.id);
     for (const text of [warning, unused, ...told]) if (text !== undefined) context.out.line(`warning: ${text}`);

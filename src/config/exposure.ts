@@ -1,10 +1,11 @@
-// Detects exposed secrets, such as world-readable files or a weak token. These are only warnings, so existing setups keep working.
+// Makes world-readable tokens and keys private, and detects the exposed secrets that remain.
 
-import { statSync } from "node:fs";
+import { chmodSync, statSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { AddressSet } from "../base/address-set.ts";
 import { isLoopback } from "../base/address.ts";
+import { PawlError } from "../base/errors.ts";
 import { orElse } from "../base/values.ts";
 import { unlessRefused } from "../base/fallbacks.ts";
 import { limits } from "../limits.ts";
@@ -61,8 +62,26 @@ export function exposureSamples(config: Settings): readonly (readonly [Exposure[
   return (["admin_token", "node_key", "shell_user"] as const).map((about) => [about, found.includes(about) ? 1 : 0]);
 }
 
+/** The files that let their reader act as this node or its admin. */
+export function secretFilesOf({ auth, tls }: Pick<Config, "auth" | "tls">): readonly string[] {
+  return tls === undefined ? [auth.adminTokenFile] : [auth.adminTokenFile, tls.key];
+}
+
+/**
+ * Sets the mode of each world-readable file to 600. A container's secrets can't be changed, but usually nobody else runs there. So such a
+ * file is refused only if commands run as another user.
+ */
+export function makePrivate(files: readonly string[], shellUser?: string): void {
+  for (const file of files.filter(isWorldReadable)) {
+    const isOwn = statSync(file).uid === process.geteuid?.();
+    if (isOwn) orElse(() => chmodSync(file, 0o600), undefined);
+    if (shellUser === undefined || !isWorldReadable(file)) continue;
+    throw new PawlError("config", `${file} is readable by every user, including ${shellUser}, who runs commands; give it mode 600 or 440`);
+  }
+}
+
 /** Whether the file is world-readable and all its parent folders are world-searchable. */
-export function isWorldReadable(file: string): boolean {
+function isWorldReadable(file: string): boolean {
   if (process.platform === "win32") return false;
   const mode = modeOf(file);
   if (mode === undefined || (mode & OTHERS_READ) === 0) return false;

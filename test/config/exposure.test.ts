@@ -1,13 +1,14 @@
 // Warnings about secrets that other users can read or guess.
 
 import assert from "node:assert/strict";
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { makeAdminToken } from "../../src/config/admin-token.ts";
-import { exposures, exposureSamples } from "../../src/config/exposure.ts";
+import { exposures, exposureSamples, makePrivate } from "../../src/config/exposure.ts";
 import { parseMailServer } from "../../src/config/mailserver.ts";
+import { requires, rootUser } from "../support/requires.ts";
 
 test("a world-readable token or key gets a warning, as does a guessable token", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "pawl-exposed-"));
@@ -60,4 +61,29 @@ test("a mail login that needs TLS without saying so gets a warning", () => {
     exposures({ ...settings, email: { server: parseMailServer(url) ?? assert.fail(url), from } }).length;
   const quiet = ["smtp://h", "smtps://u:p@h", "smtp://u:p@127.0.0.1", "smtp://u:p@h?tls=never", "smtp://u:p@h?tls=required"];
   assert.deepEqual(["smtp://u:p@h", ...quiet].map(warnings), [1, 0, 0, 0, 0, 0]);
+});
+
+function readableToken(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), "pawl-exposed-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const token = join(folder, "admin.token");
+  makeAdminToken(token);
+  chmodSync(folder, 0o755);
+  chmodSync(token, 0o644);
+  return token;
+}
+
+test("a process makes its own world-readable secret private", (t) => {
+  const token = readableToken(t);
+  makePrivate([token, `${token}.missing`], "jobs");
+  assert.equal(statSync(token).mode & 0o777, 0o600);
+});
+
+test("somebody else's world-readable secret is refused only where commands run as another user", (t) => {
+  if (!requires(t, rootUser)) return;
+  const token = readableToken(t);
+  chownSync(token, 65_534, 65_534);
+  makePrivate([token]);
+  assert.equal(statSync(token).mode & 0o777, 0o644);
+  assert.throws(() => makePrivate([token], "jobs"), { code: "config", message: /readable by every user, including jobs/ });
 });

@@ -1,6 +1,6 @@
 // Writes files that contain secrets. Each file is written atomically, and only its owner can read it.
 
-import { closeSync, fstatSync, fsyncSync, openSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, fchmodSync, fstatSync, fsyncSync, openSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { Io } from "../output.ts";
 
@@ -32,9 +32,14 @@ export async function writePrivately<T>(file: string, fill: (write: (text: strin
   }
 }
 
-/** Call this when printing a secret. If the user redirects the output with `>`, the file is usually world-readable. */
-export function warnIfOutputIsPublic({ stdout, stderr }: Io): void {
-  const stat = stdout.fd === undefined ? undefined : fstatSync(stdout.fd);
-  if (stat?.isFile() !== true || (stat.mode & OTHERS_READ) === 0) return;
-  stderr.write("warning: the output file is world-readable; protect it with `chmod 600`\n");
+/** Call this before printing secrets or payloads. If the user redirects the output with `>`, the file is usually world-readable. */
+export function makeOutputPrivate({ stdout: { fd } }: Io): void {
+  if (fd === undefined) return;
+  const stat = fstatSync(fd);
+  if (!stat.isFile() || (stat.mode & OTHERS_READ) === 0) return;
+  try {
+    fchmodSync(fd, 0o600);
+  } catch (cause) {
+    throw new PawlError("config", "every user can read the output file, and its mode can't be changed; use a file of your own", { cause });
+  }
 }

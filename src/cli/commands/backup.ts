@@ -11,7 +11,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { addS3Options, type S3Flags } from "../flags/s3.ts";
 import { output, plain } from "../output.ts";
 import type { Sink } from "../output.ts";
-import { warnIfOutputIsPublic } from "../auth/private-file.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 import { inWords, progress } from "../progress.ts";
 import { addBackupSchedule } from "./backup-schedule.ts";
 
@@ -42,7 +42,7 @@ async function save(file: string | undefined, options: BackupOptions, context: C
   if (file === "-") {
     const { io } = context;
     if (io.stdout.isTTY === true) throw new PawlError("config", "can't write a backup to a terminal; use pawl backup - > FILE");
-    if (options.json !== true) warnIfOutputIsPublic(io);
+    makeOutputPrivate(io);
     const source = await download(options, context);
     const summary = await passBackup(source, (bytes) => written(io.stdout, bytes));
     // Standard output is the backup.

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
 import { findConnection } from "../connection.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 
 export function addDashboard(program: Command, context: Context): void {
@@ -12,6 +13,7 @@ export function addDashboard(program: Command, context: Context): void {
     .command("dashboard")
     .description("print a one-time link that opens the dashboard")
     .action(async (options: GlobalOptions) => {
+      makeOutputPrivate(context.io);
       const link = await linkTo(findConnection(options, context.io.env).servers, (server) => context.connect({ ...options, server }));
       if (options.json === true) context.out.json({ link });
       else context.out.line(link);

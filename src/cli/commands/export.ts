@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { definitions as definitionsOf } from "../../client/client.ts";
 import type { Client, Job, JobFilter, NewJob } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { writePrivately } from "../auth/private-file.ts";
+import { makeOutputPrivate, writePrivately } from "../auth/private-file.ts";
 import { LeftBehind } from "../format/left-behind.ts";
 import { bestEffort } from "../format/results.ts";
 import { progress } from "../progress.ts";
@@ -23,7 +23,7 @@ export function addExport(job: Command, context: Context): void {
       const [client, left] = [context.connect(flags), new LeftBehind()];
       const jobs = definitions(client, filter, left);
       if (flags.out !== undefined && flags.out !== "-") await toFile(jobs, flags.out, flags, context);
-      else for await (const each of jobs) context.out.line(JSON.stringify(each));
+      else await print(jobs, context);
       left.counts.deadLetters = await countDeadLetters(client, filter);
       context.io.stderr.write(left.warning());
     });
@@ -38,6 +38,11 @@ async function countDeadLetters({ deadLetters }: Client, filter: Readonly<Record
 function definitions({ jobs }: Client, filter: JobFilter, left: LeftBehind): AsyncIterable<NewJob> {
   const listed = jobs.list({ ...filter, payload: true }) as AsyncIterable<Job>;
   return definitionsOf(left.counting(listed), (ids) => jobs.find(ids));
+}
+
+async function print(jobs: AsyncIterable<NewJob>, { io, out }: Context): Promise<void> {
+  makeOutputPrivate(io);
+  for await (const each of jobs) out.line(JSON.stringify(each));
 }
 
 async function toFile(jobs: AsyncIterable<NewJob>, file: string, { json }: GlobalOptions, { io, out, onSignal }: Context): Promise<void> {

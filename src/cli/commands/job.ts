@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import type { JobFilter } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { jobTable, runningText } from "../views.ts";
 import { addBackfill } from "./backfill.ts";
@@ -40,6 +41,7 @@ export function addJob(program: Command, context: Context): void {
   addWait(job, context);
   addHistory(job, context);
   job.command("get").argument("<job>").description("show a job").action(async (id: string, _: unknown, command: Command) => {
+    makeOutputPrivate(context.io);
     const options = command.optsWithGlobals<GlobalOptions>();
     const client = context.connect(options);
     const found = await client.jobs.get(id);
@@ -71,6 +73,7 @@ function addList(job: Command, context: Context): void {
       const limit = limitOf(options);
       const filter = { ...selected, ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };
       const { jobs } = context.connect(options);
+      if (options.json) makeOutputPrivate(context.io);
       // Whole for programs: what is shown can be imported.
       const found = jobs.list({ ...filter, ...(options.json ? { payload: true } : { recent: limits.listedRunsMax }) });
       const { out } = context;

@@ -8,7 +8,7 @@ import type { Secret } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { promptHidden } from "../auth/password-prompt.ts";
-import { warnIfOutputIsPublic } from "../auth/private-file.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 import { secretTable } from "../views.ts";
 
 type Options = GlobalOptions & { readonly namespace?: string };
@@ -39,11 +39,11 @@ export function addSecret(program: Command, context: Context): void {
       }
       const options = command.optsWithGlobals<Options & { readonly generate?: boolean }>();
       const { out, io } = context;
+      if (options.generate === true) makeOutputPrivate(io);
       const value = options.generate === true ? `whsec_${randomBytes(32).toString("base64")}` : await readValue(context, name);
       const set = await context.connect(options).secrets.set(name, value, { namespace: options.namespace });
       if (options.json) return out.json(options.generate === true ? { ...set, value } : set);
       if (options.generate !== true) return out.line(`${name} set in ${set.namespace}, revision ${set.revision}`);
-      warnIfOutputIsPublic(io);
       io.stderr.write(`${name} set in ${set.namespace}; share it with the receivers that verify signatures. It won't be shown again:\n`);
       out.line(value);
     });

@@ -13,7 +13,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
 import { exitCodeOf, exitCodes } from "../exitcodes.ts";
 import { plain, type Display } from "../output.ts";
-import { warnIfOutputIsPublic, writePrivately } from "../auth/private-file.ts";
+import { makeOutputPrivate, writePrivately } from "../auth/private-file.ts";
 import { GRANT_HELP, collectList, parseRate } from "./user.ts";
 
 type AddOptions = GlobalOptions & {
@@ -82,9 +82,9 @@ async function add(name: string, options: AddOptions, context: Context): Promise
     if (kept !== undefined) return out.line(`${file} already has the token ${fullName}`);
     return out.line(`wrote the token ${fullName} to ${file}; it expires at ${out.time(expires_at ?? "")}`);
   }
+  makeOutputPrivate(io);
   const created = await createToken(client, wanted);
   if (json) return out.json(created);
-  warnIfOutputIsPublic(io);
   io.stderr.write(`${created.name} is valid until ${out.time(created.expires_at)}; it won't be shown again:\n`);
   out.line(created.token ?? "");
 }
