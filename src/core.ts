@@ -77,6 +77,7 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
       if (isByPeer) host.peers.refused(reason);
     },
     tooOld: (why) => host.oldData.metOlderMember(why),
+    hasOldData: () => host.oldData.isOld,
     drained: (_peer, lane) => {
       if (lane === "snapshot") host.snapshotRoom();
     },

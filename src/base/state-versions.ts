@@ -123,3 +123,8 @@ export function whyHoldIsTooLow(held: number): string | undefined {
   const next = `remove it or set it to ${OLDEST_SERVED_STATE_VERSION}, which ends the way back to 0.${held}.0`;
   return `this version of Pawl can't hold the data at state version ${held}; ${next}`;
 }
+
+/** Whether a version, as a server or a member reports it, is from before the oldest served release. */
+export function isReleaseTooOld(version: string): boolean {
+  return /^0\.[0-6]\./.test(version);
+}

@@ -3,6 +3,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import type { ErrorCode, Outcome } from "../base/errors.ts";
+import { isReleaseTooOld, OLDEST_SERVED_RELEASE } from "../base/state-versions.ts";
 
 const codes: ReadonlySet<string> = new Set<ErrorCode>([
   "invalid", "unprocessable", "too_large", "unauthorized", "forbidden", "not_found", "exists", "conflict", "has_dependants",
@@ -47,8 +48,9 @@ export function mayBeTooNew({ code, message }: PawlError): boolean {
 
 /** The refusal of a server that is older than 0.7.0, given the `version` that it reports. */
 export function oldServerRefusal(version: unknown): PawlError | undefined {
-  if (typeof version !== "string" || !/^0\.[0-6]\./.test(version)) return undefined;
-  return new PawlError("upgrade_pending", `the server runs Pawl ${version}, but 0.7.0 or later is needed; upgrade the members first`);
+  if (typeof version !== "string" || !isReleaseTooOld(version)) return undefined;
+  const needed = `${OLDEST_SERVED_RELEASE} or later is needed`;
+  return new PawlError("upgrade_pending", `the server runs Pawl ${version}, but ${needed}; upgrade the members first`);
 }
 
 /** Pawl always sends `type`. A test double may leave it out, but other servers with a `code` have fields of their own. */

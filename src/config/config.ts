@@ -409,7 +409,7 @@ function holdOf(sources: Sources): Pick<Config["cluster"], "heldVersion"> {
   const hold = settingOf<number>(sources, keys.maxStateVersion);
   if (hold === undefined) return {};
   const tooLow = whyHoldIsTooLow(hold.value);
-  return tooLow === undefined ? { heldVersion: hold.value } : refuse(hold.place, keys.maxStateVersion, tooLow);
+  return tooLow === undefined ? { heldVersion: hold.value } : refuse(hold.place, keys.maxStateVersion, tooLow, "see docs/upgrades.md");
 }
 
 function backupOf(sources: Sources): Pick<Config, "backup"> {

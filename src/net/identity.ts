@@ -13,7 +13,7 @@
 import type { IncomingHttpHeaders } from "node:http2";
 import { formatAddress } from "../base/address.ts";
 import type { Address } from "../base/address.ts";
-import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../base/state-versions.ts";
+import { isReleaseTooOld, OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../base/state-versions.ts";
 import { readAddress } from "./address.ts";
 
 /** A connection of its own for each lane, peer and direction, so that data never delay heartbeats, nor a snapshot the log. */
@@ -279,12 +279,16 @@ function whyRefuseProcess({ node, incarnation, birth, isNew }: LinkIdentity, kno
   return first !== undefined && first.birth !== birth ? "copied_directory" : undefined;
 }
 
-/** Asked last, once the other end is believed. A member under a hold passes for the release of that state version. */
-export function whyTooOld({ node, version, capabilities: { stateVersion } }: LinkIdentity): string | undefined {
+/** Asked last, once the other end is believed. Until this node's data is raised, upgrading the other one alone would cost the majority. */
+export function whyTooOld({ node, version, capabilities: { stateVersion } }: LinkIdentity, hasOldData: boolean): string | undefined {
   if (stateVersion >= OLDEST_SERVED_STATE_VERSION) return undefined;
-  const needed = `${OLDEST_SERVED_RELEASE} or newer, without a hold below ${OLDEST_SERVED_STATE_VERSION}`;
-  const next = `Bring every member to ${OLDEST_SERVED_RELEASE} first, or stop them all before you upgrade (see docs/upgrades.md)`;
-  return `${node} runs Pawl ${version} at state version ${stateVersion}, but the new version works only with ${needed}. ${next}`;
+  if (!isReleaseTooOld(version)) {
+    const next = `Remove PAWL_CLUSTER_MAX_STATE_VERSION on ${node} or set it to ${OLDEST_SERVED_STATE_VERSION}, and restart it`;
+    return `${node} holds the data at state version ${stateVersion}, which the new version doesn't work with. ${next}`;
+  }
+  const all = `Bring every member to ${OLDEST_SERVED_RELEASE} first, or stop them all before you upgrade (see docs/upgrades.md)`;
+  const next = hasOldData ? all : `Upgrade ${node}`;
+  return `${node} runs Pawl ${version}, but the new version works only with ${OLDEST_SERVED_RELEASE} or newer. ${next}`;
 }
 
 /** Cluster ids are compared only once both sides know theirs. */

@@ -137,7 +137,7 @@ export class Acceptor {
     if (refusal !== undefined || hello === undefined) return this.refuse(stream, session, hello, refusal ?? "bad_request");
     if (this.isRevoked(session, hello)) return this.refuse(stream, session, hello, "revoked_certificate");
     if (this.isForeign(session, hello, headers)) return this.refuse(stream, session, hello, "foreign_user");
-    const tooOld = whyTooOld(hello.identity);
+    const tooOld = whyTooOld(hello.identity, this.context.hasOldData());
     if (tooOld === undefined) return this.accept(stream, connection, hello, headers);
     // Older releases log a reason that they don't know as it is.
     this.turnAway(stream, session, { ":status": 409, "pawl-reason": tooOld });

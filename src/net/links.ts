@@ -47,6 +47,8 @@ export interface LinkEvents {
   refused(peer: string, reason: string, isByPeer: boolean): void;
   /** A member runs a version that this one doesn't work with, and gets no link. */
   tooOld?(why: string): void;
+  /** Whether this node's data has yet to be raised to a version that it serves. */
+  hasOldData?(): boolean;
   /** After a `send` was refused: there is room on this lane again, or at last a connection. */
   drained(peer: string, lane: Lane): void;
 }
@@ -120,7 +122,8 @@ export class Links {
     const neighbours = new Neighbours(more.neighbours ?? { secrets: () => [], usersAt: () => undefined });
     const { revokedUntilMs = () => undefined } = more;
     const tooOld = (why: string): void => (this.closing === undefined ? events.tooOld?.(why) : undefined);
-    this.context = { identity, address, known, tls, revokedUntilMs, neighbours, system, log, tooOld };
+    const hasOldData = (): boolean => events.hasOldData?.() === true;
+    this.context = { identity, address, known, tls, revokedUntilMs, neighbours, system, log, tooOld, hasOldData };
     this.listenAt = listen;
     this.lacksAddress = isUnspecified(address.host);
     this.events = events;

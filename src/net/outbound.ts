@@ -53,6 +53,7 @@ export type LinkContext = {
   readonly log: LinkLog;
   /** A member was refused for its version, in either direction. */
   readonly tooOld: (why: string) => void;
+  readonly hasOldData: () => boolean;
 };
 
 export type OutboundHooks = {
@@ -280,7 +281,7 @@ export class Outbound {
       this.hooks.refused(this, reason, !isTaken);
       return;
     }
-    const tooOld = whyTooOld(answer);
+    const tooOld = whyTooOld(answer, this.context.hasOldData());
     if (tooOld !== undefined) {
       this.fail(session, "refused: too old", tooOld);
       return this.context.tooOld(tooOld);

@@ -286,7 +286,7 @@ test("H14d: a member below state version 7 gets no link in either direction, and
   const [a, b] = [makeNode("a", ports), makeNode("b", ports, { stateVersion: 6 })];
   await Promise.all([a.links.start(), b.links.start()]);
   await b.watch.until(() => b.watch.of("refused").length >= 2);
-  await a.watch.until(() => a.watch.of("log").some(({ message }) => /b runs Pawl 0\.1\.0 at state version 6.*0\.7\.0/.test(message)));
+  await a.watch.until(() => a.watch.of("log").some(({ message }) => /b runs Pawl 0\.1\.0, .*0\.7\.0.*Upgrade b/.test(message)));
   assert.deepEqual([a.watch.of("up"), b.watch.of("up")], [[], []]);
   await closeAll(a, b);
 });

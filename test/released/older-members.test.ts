@@ -20,10 +20,10 @@ function logged(process: Pawl | undefined, message: RegExp): Promise<unknown> {
 }
 
 /** A member that is upgraded too early must end, and name the member that is too old. */
-async function assertStepsAside(node: RealNode): Promise<void> {
+async function assertStepsAside(node: RealNode, advice: RegExp): Promise<void> {
   const upgraded = launch(node, root);
   assert.notEqual((await upgraded.ended).code, 0);
-  assert.match(upgraded.tail, /[bc] runs Pawl \S+ at state version \d, but the new version works only with 0\.7\.0 or newer/);
+  assert.match(upgraded.tail, advice);
 }
 
 /** The environment in which a build runs with other values in one of its tables of limits. */
@@ -49,7 +49,7 @@ for (const version of older) {
     await assertWhole(cluster, [a, b], OLDEST_SERVED_STATE_VERSION);
 
     launch(c, buildOf(version));
-    await logged(a.process, /c runs Pawl \S+ at state version \d, but the new version works only with 0\.7\.0 or newer/);
+    await logged(a.process, /c runs Pawl \S+, but the new version works only with 0\.7\.0 or newer\. Upgrade c/);
     await c.kill("SIGKILL");
     await succeed(a, ["cluster", "remove", "c", "--force"]);
     await assertWhole(cluster, [a, b], NEWEST_STATE_VERSION);
@@ -65,7 +65,7 @@ for (const version of older) {
     const cluster = await olderCluster(t, buildOf(version));
     const [a, , c] = cluster.nodes;
     await a.kill("SIGKILL");
-    await assertStepsAside(a);
+    await assertStepsAside(a, /[bc] runs Pawl \S+, .* Bring every member to 0\.7\.0 first, or stop them all/);
     await startAll([a], buildOf(version));
 
     await killAll(cluster.nodes);
@@ -112,7 +112,7 @@ for (const held of older.length === 1 ? [6] : [5, 6]) {
 
     // Two upgraded members would be a majority.
     await b.kill("SIGTERM");
-    await Promise.all([a, b].map(assertStepsAside));
+    await Promise.all([a, b].map((node) => assertStepsAside(node, /Remove PAWL_CLUSTER_MAX_STATE_VERSION on c or set it to 7/)));
     await startAll([a, b], buildOf(7));
     await assertWhole(cluster, cluster.nodes, held);
 

@@ -25,9 +25,13 @@ export class OldDataGuard {
     return log.lastIndex > 0 && !reachesServedVersion(state, log);
   }
 
+  get isOld(): boolean {
+    return this.stored !== undefined && !reachesServedVersion(...this.stored);
+  }
+
   /** While its own data is as old, this node leaves the cluster to that member. */
   metOlderMember(why: string): void {
-    if (this.stored === undefined || reachesServedVersion(...this.stored)) return;
+    if (!this.isOld) return;
     this.refusal = new PawlError("config", why);
     this.exit(this.refusal);
   }
