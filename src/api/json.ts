@@ -78,7 +78,10 @@ function parse(text: string, what: string): unknown {
     return JSON.parse(withoutMark(text));
   } catch (error) {
     // The message quotes a few characters of the text, which can be invisible or control a terminal.
-    const why = messageOf(error).replace(/ is not valid JSON$/, "").replace(/(?! )[\p{C}\p{Z}]/gu, escaped);
+    // "Line 1" would mislead, because a job from a list is sent as one line, wherever it stood.
+    const why = messageOf(error)
+      .replace(/ is not valid JSON$| \(line 1 column \d+\)$/, "")
+      .replace(/(?! )[\p{C}\p{Z}]/gu, escaped);
     throw new PawlError("invalid", `${what} is not valid JSON: ${why}`);
   }
 }

@@ -103,8 +103,7 @@ test("each line is answered in its place, a wrong one alone, and the last line s
   const refusal = (code: string, message: string, field?: string) => ({ code, message, ...(field && { field }), outcome: "rejected" });
   assert.deepEqual(answer, [
     { line: 1, status: "submitted", job_id: "job-0" },
-    { line: 2, error: refusal("invalid", "the line is not valid JSON: Expected property name or '}' in JSON at position 1 " +
-      "(line 1 column 2)") },
+    { line: 2, error: refusal("invalid", "the line is not valid JSON: Expected property name or '}' in JSON at position 1") },
     { line: 3, error: refusal("invalid", "schedule_time: a job needs schedule_time, schedule, depends_on or alert", "schedule_time") },
     { line: 4, status: "submitted", job_id: "job-1" },
     { line: 5, error: refusal("invalid", "the line is empty; expected one JSON object per line") },

@@ -29,8 +29,9 @@ export function contentOf(text: string): CalendarContent {
   const valuesOf = (name: string): string[] => others.filter((property) => property.name === name).map(({ value }) => value);
   const events = components.filter(isEvent).map((event, index): CalendarEvent => {
     const properties = propertiesOf(event);
-    const summary = properties.find(({ name }) => name === "SUMMARY")?.value;
-    return { label: `event ${index + 1}${summary ? ` (${shown(summary)})` : ""}`, properties };
+    const valueOf = (wanted: string): string | undefined => properties.find(({ name }) => name === wanted)?.value;
+    const title = valueOf("SUMMARY") ?? valueOf("UID");
+    return { label: `event ${index + 1}${title ? ` (${shown(title)})` : ""}`, properties };
   });
   const defined = valuesOf("TZID");
   return { events, zones: [...valuesOf("X-WR-TIMEZONE"), ...(defined.length === 1 ? defined : [])] };
