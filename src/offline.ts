@@ -98,7 +98,10 @@ export async function restore(
     const begun = readStandstill(dataDir);
     const isAgain = begun?.by === "restore";
     if (!isAgain && options.replace !== true) mustBeEmpty(dataDir);
-    const { fingerprint, secrets, lost } = await inspectBackup(use, file, system.wallMs(), progress);
+    const { fingerprint, secrets, lost, rowsDiffer } = await inspectBackup(use, file, system.wallMs(), progress);
+    if (rowsDiffer && options.acceptDamage !== true) {
+      throw new PawlError("quarantined", `${ROWS_DIFFER}. Nothing was changed. Restore another backup, or add ${ACCEPT_DAMAGE}`);
+    }
     if (options.giveUpBodies !== true) refuseLost(lost);
     const hasKey = (keys ?? clusterKeyFile(dataDir).read()).some((key) => fingerprintOf(key) === fingerprint);
     if (keys !== undefined && fingerprint !== "" && !hasKey) {
@@ -170,11 +173,9 @@ async function recoverInPlace(config: Config, use: DiskUse, heir: Heir, decide: 
   // A cluster is down meanwhile, so a large database is left to the node's first scrub.
   const isChecked = isSoleMember(config) || remains.outlook.finishedJobs <= backupLimits.recoveryCheckedJobsMax;
   if (!isChecked) return forceIf(decide(remains, { rowsDiffer: false, isUnchecked: true }), remains, config.node.dataDir);
-  const rowsDiffer = await remains.rowsDiffer().catch((error: unknown) => {
-    if (!isDamage(error) || isSoleMember(config)) throw error;
-    return true;
-  });
-  return forceIf(decide(remains, { rowsDiffer }), remains, config.node.dataDir);
+  if (!(await remains.rowsDiffer())) return forceIf(decide(remains, { rowsDiffer: false }), remains, config.node.dataDir);
+  await remains.close();
+  throw new PawlError("quarantined", ROWS_DIFFER);
 }
 
 async function recoverRebuilt(dataDir: string, use: DiskUse, heir: Heir, aside: string, decide: Decide): Promise<boolean> {

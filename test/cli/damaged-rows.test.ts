@@ -160,7 +160,7 @@ test("recover finishes a swap that a crash interrupted", async (t) => {
   assert.equal(await rowsAfterScrub(dataDir), ROWS);
 });
 
-test("a backup with a stale row isn't intact; it restores with a warning, and passes the scrub once accepted", async (t) => {
+test("a backup with a stale row isn't intact; a restore refuses it, and it passes the scrub once accepted", async (t) => {
   const dataDir = await soleNode(t);
   const path = `${dataDir}.pawl`;
   await opened(dataDir, async ({ stored }) => {
@@ -175,9 +175,18 @@ test("a backup with a stale row isn't intact; it restores with a warning, and pa
   });
   const { code, stderr } = await ranWith(["backup", "verify", path]);
   assert.deepEqual([code, /isn't intact/.test(stderr)], [74, true], stderr);
-  await expect(dataDir, `restore ${path} --replace`, 0, /warning: .* the node will stop .*--accept-damage/);
-  await assert.rejects(rowsAfterScrub(dataDir), /the cold rows differ/);
-  await expect(dataDir, RECOVER, 0, /warning: .* the node will stop/);
+  await expect(dataDir, `restore ${path} --replace`, 74, /Nothing was changed.*--accept-damage/);
+  assert.equal(await rowsAfterScrub(dataDir), ROWS);
   await expect(dataDir, `restore ${path} --accept-damage --json --data-dir ${dataDir}2`, 0, /"rows_match": ?false/);
   assert.equal(await rowsAfterScrub(`${dataDir}2`), ROWS);
+});
+
+test("recover refuses a stale row that nothing has noticed yet, with or without other members", async (t) => {
+  const dataDir = await soleNode(t);
+  await opened(dataDir, ({ stored }) => written(stored.store.kv, [{ put: "x/zz/1", value: sealed("x/zz/1", Uint8Array.of(1)) }]));
+  await expect(dataDir, RECOVER, 74, /Nothing was changed.*--accept-damage/);
+  writeKnownMembers(dataDir, ["127.0.0.1:7501"]);
+  await expect(dataDir, RECOVER, 74, /If no other member has good data, add --accept-damage/);
+  await expect(dataDir, `${RECOVER} --accept-damage`, 0, /finished jobs may run again/);
+  assert.equal(await rowsAfterScrub(dataDir), ROWS);
 });

@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { tokenText } from "../../base/token.ts";
 import type { Config } from "../../config/config.ts";
-import { ACCEPT_DAMAGE, PRICE_OF_DAMAGE } from "../../config/damage-advice.ts";
+import { PRICE_OF_DAMAGE } from "../../config/damage-advice.ts";
 import type { Outlook, RecoveryCheck, Remains, RestoreReport } from "../../offline.ts";
 import type { Context } from "../context.ts";
 import { addDirectory, configOf, floorOf, floorOption } from "../directory.ts";
@@ -57,7 +57,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const done = await withBackup(file, { ...options, httpCaFile: config.http.caFile }, io, async (source, location) => {
     return { ...(await offline.restore(config, source, carry, io.system, shown.at)), location };
   }).finally(shown.end);
-  if (done.backup.rowsDiffer) warnOfRows("Restore another backup, or this one with --replace and", options, context);
+  if (done.backup.rowsDiffer) warnOfRows(context);
   if (options.json) return out.json(restoredJson(config, done));
   const { header, end } = done.backup;
   const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
@@ -77,10 +77,8 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   tellNext(config, context);
 }
 
-/** Earlier releases didn't look at the rows, so this is no refusal. */
-function warnOfRows(retry: string, { acceptDamage }: CarryOptions, { io }: Context): void {
-  const effect = acceptDamage === true ? PRICE_OF_DAMAGE : `the node will stop soon after it starts. ${retry} ${ACCEPT_DAMAGE}`;
-  io.stderr.write(`warning: rows are missing, extra or stale, so ${effect}\n`);
+function warnOfRows({ io }: Context): void {
+  io.stderr.write(`warning: rows are missing, extra or stale, so ${PRICE_OF_DAMAGE}\n`);
 }
 
 function checkJson({ rowsDiffer, isUnchecked, aside }: Partial<RecoveryCheck>): object {
@@ -135,7 +133,7 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
     if (options.json) out.json({ ...remainsJson(config, remains), ...checkJson(check), done: isWanted });
     else tellRemains(config, remains, context);
     if (check.isUnchecked && !options.json) out.line("database: too large to check now; the node checks its rows after it has started");
-    if (check.rowsDiffer) warnOfRows("Choose another node or a backup, or add", options, context);
+    if (check.rowsDiffer) warnOfRows(context);
     if (check.aside !== undefined && !options.json) {
       out.line(`database: ${isWanted ? "rebuilt" : "can be rebuilt"}, ${check.rowsDiffer ? "with what is left" : "with every row"}`);
       if (isWanted) out.line(`old data: in ${config.node.dataDir}/${check.aside}; delete it when you no longer need it`);

@@ -28,6 +28,8 @@ import type { Outlook } from "./outlook.ts";
 import { openStored } from "./stored.ts";
 import type { SharedObject } from "../../base/backup-address.ts";
 import { beside, lostObjects } from "../../storage/copies/backup-objects.ts";
+import type { RowVerdict } from "../../storage/copies/backup-rows.ts";
+import { ROWS_DIFFER } from "../../storage/copies/row-ledger.ts";
 import { readObject } from "../../storage/copies/shared-object.ts";
 import { difference, sizeOf } from "../../base/ranges.ts";
 import { BodyStore } from "../../storage/bodies.ts";
@@ -60,8 +62,10 @@ export async function restoreBackup(
   // The scalars come first: they say whether this node has room for the rows.
   const tables = [state.jobs.rows, state.live.rows];
   const verified = await stage.load(tables, (found) => state.restoreScalars(found.scalars, found.appliedIndex), () => {
+    // Only a backup that was too large to check beforehand gets here without consent.
+    if (heir.acceptDamage !== true) throw new PawlError("quarantined", `${ROWS_DIFFER}. Use another backup, or add --accept-damage`);
     backup = { ...backup, rowsDiffer: true };
-    return heir.acceptDamage === true;
+    return true;
   });
   allAtOnce(state.checkRows());
   checkClock(heir.atMs, Math.max(state.clockMs, backup.header.takenAtMs));
@@ -72,7 +76,7 @@ export async function restoreBackup(
   await new Promise<void>((resolve, reject) => disk.files.sync(bodies.flush(), (error) => (error ? reject(error) : resolve())));
   await install(log, stage, verified, { ...noHistory, bodies: bodies.marks() }, { term, vote: heir.self.id, entries });
   await log.close();
-  if (backup.rowsDiffer && heir.acceptDamage) await mend(use);
+  if (backup.rowsDiffer) await mend(use);
   const stored = await openStored(disk, capacity, use.soon, () => new Tally());
   bodies.attach(stored.state.segments);
   const missing = sizeOf(difference(bodies.missing(), lostBodies));
@@ -86,13 +90,13 @@ export async function restoreBackup(
 /** Checks, without writing anything, that a backup is intact and fits this node and its clock. Returns what it needs as a cluster key. */
 export async function inspectBackup(
   { capacity }: DiskUse, file: BackupSource, nowMs: number, progress: (bytes: number) => void,
-): Promise<{ readonly fingerprint: string; readonly secrets: number; readonly lost: readonly SharedObject[] }> {
+): Promise<RowVerdict & { readonly fingerprint: string; readonly secrets: number; readonly lost: readonly SharedObject[] }> {
   const state = blankState(capacity);
-  const { scalars, header, fileBytes } = await verifiedScalars(file, progress);
+  const { scalars, header, fileBytes, rowsDiffer } = await verifiedScalars(file, progress);
   state.restoreScalars(scalars, 0);
   checkClock(nowMs, state.clockMs);
   const lost = await lostObjects(file, header.objects ?? [], (bytes) => progress(fileBytes + bytes));
-  return { fingerprint: readKeySetting({ state }).fingerprint, secrets: state.secrets, lost };
+  return { fingerprint: readKeySetting({ state }).fingerprint, secrets: state.secrets, lost, ...(rowsDiffer && { rowsDiffer }) };
 }
 
 /** A state to lay tables into, that keeps no cold rows. */

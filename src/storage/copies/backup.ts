@@ -164,11 +164,9 @@ export async function verifiedScalars(
   source: BackupSource, progress: (bytes: number) => void,
 ): Promise<BackupSummary & { readonly scalars: Uint8Array }> {
   const summaries = new Summaries();
-  const reading = readBackup(source, progress);
-  let step = await reading.next();
-  for (; step.done !== true; step = await reading.next()) summaries.note(step.value);
+  const summary = await summaryOf(readBackup(source, progress), "rows", summaries);
   if (summaries.scalars === undefined) throw new PawlError("quarantined", "the backup contains no checkpoint; use another backup");
-  return { ...step.value, scalars: summaries.scalars };
+  return { ...summary, scalars: summaries.scalars };
 }
 
 /** Finds the summary of the checkpoint that a copy ends with. Keys of summaries sort by checkpoint number. */
@@ -185,12 +183,15 @@ class Summaries {
   }
 }
 
-async function summaryOf(reading: AsyncGenerator<Chunk, BackupSummary, undefined>, depth: Depth): Promise<BackupSummary> {
+async function summaryOf(
+  reading: AsyncGenerator<Chunk, BackupSummary, undefined>, depth: Depth, summaries?: Summaries,
+): Promise<BackupSummary> {
   const rows = depth === "rows" ? new BackupRows() : undefined;
   try {
     for (let step = await reading.next(); ; step = await reading.next()) {
       if (step.done === true) return { ...step.value, ...rows?.verdict() };
       rows?.note(step.value.ops);
+      summaries?.note(step.value);
     }
   } finally {
     rows?.close();
