@@ -10,6 +10,9 @@ import type { System } from "../system.ts";
 import { fittedLines } from "./format/fit-table.ts";
 import { ownTime, timesFor } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
+import { CONTROL, named, plain } from "../base/plain-text.ts";
+
+export { plain };
 
 export type Sink = {
   /** `done` is called when it has left. */
@@ -38,27 +41,19 @@ export function painter(io: Io): Paint {
   return (style, text) => (coloured ? styleText(style, text, { validateStream: false }) : text);
 }
 
-const CONTROL = /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 /** What is kept beside them: line ends, tabs, and colours, but not the one that hides a text. */
 const KEPT_OR_CONTROL = new RegExp(String.raw`\r?\n|\t|\u001b\[(?!(?:\d*;)*0*8[;m])[\d;]*m|${CONTROL.source}`, "g");
-const BLANK = /[\t\n\r]/g;
-const CARET = 0x40;
-
-/** ^[ for escape; what has no such name as JSON writes it, so that JSON stays JSON. */
-function named(control: string): string {
-  const code = control.charCodeAt(0);
-  return code < 0x20 ? `^${String.fromCharCode(code + CARET)}` : `\\u${code.toString(16).padStart(4, "0")}`;
-}
-
-/** A text from elsewhere as a part of a line (O2). */
-export function plain(value: unknown): string {
-  return value === undefined || value === null ? "" : String(value).replace(BLANK, " ").replace(CONTROL, named);
-}
 
 /** A whole text on its way to `sink` (O2). */
 export function shownOn(sink: Sink, text: string): string {
   if (sink.isTTY !== true) return text;
   return text.replace(KEPT_OR_CONTROL, (found) => (found.length > 1 || found === "\n" || found === "\t" ? found : named(found)));
+}
+
+/** Writes what a job has printed. Its colours end with it. */
+export function writeJobOutput(sink: Sink, text: string): void {
+  sink.write(shownOn(sink, text));
+  if (sink.isTTY === true && text.includes("\u001b")) sink.write("\u001b[0m");
 }
 
 const noBorders = {

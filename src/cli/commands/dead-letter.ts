@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { nothingToRedrive, refusalText } from "../format/error-messages.ts";
-import { counted, plain, shownOn } from "../output.ts";
+import { counted, plain, writeJobOutput } from "../output.ts";
 import { progress } from "../progress.ts";
 import { deadLetterTable, errorTable, fieldTable } from "../views.ts";
 import { addLimit, limitOf, pageSize, showCount, showFirst, type LimitOptions } from "./paging.ts";
@@ -147,7 +147,7 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
   if (execution !== null) await showSteps(execution, context.connect(options), context.out);
   for (const { attempt, stream, text } of output) {
     context.out.line(`\n${stream} of attempt ${attempt}:`);
-    context.io.stdout.write(shownOn(context.io.stdout, text.endsWith("\n") ? text : `${text}\n`));
+    writeJobOutput(context.io.stdout, text.endsWith("\n") ? text : `${text}\n`);
   }
   const typed = plain(letter.job_id);
   const aside = `\`pawl dead-letter aside ${typed} --reason ...\` sets it aside`;

@@ -6,16 +6,13 @@ import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { plain, shownOn, type Io } from "../output.ts";
+import { plain, writeJobOutput, type Io } from "../output.ts";
 import { runsAreOnNodes } from "../flags/placement.ts";
 import { isActiveJob } from "../rollback/backlog.ts";
 
 type Options = GlobalOptions & { readonly follow?: boolean };
 type Run = Execution & { readonly execution_id: string };
 
-const ESCAPE = "\u001b";
-/** Resets any color that the job's output left on. */
-const NO_COLOUR = `${ESCAPE}[0m`;
 const FOLLOW = ["-f, --follow", "keep printing until the run ends"] as const;
 
 const examples = `
@@ -120,9 +117,7 @@ async function print(id: string, client: Client, options: Options, context: Cont
 }
 
 function write(stream: Output["stream"], text: string, io: Io): void {
-  const sink = stream === "stderr" ? io.stderr : io.stdout;
-  sink.write(shownOn(sink, text));
-  if (sink.isTTY === true && text.includes(ESCAPE)) sink.write(NO_COLOUR);
+  writeJobOutput(stream === "stderr" ? io.stderr : io.stdout, text);
 }
 
 async function follow(id: string, client: Client, options: Options, { io, onSignal }: Context): Promise<void> {
