@@ -5,7 +5,13 @@ export const GROUP_LABEL = "pawl-group";
 
 const ID_MAX_CHARS = 128;
 const READABLE_CHARS = 83;
+const UNESCAPED = /^[A-Za-z0-9.-]*$/;
 const encoder = new TextEncoder();
+/** What each byte becomes in an id. */
+const ESCAPES: readonly Uint8Array[] = Array.from({ length: 256 }, (_, byte) => {
+  const char = String.fromCharCode(byte);
+  return encoder.encode(UNESCAPED.test(char) ? char : `_${hex(byte)}`);
+});
 
 /**
  * Builds a job id from the namespace, type, key and any further parts. An id that is too long is truncated, and ends in "::" and a hash. No
@@ -53,14 +59,19 @@ export function readableSummaryId(item: string, summaryType: string): string | u
 }
 
 function escaped(part: string): string {
-  if (/^[A-Za-z0-9.-]*$/.test(part)) return part;
-  return part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"));
+  if (UNESCAPED.test(part)) return part;
+  // A key is a user's text, and can be megabytes long.
+  const bytes = encoder.encode(part);
+  const out = new Uint8Array(3 * bytes.length);
+  let length = 0;
+  for (const byte of bytes) for (const code of ESCAPES[byte] as Uint8Array) out[length++] = code;
+  return new TextDecoder().decode(out.subarray(0, length));
 }
 
 export async function sha256(text: string): Promise<string> {
-  return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", encoder.encode(text))), "");
+  return Array.from(new Uint8Array(await crypto.subtle.digest("SHA-256", encoder.encode(text))), hex).join("");
 }
 
-function hex(bytes: Uint8Array, prefix: string): string {
-  return Array.from(bytes, (byte) => prefix + byte.toString(16).padStart(2, "0")).join("");
+function hex(byte: number): string {
+  return byte.toString(16).padStart(2, "0");
 }

@@ -20,6 +20,7 @@ ID_MAX_CHARS = 128
 PREFIX_CHARS = 83
 HASH_CHARS = 43
 KEY_PREFIX_CHARS = 100
+ESCAPES = [chr(byte) if re.match("[A-Za-z0-9.-]", chr(byte)) else f"_{byte:02x}" for byte in range(256)]
 
 
 def key_text(key: object) -> str:
@@ -46,7 +47,7 @@ def concurrency_key_text(key: object) -> object:
 
 def derive_id(namespace: str, *parts: Key) -> str:
     """Escaped parts have no colons and aren't empty, so different parts never give the same id."""
-    escaped = (re.sub(rb"[^A-Za-z0-9.-]", lambda byte: b"_%02x" % byte[0][0], key_text(part).encode()).decode() for part in parts)
+    escaped = (key_text(part).encode().decode("latin-1").translate(ESCAPES) for part in parts)
     whole = ":".join([namespace, *escaped])
     return whole if len(whole) <= ID_MAX_CHARS else f"{whole[:PREFIX_CHARS]}::{_sha256(whole)[:HASH_CHARS]}"
 
