@@ -2,11 +2,10 @@
 // (N1) A token that is found rather than given goes only to the servers that it belongs to: that of `pawl dev`, of a node or of a login.
 // (N2) Beyond this machine a token goes over TLS, unless http:// was written out.
 
-import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
+import { readNamedText } from "../base/named-file.ts";
 import { isLoopback } from "../base/address.ts";
-import { PawlError, messageOf } from "../base/errors.ts";
-import { textOfFile } from "../base/textfile.ts";
+import { PawlError } from "../base/errors.ts";
 import { tokenInFile } from "../config/admin-token.ts";
 import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
@@ -150,13 +149,7 @@ function tokenOf(file: string, tokenFrom: string): Token {
 }
 
 function textOf(file: string): string {
-  try {
-    return textOfFile(readFileSync(pathFrom(".", file)), file);
-  } catch (error) {
-    if (error instanceof PawlError) throw error;
-    const why = messageOf(error).split(":", 1)[0];
-    throw new PawlError("config", `${file}: cannot be read (${why}); check the path and its permissions`, { cause: error });
-  }
+  return readNamedText(pathFrom(".", file));
 }
 
 /** "7500" and "127.0.0.1:7500" mean http on this machine; what is beyond it is asked over https unless http:// is written (N2). */

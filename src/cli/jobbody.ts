@@ -3,11 +3,11 @@
 // (J1) A flag wins over the same field of --file, and changes only what it names: the rest of an object is as in the file, or as the job
 //      has it.
 
-import { readFileSync } from "node:fs";
+import { readNamedText } from "../base/named-file.ts";
 import { parseText } from "../api/json.ts";
 import { completed } from "../api/job-input/merge-patch.ts";
 import type { JobChangeBody } from "../api/schemas.ts";
-import { PawlError, messageOf } from "../base/errors.ts";
+import { PawlError } from "../base/errors.ts";
 import { textOfFile } from "../base/textfile.ts";
 import { formatInstant } from "../base/time.ts";
 import { groupNames } from "../definition/table.ts";
@@ -57,7 +57,7 @@ export type Typed = {
 
 export async function typedJob(flags: JobFlags, { argv, nowMs, readInput }: BodyInputs): Promise<Typed> {
   const read: ReadText = async (file) => {
-    return file === "-" ? textOfFile(await readInput(), "standard input") : textOfFile(bytesOf(file), file);
+    return file === "-" ? textOfFile(await readInput(), "standard input") : readNamedText(file);
   };
   return {
     file: flags.file === undefined ? {} : objectOf(await read(flags.file), `--file ${flags.file}`),
@@ -154,14 +154,6 @@ function checkSchedule({ when, cron, every, at, timezone, dst, anchor, after_end
 export function needsJob({ file, fields, work, unset }: Typed): boolean {
   const isPart = [...objects, "labels", "inputs"].some((name) => name in fields) || objects.some((name) => name in file);
   return isPart || work.call !== undefined || work.command !== undefined || unset.length > 0;
-}
-
-function bytesOf(file: string): Uint8Array {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw new PawlError("config", `${file}: cannot be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
-  }
 }
 
 function objectOf(text: string, what: string): JobBody {

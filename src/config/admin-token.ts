@@ -1,10 +1,10 @@
 // Owns: what an admin token is, how its file is read and made. When one is made is decided by src/cli and src/embed.ts; comparing
 // one is src/api.
 
-import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { PawlError, messageOf } from "../base/errors.ts";
-import { textOfFile } from "../base/textfile.ts";
+import { readNamedText } from "../base/named-file.ts";
+import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 
 /** The token in a file of the settings. Throws PawlError("config") when it cannot be one. */
@@ -29,7 +29,7 @@ export function tokenInFile(file: string): string {
 
 /** The lines of a file as people save it; quotes and a variable's name around a token are the API's business. */
 function tokensInFile(file: string): readonly string[] {
-  const lines = textOfFile(bytesOf(file), file).split("\n").map((line) => line.trim()).filter((line) => line !== "");
+  const lines = readNamedText(file).split("\n").map((line) => line.trim()).filter((line) => line !== "");
   const tokens = [...new Set(lines)].map((line) => line.replace(/^(?:export\s+|set\s+|\$env:)(?=\w+=)/i, ""));
   if (tokens.length === 0) throw new PawlError("config", `${file} is empty`);
   const areBoth = tokens.length === 2 && tokens.every((token) => token.length >= limits.tokenMinChars);
@@ -41,14 +41,6 @@ function tokensInFile(file: string): readonly string[] {
     throw new PawlError("config", `${file} must contain one token of visible ASCII characters`);
   }
   return tokens;
-}
-
-export function bytesOf(file: string): Uint8Array {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw new PawlError("config", `${file} cannot be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
-  }
 }
 
 /** Makes the token that the settings allow to be absent: 32 random bytes in a file of the owner alone, never over another one. */

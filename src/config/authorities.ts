@@ -1,16 +1,16 @@
 // Reads a file of trusted CA certificates, validates each one, and returns them as PEM.
 
 import type { X509Certificate } from "node:crypto";
+import { readNamedFile } from "../base/named-file.ts";
 import { PawlError } from "../base/errors.ts";
 import { textOfFile } from "../base/textfile.ts";
 import { orElse } from "../base/values.ts";
-import { bytesOf } from "./admin-token.ts";
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
 /** Accepts PEM, or a single DER certificate as exported by Windows. Throws a "config" error if the file is invalid. */
 export function readAuthorities(file: string): string {
-  const bytes = bytesOf(file);
+  const bytes = readNamedFile(file);
   const binary = bytes[0] === 0x30 ? tryParseCertificate(bytes) : undefined;
   if (binary !== undefined) return binary.toString();
   const blocks = [...textOfFile(bytes, file).matchAll(BLOCK)];

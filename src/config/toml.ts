@@ -1,9 +1,8 @@
 // Owns: reading a TOML file. The meaning of the keys is src/config/keys.ts.
 
-import { readFileSync } from "node:fs";
 import { TomlError, parse } from "smol-toml";
-import { PawlError, messageOf } from "../base/errors.ts";
-import { textOfFile } from "../base/textfile.ts";
+import { readNamedText } from "../base/named-file.ts";
+import { PawlError } from "../base/errors.ts";
 
 export type TomlFile = {
   readonly file: string;
@@ -35,14 +34,5 @@ function adviceFor(line: string, said: string): string {
 }
 
 function readText(file: string): string {
-  return textOfFile(bytesOf(file), file);
-}
-
-function bytesOf(file: string): Uint8Array {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    const why = messageOf(error).split(":", 1)[0];
-    throw new PawlError("config", `${file}: cannot be read (${why}); pass a readable file with --config`, { cause: error });
-  }
+  return readNamedText(file);
 }

@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
+import { readNamedFile } from "../base/named-file.ts";
 import { isLoopback } from "../base/address.ts";
 import { messageOf, PawlError } from "../base/errors.ts";
 import { textOfFile } from "../base/textfile.ts";
@@ -39,11 +40,11 @@ export function inCluster(env: Readonly<Record<string, string | undefined>>, fol
 /** Uses the file's current context. */
 export function fromKubeconfig(file: string): Credentials {
   try {
-    const text = textOfFile(readFileSync(file), "the file");
+    const text = textOfFile(readNamedFile(file), "the file");
     // Discard the parser's errors, because they quote the file, which contains credentials.
     const config = orElse<unknown>(() => parse(text, { logLevel: "error" }), undefined);
     if (!isObject(config)) throw new Error("expected a kubeconfig in YAML or JSON");
-    const credentials = credentialsIn(config, (path) => textOfFile(readFileSync(resolve(dirname(file), path)), path).trim());
+    const credentials = credentialsIn(config, (path) => textOfFile(readNamedFile(resolve(dirname(file), path)), path).trim());
     credentials.token();
     return credentials;
   } catch (error) {

@@ -54,6 +54,8 @@ export const listLimits = {
   importHeldMaxBytes: 64 * MIB,
   /** The size limit for import formats that must be loaded whole: crontabs, YAML, and other schedulers' jobs. */
   importDocumentMaxBytes: 16 * MIB,
+  /** For a backlog or an audit log that the command line has saved. A string can't be much longer. */
+  savedFileMaxBytes: 500 * MIB,
   /** Comparing an import file with the cluster keeps at most this many ids from the file, and fetches at most this many jobs. */
   importIdsKeptMax: 1_000_000,
   importJobsListedMax: 20_000,

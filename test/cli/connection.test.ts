@@ -87,7 +87,7 @@ test("what is not a server or a token file is refused in one line", (t) => {
     const told = refusal({ server }, { PAWL_TOKEN: "x" });
     assert.equal(told, `--server: "${server}" would be read as the address ${address}; use that address or a host name`);
   }
-  assert.match(refusal({ server: "http://a", tokenFile: join(dir, "none") }, {}), /none cannot be read \(ENOENT\)/);
+  assert.match(refusal({ server: "http://a", tokenFile: join(dir, "none") }, {}), /none: cannot be read \(ENOENT\)/);
   assert.match(refusal({ server: "http://a", tokenFile: join(dir, "empty") }, {}), /empty is empty/);
 });
 
@@ -103,7 +103,8 @@ test("digits alone are a port of this machine", () => {
 test("a server that was named without a scheme never gets the token in clear text", async (t) => {
   const server = await fakeServer(t, {});
   // This address reaches the loopback server, but doesn't count as loopback.
-  const { code, stderr } = await ranWith(["job", "ls", "--server", server.url.replace("http://127.0.0.1", "0.0.0.0")], { env: { PAWL_TOKEN: "x" } });
+  const address = server.url.replace("http://127.0.0.1", "0.0.0.0");
+  const { code, stderr } = await ranWith(["job", "ls", "--server", address], { env: { PAWL_TOKEN: "x" } });
   assert.notEqual(code, 0);
   assert.match(stderr, /it doesn't use TLS on this port; if it's safe to send the token unencrypted, use http:\/\//);
   assert.deepEqual(server.asked, []);

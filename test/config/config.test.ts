@@ -153,7 +153,7 @@ test("http.ca_file: certificates as people have them, beside the settings; anyth
   ];
   for (const [content, problem] of refused) assert.equal(withFile(content), `${line}: [http] ca_file: ${problem}; ${fix}`);
   const flags = { "node-id": "a", "cluster-name": "t", "data-dir": dir, "http-ca-file": "/none" };
-  assert.equal(refusal(dir, () => load(undefined, { flags })), `--http-ca-file: /none cannot be read (ENOENT); ${fix}`);
+  assert.match(refusal(dir, () => load(undefined, { flags })), /^--http-ca-file: \/none: cannot be read \(ENOENT\); .*use a PEM file/);
 });
 
 test("the example has every key, none besides, and is accepted on each of its machines", (t) => {

@@ -133,7 +133,7 @@ test("the good files of this table are accepted", (t) => {
 
 test("a file that is not there", (t) => {
   const dir = folder(t);
-  assert.equal(refusal(dir, () => load(join(dir, "c.toml"))), "c.toml: cannot be read (ENOENT); pass a readable file with --config");
+  assert.equal(refusal(dir, () => load(join(dir, "c.toml"))), "c.toml: cannot be read (ENOENT); check the path and its permissions");
 });
 
 test("flags and variables are named instead of a line", (t) => {

@@ -1,7 +1,8 @@
 // Parses the files for `pawl apply` into entries. A read error stops the command, because a missing entry would look like a deletion.
 
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { readNamedFile, readNamedText } from "../../base/named-file.ts";
 import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -198,7 +199,7 @@ class EntryReader implements ReadFiles {
     if (ics === undefined) return { ...fields, dates: own };
     if (typeof ics !== "string") throw new PawlError("invalid", "ics: expected the path of an iCalendar file");
     const { daysOffIn, withWholeCharacters } = await import("../import/icalendar/icalendar.ts");
-    const text = textOfFile(withWholeCharacters(readOrThrow(ics, () => readFileSync(resolve(dirname(file), ics)))), ics);
+    const text = textOfFile(withWholeCharacters(readNamedFile(resolve(dirname(file), ics))), ics);
     const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz));
     if (timed.length > 0) {
       const more = timed.length > SKIPPED_SHOWN ? ` and ${timed.length - SKIPPED_SHOWN} more` : "";
@@ -228,12 +229,7 @@ function inFile<T>(file: string, read: () => T): T {
 /** Returns undefined for a pipe, or a file larger than `maxBytes`. */
 function textUpTo(file: string, maxBytes: number): string | undefined {
   const found = file === "-" ? undefined : readOrThrow(file, () => statSync(file));
-  return found?.isFile() === true && found.size <= maxBytes
-    ? textOfFile(
-        readOrThrow(file, () => readFileSync(file)),
-        file,
-      )
-    : undefined;
+  return found?.isFile() === true && found.size <= maxBytes ? readNamedText(file, maxBytes) : undefined;
 }
 
 /** Returns true if the file has only comments. Throws if the file is empty, because the command that wrote it probably failed. */

@@ -1,10 +1,9 @@
 // `pawl audit`: lists audit records and verifies their hash chain.
 
-import { readFileSync } from "node:fs";
 import type { Command } from "commander";
+import { readNamedText } from "../../base/named-file.ts";
 import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
-import { textOfFile } from "../../base/textfile.ts";
 import { auditLabels } from "../../protocol/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
 import { hashRecord } from "../../jobs/tables/audit.ts";
@@ -136,7 +135,7 @@ function partVerdict(newest: AuditRecord | undefined, lostHead: Head | undefined
 /** Reads the JSON array that `pawl audit ls --json` prints. */
 async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undefined> {
   try {
-    yield* JSON.parse(textOfFile(readFileSync(file), file)) as AuditRecord[];
+    yield* JSON.parse(readNamedText(file, limits.savedFileMaxBytes)) as AuditRecord[];
   } catch (error) {
     if (error instanceof PawlError) throw error;
     throw new PawlError("config", `${file}: expected the output of \`pawl audit ls --json\``, { cause: error });

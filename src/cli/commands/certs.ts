@@ -2,11 +2,11 @@
 // `pawl cluster prepare` does this unattended, directly in the members' data directories.
 // (T1) `certs` writes only to a new folder, so keys that may be in use are never overwritten.
 
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { PawlError, assert, messageOf } from "../../base/errors.ts";
-import { textOfFile } from "../../base/textfile.ts";
+import { readNamedText } from "../../base/named-file.ts";
+import { PawlError, assert } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { parseAddress } from "../../config/address.ts";
 import { clusterOf } from "../../config/config.ts";
@@ -135,13 +135,7 @@ function newFolder(flag: string, folder: string | undefined): string {
 }
 
 function readCaFile(file: string): string {
-  let text = "";
-  try {
-    text = textOfFile(readFileSync(file), file);
-  } catch (error) {
-    if (error instanceof PawlError) throw error;
-    throw new PawlError("config", `--trust: can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
-  }
+  const text = readNamedText(file);
   if (!text.includes("-----BEGIN CERTIFICATE-----")) throw new PawlError("config", `--trust: ${file} has no certificate; use a ca.pem`);
   return text;
 }

@@ -3,6 +3,7 @@
 //      --file specifies a revision, the CLI reports the conflict instead.
 
 import { Option, type Command } from "commander";
+import { tooLargeError } from "../../base/named-file.ts";
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, JobUpdate, NewJob, Upserted } from "../../client/index.ts";
@@ -162,7 +163,12 @@ function inputsOf(words: readonly string[], { io, argv }: Context): BodyInputs {
 
 async function readAll(input: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
-  for await (const piece of input) pieces.push(piece);
+  let length = 0;
+  for await (const piece of input) {
+    length += piece.length;
+    if (length > limits.importDocumentMaxBytes) throw tooLargeError("standard input", limits.importDocumentMaxBytes);
+    pieces.push(piece);
+  }
   return Buffer.concat(pieces);
 }
 

@@ -1,11 +1,9 @@
 // The flags and environment variables that say how to reach S3-compatible storage. Keys have no flags, because `ps` would show them.
 
-import { readFileSync } from "node:fs";
 import { parseEnv } from "node:util";
 import type { Command } from "commander";
+import { readNamedText } from "../../base/named-file.ts";
 import type { S3Access } from "../../base/backup-address.ts";
-import { PawlError, messageOf } from "../../base/errors.ts";
-import { textOfFile } from "../../base/textfile.ts";
 import type { Io } from "../output.ts";
 
 export type S3Flags = {
@@ -44,10 +42,5 @@ export function s3CaFilesOf({ s3Env, caFile, httpCaFile }: S3Flags, env: Io["env
 }
 
 function readEnvFile(file: string): Io["env"] {
-  try {
-    return parseEnv(textOfFile(readFileSync(file), file));
-  } catch (error) {
-    if (error instanceof PawlError) throw error;
-    throw new PawlError("config", `--s3-env: can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
-  }
+  return parseEnv(readNamedText(file));
 }

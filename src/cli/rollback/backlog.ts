@@ -1,7 +1,7 @@
 // The backlog file, which `pawl cluster pause --save` writes. It lists the work that the paused cluster has yet to do. During a pause, a
 // job's `next_run` doesn't advance, so it marks the job's first pending run. Pending work can therefore be found without comparing clocks.
 
-import { readFileSync } from "node:fs";
+import { readNamedText } from "../../base/named-file.ts";
 import { isObject } from "../../base/values.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { Client, Execution, ListedJob } from "../../client/index.ts";
@@ -87,10 +87,10 @@ function checkCount(count: number, what: string): void {
 export function readBacklog(file: string): Backlog {
   let value: unknown;
   try {
-    value = JSON.parse(readFileSync(file, "utf8"));
+    value = JSON.parse(readNamedText(file, limits.savedFileMaxBytes));
   } catch (error) {
     const expected = "expected a file from `pawl cluster pause --save`, or a time like 2026-12-20T09:00:00Z";
-    throw new PawlError("invalid", `--from: ${expected}, but can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
+    throw new PawlError("invalid", `--from: ${expected}, but can't read ${file} (${messageOf(error)})`, { cause: error });
   }
   if (isBacklog(value)) return value;
   throw new PawlError("invalid", `--from: ${file} wasn't written by \`pawl cluster pause --save\``);
