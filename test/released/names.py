@@ -1,5 +1,6 @@
 """Prints the Python package's public names, with their members and parameters."""
 
+import dis
 import inspect
 
 import pawl.outbox
@@ -9,12 +10,18 @@ import pawl.testing
 def show(path, value):
     print(path)
     if inspect.isclass(value) and value.__module__.startswith("pawl"):
-        for name in {*dir(value), *getattr(value, "__annotations__", ())}:
+        for name in {*dir(value), *getattr(value, "__annotations__", ()), *assigned_names(value)}:
             if not name.startswith("_"):
                 print(path, name)
                 show_parameters(f"{path} {name}", getattr(value, name, None))
         value = value.__init__
     show_parameters(path, value)
+
+
+def assigned_names(cls):
+    """The attributes that __init__ gives an instance, which the class itself doesn't have."""
+    steps = dis.get_instructions(cls.__init__) if inspect.isfunction(cls.__init__) else ()
+    return [step.argval for step in steps if step.opname == "STORE_ATTR"]
 
 
 def show_parameters(path, value):
