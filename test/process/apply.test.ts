@@ -157,6 +157,8 @@ async function chains(project: Project): Promise<void> {
 async function oneShotsAndSecrets(project: Project): Promise<void> {
   const { client } = project;
   project.has({ job_id: "migrate", job_type: "noop", schedule_time: "2020-01-01T00:00:00Z" });
+  assert.match(await project.apply(1, "--yes"), /it has passed, so this job may have run before/);
+  project.has({ job_id: "migrate", job_type: "noop", schedule_time: new Date().toISOString(), misfire: { within: "PT1H" } });
   assert.match(await project.apply(0, "--yes"), /its time has passed/);
   await until("it has run", 10_000, async () => (await client.jobs.get("migrate")).status === "completed");
   await project.apply(0, "--check");

@@ -165,9 +165,11 @@ async function loseAllMachines(lan: Lan): Promise<void> {
     await admin(lan, `: > screen; { ${answer} } | script -qefc 'pawl cluster deploy' screen`, 1),
     /no empty cluster was started/,
   );
+  for (const flags of ["", "--json"])
+    assert.match(await admin(lan, `pawl cluster deploy ${flags}`, 1), /delete \S*cluster-id to start over/);
   assert.deepEqual(await pids(lan), ["0\n", "0\n", "0\n"]);
-  const text = await deploy(lan);
-  for (const expected of [warning, DEPLOYED]) assert.match(text, expected);
+  await admin(lan, "rm pawl-cluster/cluster-id");
+  assert.match(await deploy(lan), DEPLOYED);
 }
 
 /** Each run appends to a ledger on its machine when it starts, and again when it ends. */

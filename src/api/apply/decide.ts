@@ -168,10 +168,18 @@ function creation({ item, standing: { row }, nowMs }: ItemCase, wanted: WantedIt
   if (isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
   checkStorable(spec, wanted.text, 0);
   const paused = wanted.paused ?? row?.wasPaused === true;
+  if (!paused) checkNotLongPast(spec, nowMs);
   const note = paused ? undefined : pastNote(spec, nowMs);
   const isDeleted = row !== undefined && row.uid !== 0;
   const plan = { action: "create", ...(isDeleted && { drift: "deleted" as const }), ...(note !== undefined && { note }) } as const;
   return { plan, namespace: spec.namespace, changes: [{ kind: "create", jobId: item.name, spec: { ...spec, paused } }], row: "write" };
+}
+
+/** Files keep their finished jobs, so a rebuilt cluster would run them all again. A time that passes during an apply is no mistake. */
+function checkNotLongPast({ schedule, class: { misfire } }: JobSpec, nowMs: number): void {
+  if (schedule.kind !== "at" || nowMs - schedule.atMs <= misfire.withinMs) return;
+  const message = "schedule_time: it has passed, so this job may have run before; remove the job, or give it a new time";
+  throw new PawlError("unprocessable", message, { field: "schedule_time" });
 }
 
 function pastNote({ schedule }: JobSpec, nowMs: number): string | undefined {

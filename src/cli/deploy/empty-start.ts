@@ -43,8 +43,10 @@ export function emptyStartWarning(folder: string, clusterId: string, [first = ""
   ].join("\n");
 }
 
-/** Only a person at a terminal is asked. */
-export async function confirmEmptyStart(io: Io): Promise<void> {
-  const answer = io.stdout.isTTY === true ? await promptVisible(io, "Start an empty cluster? [y/N] ") : undefined;
-  if (answer !== undefined && !/^y(?:es)?$/i.test(answer.trim())) throw new PawlError("conflict", "no empty cluster was started");
+/** Only a person at a terminal can agree. */
+export async function confirmEmptyStart(folder: string, io: Io, mayAsk: boolean): Promise<void> {
+  const answer = mayAsk && io.stdout.isTTY === true ? await promptVisible(io, "Start an empty cluster? [y/N] ") : undefined;
+  if (/^y(?:es)?$/i.test(answer?.trim() ?? "")) return;
+  const next = `restore a backup, or delete ${join(folder, CLUSTER_ID_FILE)} to start over`;
+  throw new PawlError("conflict", `every machine has lost its data, and no empty cluster was started; ${next}`);
 }

@@ -134,10 +134,10 @@ function passwordPrompt(io: Io): AskPassword {
 }
 
 async function askFirst(clusterId: string, { folder, goal, options, context: { io } }: Job): Promise<void> {
-  if (options.json === true) return;
-  io.stderr.write(emptyStartWarning(shownFolder(folder), clusterId, goal.planned));
+  const isForPerson = options.json !== true;
+  if (isForPerson) io.stderr.write(emptyStartWarning(shownFolder(folder), clusterId, goal.planned));
   // A restore begins by installing one machine.
-  if (!goal.isExplicit || goal.chosen.length > 1) await confirmEmptyStart(io);
+  if (!goal.isExplicit || goal.chosen.length > 1) await confirmEmptyStart(shownFolder(folder), io, isForPerson);
 }
 
 function progressOf({ folder, goal, options, context: { out } }: Job): Pick<DeploymentParts, "onStep" | "onWait"> {
