@@ -247,10 +247,10 @@ export const propertyRows = {
       },
     },
   },
-  /** Counts an attempt as lost if its Kubernetes pod is evicted or deleted, even if the program then exits with 0. */
+  /** Only workers of 0.7.0 read it. */
   lost_if_evicted: {
     key: "isLostIfEvicted", kind: "boolean", optional: true,
-    schema: { description: "An attempt whose pod is evicted or deleted is lost, even if its program then exits with 0" },
-    flag: "--lost-if-evicted", help: "count an evicted or deleted pod as lost, even if it exits with 0", see: "pods.md#evictions",
+    schema: { enum: [true], description: "Has no effect, because an attempt whose pod is evicted or deleted is always lost" },
+    flag: "--lost-if-evicted", help: "no effect: an evicted or deleted pod always counts as lost", see: "pods.md#evictions",
   },
 } as const satisfies FieldRows;

@@ -27,7 +27,7 @@ export type FieldRow = {
   /** The fields of a group. An update may set just some of them. */
   readonly parts?: FieldRows;
   /** The field's limits and description, written as JSON Schema. */
-  readonly schema?: Readonly<Record<string, string | number>>;
+  readonly schema?: Readonly<Record<string, string | number | readonly boolean[]>>;
   readonly minMs?: number;
   /** Defaults to 30 days. */
   readonly maxMs?: number;

@@ -22,7 +22,7 @@ import { failedWith, type Executor, type RunContext, type RunOutcome } from "./e
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
 import { Usages } from "./shell/usage.ts";
-import { exitOutcome, isCutOff, warnIfCutOff } from "./exit-codes.ts";
+import { exitOutcome } from "./exit-codes.ts";
 
 /** The exit code after SIGKILL. */
 const KILLED = 137;
@@ -194,11 +194,11 @@ class Containers {
     if (network === "host") return failedWith("containers default to the host network on this node: change that in Docker or Podman");
     const reading = new AbortController();
     const attached = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
-    let wasCutOff: boolean;
+    let wasStopped: boolean;
     try {
       await step(`cannot start ${image}`, this.start(name));
       await step(LOST, this.measured(name, context, this.untilEnded(name, created.Config?.StopSignal || "SIGTERM", context.signal)));
-      wasCutOff = isCutOff(context.signal);
+      wasStopped = context.signal.aborted;
       await this.within(limits.killGraceMs, attached.end, reading);
     } finally {
       reading.abort();
@@ -206,7 +206,7 @@ class Containers {
     const { ExitCode: code, OOMKilled: oomKilled, Running: isRunning } = (await step(LOST, inspect())).State;
     // Engines report exit code 0 for a running container.
     if (isRunning === true) return lost("Docker or Podman stopped waiting for the container");
-    if (code === 0) return warnIfCutOff(exitOutcome(code, context.codes, false), wasCutOff);
+    if (code === 0 && !wasStopped) return exitOutcome(code, context.codes);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
     // Not every Podman version records why a container was killed.
     const mayLackMemory = oomKilled || (code === KILLED && engine.isPodman);

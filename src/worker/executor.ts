@@ -65,7 +65,6 @@ export type RunContext = HostedAttempt & {
   readonly cpu?: number | undefined;
   /** The job's `exit_codes` or `status_codes`. */
   readonly codes?: string | undefined;
-  readonly isLostIfEvicted?: boolean;
   /** The job has `wait_for_target`. */
   readonly waitsForTarget?: boolean;
   /** What happened, where its job is an alert. */

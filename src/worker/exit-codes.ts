@@ -1,26 +1,14 @@
 // Maps an exit code or HTTP status to an attempt's outcome, using the job's `exit_codes` or `status_codes`.
 
-import { messageOf } from "../base/errors.ts";
 import { exitCodeField, meaningOf, parseCodes, statusCodeField, type CodeMeaning } from "../definition/codes.ts";
 import { joinedWarnings } from "../jobs/warnings.ts";
-import { failedWith, NODE_IS_LEAVING, succeeded, type RunOutcome } from "./executor.ts";
+import { failedWith, succeeded, type RunOutcome } from "./executor.ts";
 
-/** Maps an exit code to an outcome. If Pawl stopped the program, a nonzero code is meaningless, so `exitCodes` is ignored. */
-export function exitOutcome(code: number, exitCodes: string | undefined, wasStopped: boolean): RunOutcome {
+/** `lackedMemory`: the kernel killed one of its processes, so a nonzero code isn't the program's own, and `exitCodes` is ignored. */
+export function exitOutcome(code: number, exitCodes: string | undefined, lackedMemory = false): RunOutcome {
   const isSuccess = code === 0;
-  if (exitCodes === undefined || (wasStopped && !isSuccess)) return isSuccess ? succeeded : failedWith(`exit code ${code}`);
+  if (exitCodes === undefined || (lackedMemory && !isSuccess)) return isSuccess ? succeeded : failedWith(`exit code ${code}`);
   return outcomeOf(meaningOf(parseCodes(exitCodes, exitCodeField), code, isSuccess), `exit code ${code}`, isSuccess);
-}
-
-/** Whether the attempt was told to stop because its node is stopping. */
-export function isCutOff(signal: AbortSignal): boolean {
-  return signal.aborted && messageOf(signal.reason) === NODE_IS_LEAVING;
-}
-
-/** A program that traps its stop signal can exit with 0 although its work isn't done. */
-export function warnIfCutOff(outcome: RunOutcome, wasCutOff: boolean): RunOutcome {
-  const warning = "exited with 0 after its node told it to stop, so its work may be incomplete";
-  return wasCutOff ? keepingWarning({ ok: true, warning }, outcome) : outcome;
 }
 
 /** `remarks` explains a failure. `waitMs` is the delay requested with Retry-After. */

@@ -404,7 +404,6 @@ export class Runner {
       ...(details.codes === undefined ? {} : { codes: details.codes }),
       ...(details.hasLargeValues && { hasLargeValues: true }),
       ...(details.waitsForTarget && { waitsForTarget: true }),
-      ...(details.isLostIfEvicted && { isLostIfEvicted: true }),
       ...(details.inputs === undefined ? {} : { inputs: details.inputs }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),
       ...(details.checkpoint === undefined ? {} : { checkpoint: details.checkpoint }),

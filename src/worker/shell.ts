@@ -36,7 +36,7 @@ import { writeOwnFile } from "./shell/read-job-file.ts";
 import { takeResult } from "./shell/result-file.ts";
 import { Usages } from "./shell/usage.ts";
 import { upstreamJson } from "./upstream.ts";
-import { exitOutcome, isCutOff, keepingWarning, warnIfCutOff } from "./exit-codes.ts";
+import { exitOutcome, keepingWarning } from "./exit-codes.ts";
 
 export type ShellOptions = {
   readonly system: System;
@@ -211,7 +211,9 @@ class Commands {
         stop.cancel();
         if (refused !== undefined) resolve(refused);
         else if (code === null) resolve(failedWith(`killed by ${name}`));
-        else resolve(warnIfCutOff(exitOutcome(code, codes, aborted.aborted || this.memory.usedMore(run.cgroup ?? "")), isCutOff(aborted)));
+        // A program that traps its stop signal can exit with 0 although its work isn't done.
+        else if (aborted.aborted) resolve(failedWith(code === 0 ? messageOf(aborted.reason) : `exit code ${code}`));
+        else resolve(exitOutcome(code, codes, this.memory.usedMore(run.cgroup ?? "")));
       });
     });
   }

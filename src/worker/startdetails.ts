@@ -33,7 +33,6 @@ export type StartDetails = {
   readonly outputEncoding?: string;
   /** Its `exit_codes` or `status_codes`: a job has only those that fit its type. */
   readonly codes?: string;
-  readonly isLostIfEvicted?: true;
   readonly waitsForTarget?: true;
   readonly keepOutputMs?: number;
   /** Of a job that runs after others: the executions that it follows, in the order in which its job names their jobs. */
@@ -163,7 +162,6 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number, f
   if (spec.schedule.kind === "alert") details.everyMs = spec.schedule.everyMs;
   if (about) Object.assign(details, about);
   if (codes) details.codes = codes;
-  if (spec.isLostIfEvicted) details.isLostIfEvicted = true;
   if (spec.keepOutputMs) details.keepOutputMs = spec.keepOutputMs;
   if (inputs) details.inputs = inputs;
   return details;

@@ -64,13 +64,14 @@ const shownFirst = [...new Set([...shownFields, ...allFields])];
 function fieldRow(field: Field): string[] {
   const { path, flag, help, see, optional, otherwise } = field;
   const shown = showValue(field, field.default);
-  const isNone = field.kind !== "boolean" && (optional || !field.default || typeof shown === "object");
+  const isNone = (field.kind !== "boolean" || field.schema?.["enum"] !== undefined) && (optional || !field.default || typeof shown === "object");
   const initial = otherwise ?? (isNone ? "none" : code(String(shown)));
   return [code(path), flag ? code(flag.replace(/ .*/, "")) : "", valuesOf(field), initial, `${help}${see ? ` ([more](${see}))` : ""}`];
 }
 
 function valuesOf({ kind, words, schema = {}, minMs = 0, maxMs = limits.timeoutMaxMs }: Field): string {
   const { minimum, maximum, maxLength, description } = schema;
+  if (schema["enum"] !== undefined) return code(String(schema["enum"]));
   if (words !== undefined) return words.map(code).join(", ");
   if (kind === "duration") return `${code(formatDuration(minMs))} to ${maxMs / 86_400_000} days`;
   if (kind === "text") return maxLength ? `up to ${maxLength} characters` : String(description).replace(". _ -", "`.`, `_`, `-`");

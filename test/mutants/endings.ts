@@ -21,9 +21,9 @@ export const verdicting: readonly Mutant[] = [
     find: " && (wasFailing || record.origin === REDRIVE)) tell",
     put: ") tell",
   }),
-  mutant("H6i", "a command that Pawl stopped succeeds by its exit code", verdicts, {
-    file: "src/worker/exit-codes.ts",
-    find: " || (wasStopped && !isSuccess)",
-    put: "",
+  mutant("H6i", "a command that Pawl stopped succeeds by its exit code", "test/worker/shell.test.ts", {
+    file: "src/worker/shell.ts",
+    find: "else if (aborted.aborted) resolve(",
+    put: "else if (false) resolve(",
   }),
 ];

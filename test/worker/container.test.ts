@@ -119,7 +119,7 @@ test("at the timeout or a cancellation it gets a TERM, and five seconds later a 
   }
 });
 
-test("a container that exits with 0 after its stopping node's signal completes with a warning", async () => {
+test("a container that exits with 0 after its stopping node's signal starts again", async () => {
   const { engine, executor } = await setUp();
   const { runner, rows } = runnerWith([executor]);
   const begun = new Promise<FakeContainer>((resolve) => (engine.begun = resolve));
@@ -131,7 +131,7 @@ test("a container that exits with 0 after its stopping node's signal completes w
   await leaving;
   assert.deepEqual(
     rows().map(({ outcome }) => outcome),
-    ["warned"],
+    ["not_started"],
   );
 });
 

@@ -108,9 +108,10 @@ test("an overdue pod is never ungated", async (t) => {
 });
 
 test("a pod that an earlier worker stopped at its timeout has timed out, whatever its exit code", async (t) => {
+  const stopped = { ...deleted, deletionGracePeriodSeconds: 2 };
   for (const [marked, finishedAt, expected] of [
-    [deleted, "2026-01-01T00:01:00Z", "missed"],
-    [deleted, "2026-01-01T00:00:50Z", "met"],
+    [stopped, "2026-01-01T00:01:00Z", "missed"],
+    [stopped, "2026-01-01T00:00:50Z", "met"],
     [metadata, "2026-01-01T00:01:00Z", "met"],
   ] as const) {
     const status = { phase: "Succeeded", containerStatuses: [{ name: "main", state: { terminated: { exitCode: 0, finishedAt } } }] };
@@ -125,12 +126,10 @@ test("a pod that an earlier worker stopped at its timeout has timed out, whateve
 
 const showing = (pod: object): Script => ({ "GET pods": (response) => send(response, { metadata: {}, items: [pod] }) });
 
-test("a clean exit of a pod that was deleted unwatched is a warning, or a loss if the job says so", async (t) => {
+test("a clean exit of a pod that was deleted unwatched is a loss", async (t) => {
   const script = showing({ ...finished, metadata: { ...deleted, deletionGracePeriodSeconds: 0 } });
-  const usual = await attempt(t, { adopted: ref }, script);
-  assert.deepEqual(usual.outcome, { ok: true, warning: "exited with 0 after its pod was told to stop" });
-  const strict = await attempt(t, { adopted: ref }, script, { isLostIfEvicted: true });
-  assert.deepEqual(strict.outcome, { ok: false, error: "its pod was deleted", isLost: true });
+  const { outcome } = await attempt(t, { adopted: ref }, script);
+  assert.deepEqual(outcome, { ok: false, error: "its pod was deleted", isLost: true });
 });
 
 test("a rejected pod is handed back for longer each time, unless its job runs at most once", async (t) => {
@@ -199,7 +198,7 @@ test("a kubeconfig is refused if Pawl can't follow all of it", (t) => {
   const read = (user: object, server = "https://localhost"): unknown => fromKubeconfig(writeKubeconfig(folder, server, user)).tls.key;
   assert.equal(read({ "client-key-data": btoa("key") }), "key");
   assert.throws(() => read({ exec: {}, as: "someone" }), /doesn't support exec, as/);
-  assert.throws(() => read({ tokenFile: "missing" }), /no such file/);
+  assert.throws(() => read({ tokenFile: "missing" }), /missing: cannot be read \(ENOENT\)/);
   assert.throws(() => read({}, "http://kubernetes.invalid"), /expected a server like https/);
 });
 

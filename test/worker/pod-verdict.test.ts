@@ -39,7 +39,7 @@ function verdictText(facts: Facts): string {
   };
   const verdict = verdictOn(pod, { deletedForMs, wasDeletedWhileRunning });
   if (verdict.kind !== "exited") return Object.values(verdict).join(" ").trim();
-  return `${verdict.wasStopped ? "stopped" : "exited"} ${verdict.code} ${Object.values(verdict.result).join("")}`.trim();
+  return `exited ${verdict.code} ${Object.values(verdict.result).join("")}`.trim();
 }
 
 const kubeletEviction = (message: string) => ({ phase: "Failed", reason: "Evicted", message }) as const;
@@ -80,13 +80,13 @@ const cases: Record<string, readonly [Facts, RegExp]> = {
   "deleted after its exit": [{ ...ended(1), deletedAt: 55 }, /^exited 1$/],
   "stopped, with its deletion time overwritten": [{ ...ended(1), deletedAt: 52, grace: 0, observedGeneration: 3 }, /^lost/],
   "deleted after its last status": [{ ...ended(0), deletedAt: 52, grace: 0, observedGeneration: 2 }, /^exited 0$/],
-  "deleted at an unknown time": [{ ...ended(0), deletedAt: 52, grace: 0 }, /^stopped 0$/],
-  "clean exit under node pressure": [{ ...ended(0), ...condition("DisruptionTarget", "True", "TerminationByKubelet", 51) }, /^stopped 0$/],
+  "deleted at an unknown time": [{ ...ended(0), deletedAt: 52, grace: 0 }, /^lost/],
+  "clean exit under node pressure": [{ ...ended(0), ...condition("DisruptionTarget", "True", "TerminationByKubelet", 51) }, /^lost/],
   "deleted and killed": [{ ...ended(137), deletedAt: 55 }, /^lost/],
   "seen running after its deletion": [{ ...ended(1), deletedAt: 55, wasDeletedWhileRunning: true }, /^lost/],
   evicted: [{ ...ended(1), ...evictedAt(40) }, /^lost its pod was evicted \(Drain\)$/],
   "evicted after its exit": [{ ...ended(1), ...evictedAt(55) }, /^exited 1$/],
-  "clean exit on eviction": [{ ...ended(0), ...evictedAt(40) }, /^stopped 0$/],
+  "clean exit on eviction": [{ ...ended(0), ...evictedAt(40) }, /^lost/],
   "evicted by the kubelet": [{ ...ended(137), reason: "Evicted", message: "low on disk" }, /^lost .*low on disk/],
   "over the pod's storage limit": [
     { ...ended(137), ...kubeletEviction("Pod ephemeral local storage usage exceeds the total limit") },

@@ -148,7 +148,7 @@ test("every member of the group gets the TERM and may still end properly (S3)", 
   const { line, controller, stopped } = started({ command: `trap : TERM; sh -c '${member}' & wait; wait; echo ended` }, sink);
   await line;
   controller.abort(new Error("cancelled"));
-  assert.deepEqual(await stopped, { ok: true });
+  assert.deepEqual(await stopped, { ok: false, error: "cancelled" });
   assert.equal(outputs.read("x")[0]?.text, "ready\ngot it\nended\n");
 });
 
@@ -209,7 +209,7 @@ test("a command that finds the disk full is handed back, but not forever", async
   assert.equal(fs.existsSync(marker), false);
 });
 
-test("a command that exits with 0 after its stopping node's signal completes with a warning, and keeps its result", async () => {
+test("a command that exits with 0 after a stop signal hasn't completed", async () => {
   const { runner, rows } = runnerWith([{ type: "shell", validate() {}, run: (context) => shell.run({ ...context, keepsResult: true }) }]);
   const trapping = (code: number, sequence: number) => {
     const ready = path.join(folder, `trapping-${sequence}`);
@@ -223,6 +223,5 @@ test("a command that exits with 0 after its stopping node's signal completes wit
   runner.stop(stopBatch(3, 3));
   await runner.giveBack();
   const ended = rows().toSorted((one, other) => one.sequence - other.sequence);
-  assert.deepEqual(ended.map(({ outcome }) => outcome), ["warned", "not_started", "completed"]);
-  assert.equal(ended[0]?.error, "exited with 0 after its node told it to stop, so its work may be incomplete\n7");
+  assert.deepEqual(ended.map(({ outcome }) => outcome), ["not_started", "not_started", "cancelled"]);
 });

@@ -4,7 +4,6 @@ import { isObject, typeable } from "../../base/values.ts";
 import { textIn, formatEnv, parseEnv, withResource, containerArgs, shellSplit, type Fields } from "./draft.ts";
 import { NumberField, Text, useFieldText, type Change } from "./text-field.tsx";
 import { MultilineField } from "./multiline-field.tsx";
-import { Choice } from "./policy-fields.tsx";
 
 type ContainerProps = { readonly fields: Fields; readonly change: Change };
 
@@ -33,13 +32,6 @@ export function Container({ fields, change }: ContainerProps) {
       <Text label="Working directory" hint="the image's default" {...optional("cwd")} />
       <Text label="User" hint="the image's default" {...optional("user")} />
       <Text label="Pod template" hint="only on Kubernetes" {...optional("template")} />
-      <Choice
-        label="If its pod is evicted"
-        field="lost_if_evicted"
-        value={fields["lost_if_evicted"] === true ? "lost" : ""}
-        words={{ "": "exit code 0 still completes", lost: "the attempt is lost" }}
-        set={(word) => change({ lost_if_evicted: word === "" ? undefined : true })}
-      />
       {variables === undefined ? null : (
         <MultilineField
           label="Environment variables"

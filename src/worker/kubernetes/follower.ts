@@ -73,7 +73,7 @@ export class PodFollower {
     const trustsCopy = watch.problem === undefined && deletedForMs < limits.podLostMs;
     const pod = (trustsCopy ? watch.pods.get(ref.uid) : undefined) ?? (await api.read(ref, released));
     if (pod !== undefined) this.noteDeletion(pod);
-    const verdict = verdictOn(pod, { deletedForMs, wasDeletedWhileRunning: this.wasDeletedWhileRunning }, this.context.isLostIfEvicted);
+    const verdict = verdictOn(pod, { deletedForMs, wasDeletedWhileRunning: this.wasDeletedWhileRunning });
     if (isEnding(verdict)) return this.finish(verdict, pod);
     if (pod !== undefined) await this.advance(verdict, pod);
     return undefined;
@@ -155,12 +155,9 @@ export class PodFollower {
       return { ...failedWith(`timed out after ${context.timeoutMs} ms`), deadline: "missed" };
     }
     if (ending.kind === "exited") {
-      const exit = exitOutcome(ending.code, context.codes, false);
+      const exit = exitOutcome(ending.code, context.codes);
       const outcome = exit.ok && context.keepsResult === true ? keepingWarning(exit, resultIn(ending.result, context)) : exit;
-      if (!ending.wasStopped) return { ...outcome, deadline: "met" };
-      const warned = keepingWarning({ ok: true, warning: "exited with 0 after its pod was told to stop" }, outcome);
-      // If the attempt was already overdue at its adoption, the check above has shown that it exited in time.
-      return this.options.host.overdueSinceMs === undefined ? warned : { ...warned, deadline: "met" };
+      return { ...outcome, deadline: "met" };
     }
     if (ending.kind === "timed_out") return { ...failedWith(ending.error), deadline: "missed" };
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));

@@ -27,8 +27,7 @@ export type PodProgress =
   | { readonly kind: "stuck"; readonly reason: string };
 
 export type PodEnding =
-  /** `wasStopped`: the program exited with 0 when it was told to stop. */
-  | { readonly kind: "exited"; readonly code: number; readonly result: WrittenText; readonly wasStopped: boolean }
+  | { readonly kind: "exited"; readonly code: number; readonly result: WrittenText }
   /** Only "unstarted" proves that nothing in the pod ran. "vanished" is a loss that no kubelet has confirmed. */
   | { readonly kind: "failed" | "timed_out" | "lost" | "vanished" | "unstarted" | "rejected"; readonly error: string };
 
@@ -45,7 +44,7 @@ export function isEnding(verdict: PodVerdict): verdict is PodEnding {
   return verdict.kind === "exited" || "error" in verdict;
 }
 
-export function verdictOn(pod: Pod | undefined, history: PodHistory, isLostIfEvicted = false): PodVerdict {
+export function verdictOn(pod: Pod | undefined, history: PodHistory): PodVerdict {
   if (pod === undefined) return { kind: "vanished", error: "its pod is gone" };
   const { spec, status } = pod;
   // Kubernetes never assigns a deleted pod to a node.
@@ -59,7 +58,7 @@ export function verdictOn(pod: Pod | undefined, history: PodHistory, isLostIfEvi
     // sidecar is still running, since it could delay the final phase forever.
     const hasSidecar = allContainers(pod).some(({ state }) => state?.terminated === undefined);
     const exit = exitOf(main);
-    if (hasEnded || hasSidecar || isOverdue) return exit === undefined ? withoutExit(pod) : afterExit(pod, exit, history, isLostIfEvicted);
+    if (hasEnded || hasSidecar || isOverdue) return exit === undefined ? withoutExit(pod) : afterExit(pod, exit, history);
     return exit === undefined ? { kind: "waiting", reason: "" } : { kind: "running" };
   }
   if (hasEnded) return withoutExit(pod);
@@ -84,18 +83,17 @@ function exitOf(container: ContainerStatus | undefined): Termination | undefined
   return UNOBSERVED.has(reason) || (START_ERRORS.has(reason) && !NEVER_RAN.test(message)) ? undefined : exit;
 }
 
-function afterExit(pod: Pod, exit: Termination, history: PodHistory, isLostIfEvicted: boolean): PodEnding {
+function afterExit(pod: Pod, exit: Termination, history: PodHistory): PodEnding {
   const { exitCode: code, reason = "", message = "" } = exit;
   const deadlineMs = timeOf(pod.status.startTime) + 1_000 * (pod.spec.activeDeadlineSeconds ?? 0);
   if (pod.status.reason === "DeadlineExceeded" && timeOf(exit.finishedAt) >= deadlineMs) return timedOut(pod);
   if (code !== 0 && reason === "OOMKilled") return { kind: "failed", error: "ran out of memory (OOMKilled)" };
-  const wasStopped = history.wasDeletedWhileRunning || wasDisrupted(pod, exit);
-  if (wasStopped && (code !== 0 || isLostIfEvicted)) return interrupted(pod);
+  if (history.wasDeletedWhileRunning || wasDisrupted(pod, exit)) return interrupted(pod);
   if (START_ERRORS.has(reason)) return { kind: "failed", error: startErrorOf(exit) };
   const fullBytes = Math.min(CONTAINER_MESSAGE_BYTES, Math.floor(POD_MESSAGE_BYTES / allContainers(pod).length));
   const isCut = Buffer.byteLength(message) >= fullBytes;
   const result = isCut ? { problem: `must be smaller than ${fullBytes} bytes in this pod` } : { text: message };
-  return { kind: "exited", code, result, wasStopped };
+  return { kind: "exited", code, result };
 }
 
 /** Whether a deletion or eviction may have stopped the program. If it is known to have exited before, its own exit code counts. */

@@ -94,7 +94,7 @@ const jobCases: Cases = {
     assert.equal(await rig.outcome("volume"), "completed");
   },
   async "an evicted run starts again without using a retry"(rig) {
-    await rig.hold("evicted", HOLD.replace("exit 143", "exit 0"), { lost_if_evicted: true });
+    await rig.hold("evicted", HOLD.replace("exit 143", "exit 0"));
     await rig.evict(await rig.podOf("evicted"));
     await eventually("the second start", () => rig.starts("evicted") === 2);
     rig.release("evicted");

@@ -245,7 +245,7 @@ class _NewJobOptional(TypedDict, total=False):
     inputs: dict[str, str]
     traceparent: str
     keep: NewJobKeep
-    lost_if_evicted: bool
+    lost_if_evicted: Literal[True]
 
 
 class NewJob(_NewJobRequired, _NewJobOptional):
@@ -360,7 +360,7 @@ class JobChange(TypedDict, total=False):
     status_codes: Optional[str]
     keep_output: Optional[str]
     keep: Optional[JobChangeKeep]
-    lost_if_evicted: Optional[bool]
+    lost_if_evicted: Literal[True, None]
     labels: Optional[dict[str, str]]
     inputs: Optional[dict[str, str]]
 
