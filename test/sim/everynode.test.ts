@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeds } from "../support/seeds.ts";
 import { crowd } from "./crowding.ts";
 import { Simulation } from "./run.ts";
 
@@ -9,7 +10,7 @@ const SEEDS = 4;
 
 test("H26: each node has one run or one missed run for each due time, and one run for each boot", async (t) => {
   const sums = { runs: 0, missed: 0, dropped: 0, boots: 0, required: 0, waited: 0, lateBoots: 0 };
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(SEEDS, { fresh: 0, lacksCase: () => Object.values(sums).includes(0) })) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 10, everyNode: true, stormMs: 45_000 });
     crowd(simulation, 30_000);
     await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed}: ${String((error as Error).stack)}`));
