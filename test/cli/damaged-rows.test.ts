@@ -1,7 +1,7 @@
 // `backup verify`, `restore` and `recover` on rows that differ from their checkpoint, and on damaged tables (H10g).
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
@@ -32,8 +32,10 @@ const RECOVER = "recover --force-new-cluster --yes";
 
 async function opened<T>(dataDir: string, use: (kept: Kept) => Promise<T>): Promise<T> {
   const disk = new LevelDisk(dataDir, atOnce);
-  const kept = await Kept.open(disk, { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax }, NOW_MS - 60_000);
-  return use(kept).finally(() => disk.close());
+  const capacity = { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax };
+  return Kept.open(disk, capacity, NOW_MS - 60_000)
+    .then(use)
+    .finally(() => disk.close());
 }
 
 /** Its rows are in a table, but the last change of two of them is only in the write-ahead file. */
@@ -188,5 +190,41 @@ test("recover refuses a stale row that nothing has noticed yet, with or without 
   writeKnownMembers(dataDir, ["127.0.0.1:7501"]);
   await expect(dataDir, RECOVER, 74, /If no other member has good data, add --accept-damage/);
   await expect(dataDir, `${RECOVER} --accept-damage`, 0, /finished jobs may run again/);
+  assert.equal(await rowsAfterScrub(dataDir), ROWS);
+});
+
+function fileIn(dataDir: string, database: string, pattern: RegExp): string {
+  return join(dataDir, database, readdirSync(join(dataDir, database)).find((name) => pattern.test(name)) ?? assert.fail(`no ${pattern}`));
+}
+
+const flipIn = (path: string, share: number): void => flipBit(path, 8 * Math.floor(share * statSync(path).size));
+const harms: Readonly<Record<string, (dataDir: string) => void>> = {
+  "a bit in the state's write-ahead file": (dataDir) => flipIn(fileIn(dataDir, "state-1", /\.log$/), 0.5),
+  "a bit in the manifest": (dataDir) => flipIn(fileIn(dataDir, "state-1", /^MANIFEST/), 0.7),
+  "a bit in CURRENT": (dataDir) => flipIn(fileIn(dataDir, "state-1", /^CURRENT/), 0.9),
+  "no CURRENT": (dataDir) => rmSync(fileIn(dataDir, "state-1", /^CURRENT/)),
+};
+
+for (const [name, harm] of Object.entries(harms)) {
+  test(`H8: with ${name}, the data isn't opened, and recover loses nothing`, async (t) => {
+    const dataDir = await soleNode(t);
+    harm(dataDir);
+    await assert.rejects(
+      opened(dataDir, () => Promise.resolve()),
+      { code: "quarantined", message: /-1\S* is damaged/ },
+    );
+    await expect(dataDir, `${RECOVER} --dry-run`, 0, /can be rebuilt, with every row/);
+    await expect(dataDir, RECOVER, 0, /rebuilt, with every row/);
+    assert.equal(await rowsAfterScrub(dataDir), ROWS);
+  });
+}
+
+test("lock files that are missing or damaged lose nothing", async (t) => {
+  const dataDir = await soleNode(t);
+  await expect(dataDir, `${RECOVER} --dry-run`, 0, /./);
+  flipIn(fileIn(dataDir, "lock", /^MANIFEST/), 0.2);
+  for (const database of ["log-1", "state-1"]) rmSync(join(dataDir, database, "LOCK"));
+  assert.deepEqual(new LevelDisk(dataDir, atOnce).databases(), ["lock", "log-1", "state-1"]);
+  await expect(dataDir, RECOVER, 0, /recovered/);
   assert.equal(await rowsAfterScrub(dataDir), ROWS);
 });

@@ -75,10 +75,10 @@ describe("leveldisk alone", () => {
       await disk.close();
     }));
 
-  test("LevelDB says nothing of a batch that it dropped: the checks above it are needed", () =>
+  test("a batch that LevelDB would drop in silence keeps the database closed, and its file in place", () =>
     inFolder(async (path) => {
       let disk = new LevelDisk(path, atOnce);
-      let kv = await disk.open("log", options);
+      const kv = await disk.open("log", options);
       for (let i = 0; i < 9; i++) await write(kv, [{ put: `k${i}`, value: new Uint8Array(40_000).fill(i) }]);
       await disk.close();
       const log = readdirSync(join(path, "log")).find((each) => each.endsWith(".log")) as string;
@@ -86,9 +86,8 @@ describe("leveldisk alone", () => {
       bytes[150_000] = (bytes[150_000] as number) ^ 1;
       writeFileSync(join(path, "log", log), bytes);
       disk = new LevelDisk(path, atOnce);
-      kv = await disk.open("log", options);
-      const left = (await kv.page({ limit: 20 })).map(([key]) => key);
-      assert.ok(left.length < 9 && left.includes("k8"), left.join());
+      await assert.rejects(disk.open("log", options), { code: "quarantined", message: /\.log is damaged/ });
+      assert.ok(readFileSync(join(path, "log", log)).equals(bytes));
       await disk.close();
     }));
 });

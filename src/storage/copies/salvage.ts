@@ -2,14 +2,16 @@
 // gives damage valid checksums, and its iterators skip good rows behind a bad key or index. Filters and indexes aren't copied, so damage
 // to them loses nothing. Whether a row was lost shows when the copy is checked.
 
-import { copyFileSync, cpSync, existsSync, readdirSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { Disk, KvOp } from "../disk.ts";
 import { correctBit, masked, shifted } from "../disk/crc32c.ts";
-import { Manifest } from "../disk/manifest.ts";
+import { currentManifest, hasRows, WRITE_AHEAD_FILE } from "../disk/folder-check.ts";
+import { tablesIn } from "../disk/manifest.ts";
+import { correctRecords } from "../disk/record-checks.ts";
 import * as format from "../disk/table-format.ts";
 import { isLogSegment } from "../log/logsegments.ts";
 import { unsealed } from "../quarantine.ts";
@@ -35,25 +37,32 @@ export async function salvage(name: string, from: string, to: string, disk: Disk
   }
   await kv.writeOut();
   await kv.close();
-  await copyFiles(old, fresh);
+  await copyFiles(old, fresh, isLog);
 }
 
 function tablesOf(folder: string): format.Table[] {
-  // A crash can leave a database that was only begun.
-  if (!readdirSync(folder).some((name) => name === "CURRENT" || name.endsWith(".ldb"))) return [];
+  if (!hasRows(folder)) return [];
+  const newest = readdirSync(folder)
+    .filter((name) => name.startsWith("MANIFEST-"))
+    .toSorted()
+    .at(-1);
   try {
-    return Manifest.tablesIn(folder);
+    const { sound, hasLostWrites } = correctRecords(readFileSync(currentManifest(folder) ?? join(folder, newest ?? "MANIFEST")));
+    if (hasLostWrites) throw new RangeError("a record fails its checksum");
+    return tablesIn(sound);
   } catch (error) {
     throw new PawlError("quarantined", `the list of tables in ${folder} can't be read (${messageOf(error)})`, { cause: error });
   }
 }
 
 /** LevelDB replays write-ahead files with higher numbers than its own. Their rows win, since the copy has had fewer writes. */
-async function copyFiles(old: string, fresh: string): Promise<void> {
+async function copyFiles(old: string, fresh: string, isLog: boolean): Promise<void> {
   const numberOf = (name: string): number => Number(/\d+/.exec(name)?.[0] ?? 0);
   const last = readdirSync(fresh).reduce((most, name) => Math.max(most, numberOf(name)), 0);
-  for (const name of readdirSync(old).filter((each) => /^\d+\.log$/.test(each))) {
-    copyFileSync(join(old, name), join(fresh, `${String(last + numberOf(name)).padStart(6, "0")}.log`));
+  for (const name of readdirSync(old).filter((each) => WRITE_AHEAD_FILE.test(each))) {
+    const { sound, hasLostWrites } = correctRecords(readFileSync(join(old, name)));
+    if (isLog && hasLostWrites) throw new PawlError("quarantined", `${join(old, name)} has lost entries of the log`);
+    writeFileSync(join(fresh, `${String(last + numberOf(name)).padStart(6, "0")}.log`), sound);
   }
   if (existsSync(join(old, "values"))) cpSync(join(old, "values"), join(fresh, "values"), { recursive: true });
   await sync([...readdirSync(fresh, { recursive: true, encoding: "utf8" }).map((name) => join(fresh, name)), fresh]);

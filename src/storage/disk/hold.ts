@@ -4,7 +4,7 @@
 // The lock is LevelDB's, on a database that holds nothing: Node has no call for one. The kernel lets go of it when the process ends.
 
 import { ClassicLevel } from "classic-level";
-import { chmodSync, mkdirSync, statSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, PawlError } from "../../base/errors.ts";
 
@@ -18,7 +18,12 @@ export async function holdDirectory(dataDir: string): Promise<Hold> {
     // Any user who can read the lock file can lock it, and keep the node from starting.
     if (statSync(folder).uid === process.geteuid?.()) chmodSync(folder, 0o700);
     const level = new ClassicLevel(folder, { writeBufferSize: 1 << 16 });
-    await level.open();
+    await level.open().catch((error: Error) => {
+      if ((error.cause as { code?: unknown } | undefined)?.code === "LEVEL_LOCKED") throw error;
+      // It holds nothing, so whatever is damaged can go. The lock file stays, in case another process has it by now.
+      for (const name of readdirSync(folder)) if (name !== "LOCK") rmSync(join(folder, name), { force: true });
+      return level.open();
+    });
     return { release: () => level.close() };
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;

@@ -93,7 +93,8 @@ export class LevelDisk implements Disk {
   }
 
   databases(): string[] {
-    return this.folders().filter((name) => !name.endsWith(REMOVED) && existsSync(join(this.root, name, "LOCK"))).sort();
+    const isDatabase = (name: string): boolean => ["LOCK", "CURRENT"].some((file) => existsSync(join(this.root, name, file)));
+    return this.folders().filter((name) => !name.endsWith(REMOVED) && isDatabase(name)).sort();
   }
 
   async remove(name: string): Promise<void> {
@@ -215,6 +216,7 @@ class LevelKv implements Kv {
 
   /** LevelDB turns the write-ahead file into a table and removes it. Until then `get` reads the file, which is open. */
   private async reopen(): Promise<void> {
+    await this.checks.beforeOpen().catch((error: unknown) => Promise.reject(readError(this.path, error)));
     await this.level.open().catch((error: unknown) => Promise.reject(openError(this.path, error)));
     this.checks.opened();
     await syncDirectory(this.path);

@@ -30,20 +30,9 @@ export class Manifest {
     this.file = openSync(join(folder, readFileSync(join(folder, "CURRENT"), "utf8").trim()), "r");
   }
 
-  /** The tables of a database that isn't open. */
-  static tablesIn(folder: string): Table[] {
-    const manifest = new Manifest(folder);
-    try {
-      return manifest.tables();
-    } finally {
-      manifest.close();
-    }
-  }
-
-  /** Of two tables that have a key, the one with the newer version comes first. */
   tables(): Table[] {
     this.follow();
-    return this.levels.flat().sort((a, b) => a.level - b.level || b.number - a.number);
+    return this.levels.flat().sort(newestFirst);
   }
 
   /** The tables from which LevelDB may read these keys. `perLevel` takes only each level's first ones, or its last ones if negative. */
@@ -113,6 +102,16 @@ export class Manifest {
     const place = firstIndex(tables.length, (at) => (tables[at] as Table).to > table.to || (tables[at] as Table).from > table.from);
     tables.splice(place, 0, table);
   }
+}
+
+/** Of two tables that have a key, the one with the newer version comes first. */
+function newestFirst(a: Table, b: Table): number {
+  return a.level - b.level || b.number - a.number;
+}
+
+/** The tables that a whole manifest lists, newest first. Its bytes are changed. */
+export function tablesIn(manifest: Buffer): Table[] {
+  return [...sumOf(batchesIn(manifest, 0)).added.values()].sort(newestFirst);
 }
 
 /** Both maps are keyed by the table's number, and `deleted` has its level. A table that came and went is in neither. */

@@ -4,10 +4,10 @@
 // compacts.
 
 import { Kept } from "../../base/kept.ts";
-import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { KvRange, Soon } from "../disk.ts";
 import { quarantined } from "../quarantine.ts";
+import { checkFolder } from "./folder-check.ts";
 import { Manifest } from "./manifest.ts";
 import { keepSpareFile, withOpenFile } from "./spare-file.ts";
 import { pathOf, type KeySpan, type Table } from "./table-format.ts";
@@ -38,8 +38,7 @@ export class TableChecks {
 
   /** Verifies the newest tables, which LevelDB compacts first. Those are all of a small database. */
   async beforeOpen(): Promise<void> {
-    // A manifest that is missing or damaged is left to LevelDB, which does check that file.
-    const tables = orElse(() => Manifest.tablesIn(this.folder), []);
+    const tables = checkFolder(this.folder);
     for (const { number } of tables) this.unverified.add(number);
     let bytes = 0;
     await this.verifyOnce(tables.filter((table) => (bytes += table.bytes) <= limits.verifiedAtOpenBytes));

@@ -9,13 +9,15 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { KvOp } from "../disk.ts";
 
-const BLOCK_BYTES = 32 * 1024;
+export const BLOCK_BYTES = 32 * 1024;
 /** A batch is split into fragments at block boundaries. A fragment's header holds its checksum, length and type. */
-const FRAGMENT_HEAD_BYTES = 7;
-const LENGTH_AT = 4;
-const TYPE_AT = 6;
-const WHOLE = 1;
-const LAST = 4;
+export const FRAGMENT_HEAD_BYTES = 7;
+export const LENGTH_AT = 4;
+export const TYPE_AT = 6;
+export const WHOLE = 1;
+export const FIRST = 2;
+export const MIDDLE = 3;
+export const LAST = 4;
 /** A batch's header holds a sequence number, the operation count, and the tag of the batch's only operation. */
 const BATCH_HEAD_BYTES = 13;
 
@@ -95,7 +97,7 @@ function withLength(bytes: number): number {
 }
 
 /** The end of a block is left empty if a fragment header doesn't fit. */
-function paddingAt(offset: number): number {
+export function paddingAt(offset: number): number {
   const left = BLOCK_BYTES - (offset % BLOCK_BYTES);
   return left < FRAGMENT_HEAD_BYTES ? left : 0;
 }
