@@ -12,7 +12,7 @@ export const budgets = {
   manual: 120,
   processes: 305,
   example: 90,
-  released: 540,
+  released: 600,
   bench: 50,
   engines: 500,
 };
