@@ -86,10 +86,14 @@ test("a clone that was never built builds itself before it is packed", async (t)
     writeFileSync(join(clone, folder, "index.ts"), "export const one: number = 1;\n");
   }
   writeFileSync(join(clone, "src", "limits.ts"), "export const limits: object = {};\n");
-  for (const name of ["dashboard", "base/native"]) cpSync(join(root, "src", name), join(clone, "src", name), { recursive: true });
+  for (const name of ["dashboard", "base/native", "base/bom.ts"])
+    cpSync(join(root, "src", name), join(clone, "src", name), { recursive: true });
   writeFileSync(join(clone, "src", "dashboard", "main.tsx"), 'document.title = "Pawl";');
   const { stdout } = await run("tar", ["-tzf", await pack(clone, clone)]);
-  const compiled = ["index", "limits", "library/index", "testing/index"].flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
+  const compiled = ["index", "limits", "base/bom", "library/index", "testing/index"].flatMap((name) => [
+    `dist/${name}.d.ts`,
+    `dist/${name}.js`,
+  ]);
   const native = readdirSync(join(root, "src/base/native")).map((name) => `dist/base/native/${name}`);
   const files = ["bin/package.json", "bin/pawl", "bin/process.json", ...compiled, ...commonJsFiles, ...native, "package.json"].sort();
   const [pages, others] = [true, false].map((isPage) => {
