@@ -127,7 +127,7 @@ async function chainOnEveryNode(project: Project): Promise<void> {
 async function tidiedUp(project: Project): Promise<void> {
   const { jobs } = project.client;
   const once = (id: string, time: string): object => ({ job_id: id, job_type: "noop", every_node: true, schedule_time: time });
-  project.has(once("ran", "2020-01-01T00:00:00Z"), once("ahead", "2090-01-01T00:00:00Z"));
+  project.has({ ...once("ran", new Date().toISOString()), misfire: { within: "PT1H" } }, once("ahead", "2090-01-01T00:00:00Z"));
   await project.apply(0, "--yes");
   await until("it has run", 30_000, async () => (await jobs.get("ran")).status === "completed");
   for (const id of ["ran", "ahead"]) assert.equal((await project.pawl("job", "rm", id)).code, 0);

@@ -174,6 +174,7 @@ test("pawl apply replaces jobs", async (t) => {
 });
 
 test("the loss of the majority doesn't hide what a command has done so far", () => {
-  const error = new PawlError("no_quorum", "no majority confirmed the leader in time; try again; part of the plan may be applied");
+  const message = "no majority confirmed the leader in time; try again; part of the plan may be applied";
+  const error = new PawlError("no_quorum", message, { reason: "read_unconfirmed" });
   assert.match(String(new StaleAnswers({} as Io).explain(error)), /has no majority; part of the plan may be applied; /);
 });

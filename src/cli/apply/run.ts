@@ -101,7 +101,7 @@ class ApplyRun {
     } catch (error) {
       this.nameMissing();
       if (!(error instanceof PawlError) || !this.hasBegun || error.message.includes(PARTLY)) throw error;
-      throw new PawlError(error.code, `${error.message}; ${this.soFar}`, { outcome: error.outcome, cause: error });
+      throw new PawlError(error.code, `${error.message}; ${this.soFar}`, { outcome: error.outcome, reason: error.reason, cause: error });
     }
   }
 

@@ -428,7 +428,7 @@ function undoneRefusal({ job_id, may_be_undone: why }: Target): Refusal {
 
 function throwPartial(error: unknown, hint: string): never {
   if (!(error instanceof PawlError)) throw error;
-  throw new PawlError(error.code, `${error.message}; ${hint}`, { outcome: error.outcome, cause: error });
+  throw new PawlError(error.code, `${error.message}; ${hint}`, { outcome: error.outcome, reason: error.reason, cause: error });
 }
 
 function printResult(

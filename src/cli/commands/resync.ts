@@ -48,7 +48,7 @@ async function resync(options: ResyncOptions, context: Context): Promise<void> {
 function withServers(error: unknown, { server = "" }: GlobalOptions): never {
   if (!(error instanceof PawlError) || error.code !== "unavailable") throw error;
   const next = `tried ${server.replaceAll(",", ", ")}; if the members have moved, name one with --server`;
-  throw new PawlError(error.code, `${error.message} (${next})`, { outcome: error.outcome, cause: error });
+  throw new PawlError(error.code, `${error.message} (${next})`, { outcome: error.outcome, reason: error.reason, cause: error });
 }
 
 /** In a container, PAWL_SERVER usually names the node itself, which is stopped. */

@@ -173,5 +173,6 @@ function withResumeHint(error: unknown, file: string, flags: ImportFlags, { curs
   const own = [...(flags.key ? ["--key", flags.key] : []), ...(flags.update ? ["--update"] : []), ...(flags.keep ? ["--keep"] : [])];
   const again = typeable(["pawl", "job", "import", file, ...own, ...readingWords(flags), "--from", String(cursor)]);
   const done = `everything up to line ${cursor} is done (submitted ${submitted}, refused ${refused})`;
-  return new PawlError(error.code, `${error.message}; ${done}. To continue: ${again}`, { outcome: error.outcome, cause: error });
+  const details = { outcome: error.outcome, reason: error.reason, cause: error };
+  return new PawlError(error.code, `${error.message}; ${done}. To continue: ${again}`, details);
 }
