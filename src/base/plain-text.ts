@@ -1,6 +1,6 @@
 // Shows the control characters in text from elsewhere, so that a terminal or a log can't be made to obey them.
 
-export const CONTROL = /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
+export const CONTROL = /[\p{Cc}\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 const BLANK = /[\t\n\r]/g;
 const CARET = 0x40;
 
@@ -11,6 +11,6 @@ export function named(control: string): string {
 }
 
 /** A text from elsewhere as a part of a line. */
-export function plain(value: unknown): string {
-  return value === undefined || value === null ? "" : String(value).replace(BLANK, " ").replace(CONTROL, named);
+export function plainText(text: string): string {
+  return text.replace(BLANK, " ").replace(CONTROL, named);
 }

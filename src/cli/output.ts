@@ -10,9 +10,7 @@ import type { System } from "../system.ts";
 import { fittedLines } from "./format/fit-table.ts";
 import { ownTime, timesFor } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
-import { CONTROL, named, plain } from "../base/plain-text.ts";
-
-export { plain };
+import { CONTROL, named, plainText } from "../base/plain-text.ts";
 
 export type Sink = {
   /** `done` is called when it has left. */
@@ -42,7 +40,12 @@ export function painter(io: Io): Paint {
 }
 
 /** What is kept beside them: line ends, tabs, and colours, but not the one that hides a text. */
-const KEPT_OR_CONTROL = new RegExp(String.raw`\r?\n|\t|\u001b\[(?!(?:\d*;)*0*8[;m])[\d;]*m|${CONTROL.source}`, "g");
+const KEPT_OR_CONTROL = new RegExp(String.raw`\r?\n|\t|\u001b\[(?!(?:\d*;)*0*8[;m])[\d;]*m|${CONTROL.source}`, "gu");
+
+/** A text from elsewhere as a part of a line (O2). */
+export function plain(value: unknown): string {
+  return value === undefined || value === null ? "" : plainText(String(value));
+}
 
 /** A whole text on its way to `sink` (O2). */
 export function shownOn(sink: Sink, text: string): string {

@@ -1,6 +1,6 @@
 // Reads the options of `connect` that mean the same on every platform.
 
-import { plain } from "../base/plain-text.ts";
+import { plainText } from "../base/plain-text.ts";
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
 import { libraryLimits } from "../limits/library.ts";
@@ -26,7 +26,7 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/i;
 export function commonSettings(options: ConnectOptions): Pick<ClusterLinkOptions, "namespace" | "patienceMs" | "warn"> {
   checkNames(options, OPTIONS);
   const { namespace, retryFor = libraryLimits.retryForMs, logger = console } = options;
-  return { namespace, patienceMs: durationMsOf(retryFor, "retryFor"), warn: (message) => void logger.warn(`pawl: ${plain(message)}`) };
+  return { namespace, patienceMs: durationMsOf(retryFor, "retryFor"), warn: (message) => void logger.warn(`pawl: ${plainText(message)}`) };
 }
 
 type Cluster = Pick<ClusterLinkOptions, "servers" | "token" | "transport">;

@@ -64,7 +64,8 @@ const shownFirst = [...new Set([...shownFields, ...allFields])];
 function fieldRow(field: Field): string[] {
   const { path, flag, help, see, optional, otherwise } = field;
   const shown = showValue(field, field.default);
-  const isNone = (field.kind !== "boolean" || field.schema?.["enum"] !== undefined) && (optional || !field.default || typeof shown === "object");
+  const isSwitch = field.kind === "boolean" && field.schema?.["enum"] === undefined;
+  const isNone = !isSwitch && (optional || !field.default || typeof shown === "object");
   const initial = otherwise ?? (isNone ? "none" : code(String(shown)));
   return [code(path), flag ? code(flag.replace(/ .*/, "")) : "", valuesOf(field), initial, `${help}${see ? ` ([more](${see}))` : ""}`];
 }

@@ -3,7 +3,6 @@
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const warnings = "test/jobs/warnings.test.ts";
-const verdicts = "test/worker/exit-codes.test.ts";
 
 export const verdicting: readonly Mutant[] = [
   mutant("H18a", "a warning is lost when its run's end is applied", SEEDS, {
