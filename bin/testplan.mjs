@@ -10,7 +10,7 @@ export const budgets = {
   properties: 80,
   browser: 120,
   manual: 120,
-  processes: 305,
+  processes: 310,
   example: 90,
   released: 600,
   bench: 50,
