@@ -57,6 +57,7 @@ import { Vault } from "./worker/secrets/vault.ts";
 import { bootId } from "./base/bootid.ts";
 import { checkAddressSpace } from "./base/machine.ts";
 import { withBackupExecutor } from "./threads/backup-executor.ts";
+import type { MemberSettings } from "./jobs/tables/nodes.ts";
 
 export type NodeOptions = {
   readonly system: System;
@@ -228,6 +229,11 @@ async function coreOptions(config: Config, claim: Claim, types: readonly string[
   const fitted = (key: KeySpec, mib: number): number =>
     (config.listing?.given.some(({ name }) => name === key.path) === true ? mib : Math.min(mib, logMaxMib)) * MIB;
   const { incarnation, joined, joinedClusterId, isNew, contacts = [] } = claim;
+  const published: MemberSettings = {
+    sharesUser: config.shell.account === undefined,
+    retentionDays: config.history.retentionDays,
+    hidesAlertOutput: !config.alerts.includesOutput,
+  };
   const listed = config.cluster.members.map(({ id, peer, api }) => ({ id, host: peer.host, port: peer.port, api }));
   return {
     node: config.node.id,
@@ -248,7 +254,7 @@ async function coreOptions(config: Config, claim: Claim, types: readonly string[
     settings: config.listing,
     slots: config.worker.slots,
     tags: config.worker.tags,
-    offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId() },
+    offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId(), ...published },
     jobRoom: config.storage.jobCapacity,
     writeBufferMaxBytes: (logMaxMib * MIB) / 2,
     logKeepBytes: fitted(keys.logKeepMib, config.storage.logKeepMib),

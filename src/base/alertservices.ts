@@ -53,3 +53,8 @@ export function isDiscordUrl(url: string): boolean {
 export function withDiscordVersion(url: string): string {
   return url.replace(DISCORD, (whole, api: string, version = "6") => (Number(version) < 8 ? `${api}v10/` : whole));
 }
+
+/** Whether Slack reads markup in what is posted there. The variables of its workflows are plain text. */
+export function isSlackUrl(url: string): boolean {
+  return /^https:\/\/(?:hooks\.slack(?:-gov)?\.com\/services|slack(?:-gov)?\.com\/api)\//i.test(url);
+}

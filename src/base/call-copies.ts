@@ -2,7 +2,7 @@
 
 /** Of a request: the call's random id, a dot, and the number of this copy, from 0. */
 export const CALL_HEADER = "pawl-call";
-/** Of the response to a check: present once the cluster stops a call's earlier copies. */
+/** Of the response to a check: "1" if the check's own `Pawl-Call` arrived, and "0" if it had none, or a proxy dropped it. */
 export const COPIES_HEADER = "pawl-copies";
 
 export type CallCopy = { readonly id: string; readonly copy: number };

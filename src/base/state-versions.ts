@@ -108,6 +108,11 @@ export const introducedIn = {
   hooksInTurn: 7,
   /** An update gives `large_values` to a job's unfinished runs, and a redrive gives it to a failed job. */
   lateLargeValues: 7,
+
+  /** An HTTP job's URL and a PagerDuty key can be secrets. */
+  secretAddresses: 8,
+  /** A command that a non-admin wrote doesn't run as a member's own user. */
+  untrustedCommands: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -2,7 +2,7 @@
 // member, so behind a load balancer the check passes only if every member that was seen there answers. A member counts as silent only if
 // another one does answer, because otherwise there is nowhere better to go.
 
-import { COPIES_HEADER } from "../base/call-copies.ts";
+import { CALL_HEADER, COPIES_HEADER } from "../base/call-copies.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System, Timer } from "../system.ts";
 import type { Renewal } from "./renewable.ts";
@@ -185,13 +185,13 @@ export class SilenceWatch {
 
   private async ask(check: Check, server: string): Promise<boolean> {
     const { transport, token } = this.options;
-    const headers = { authorization: `Bearer ${token}` };
+    const headers = { authorization: `Bearer ${token}`, [CALL_HEADER]: "check" };
     try {
       const response = await transport.send({ server, method: "GET", path: CHECK_PATH, headers, signal: check.stop.signal, isCheck: true });
       this.heard(server, response);
       for await (const _ of response.body) check.stop.signal.throwIfAborted();
       const isMember = response.status === 200 && response.header("pawl-node") !== undefined;
-      if (isMember) check.alternative ??= { server, takesCopies: response.header(COPIES_HEADER) !== undefined };
+      if (isMember) check.alternative ??= { server, takesCopies: response.header(COPIES_HEADER) === "1" };
       return true;
     } catch {
       return false;

@@ -48,10 +48,11 @@ import { Repair } from "./bodies/repair.ts";
 import { Reclaimer } from "./upkeep/reclaimer.ts";
 import { Rewriter } from "./upkeep/rewriter.ts";
 import type { RetentionLag } from "../jobs/space.ts";
-import { retentionLag } from "../planner/retention.ts";
+import { retentionDaysOf, retentionLag } from "../planner/retention.ts";
 import { LogAge } from "./upkeep/log-age.ts";
 import { LogRetention } from "./upkeep/log-retention.ts";
 import { withWallClock } from "../system/wall-clock.ts";
+import { othersIn } from "./upkeep/housekeeping.ts";
 
 export type AssembleOptions = {
   readonly id: string;
@@ -68,7 +69,7 @@ export type AssembleOptions = {
   readonly capacity: Capacity;
   readonly logBounds: LogBounds;
   readonly pace: Pace;
-  readonly retentionDays: number;
+  readonly retentionDays: number | undefined;
   readonly heldVersion?: number | undefined;
   /** Those of the process, which outlive the replica. */
   readonly timings?: Timings;
@@ -144,7 +145,8 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     measured: (free, forecast) => options.healthSources?.measured({ ...free, forecast }),
   });
   await space.watch();
-  const { retentionDays, heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;
+  const retentionDays = (): number => retentionDaysOf(state, othersIn(raft.membership().membership, id), options.retentionDays);
+  const { heldVersion, capabilitiesOf, certificateOf, healthSources: sources } = options;
   const wiped = { state, history, log, store, kv: store.kv, cold, stage, checkpointer, space, retention };
   const { wiper, dropper, repair, reclaimer, rewriter } = removersOf(options, wiped, () => replica);
   const checks = { health: () => health.completeReport(), watchWaits: () => void health.waits(), diskPace: reclaimer };
@@ -153,7 +155,7 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport, logAge: new LogAge({ state, log, checkpointer, system }) };
   const parts = { ...own, checkpointer, snapshots, space, housekeeping, placeOf, timings, wiper, dropper, repair, reclaimer };
   const replica: Replica = new Replica({ ...parts, mainThread: options.mainThread }, events);
-  const lag = (): RetentionLag => retentionLag(state, retentionDays, history.oldestDay);
+  const lag = (): RetentionLag => retentionLag(state, retentionDays(), history.oldestDay);
   const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources, lag });
   const stateScrub = new StateScrub(store, new ScrubNote(disk.files, `${stateName(log.stateNumber)}/scrubbed`));
   const scrubs = [stateScrub, new LogScrub(log), new FileScrub(disk.files, history)];

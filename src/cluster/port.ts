@@ -179,8 +179,8 @@ export type CoreOptions = {
   readonly certificateEnd?: CertificateEnd | undefined;
   /** By which nodes of several users of one machine know each other without TLS. */
   readonly tokenFile?: string | undefined;
-  /** How long ended executions are kept. */
-  readonly retentionDays: number;
+  /** How long this member wants ended executions kept, if it says so. */
+  readonly retentionDays: number | undefined;
   /** The state version at which this member holds the cluster. */
   readonly heldVersion?: number | undefined;
   readonly settings?: NodeSettings | undefined;

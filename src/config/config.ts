@@ -106,7 +106,7 @@ export type Config = {
   /** Where scheduled backups may go; undefined if neither is set. */
   readonly backup?: { readonly folders: readonly string[]; readonly allowAddresses: readonly string[] } | undefined;
   /** How long ended executions and ended jobs are kept; that of the leader counts. */
-  readonly history: { readonly retentionDays: number };
+  readonly history: { readonly retentionDays: number | undefined };
   /** How much of the log is kept behind a checkpoint, in MiB, and how many jobs there is room for. */
   readonly storage: { readonly logKeepMib: number; readonly logMemoryMib: number; readonly jobCapacity: number };
   readonly log: { readonly level: LogLevel };
@@ -227,7 +227,7 @@ export function loadConfig(given: ConfigSources): Config {
     ...backupOf(sources),
     ...loginOf(sources, pathOf),
     alerts: alertsOf(sources, dashboard ? memberUrl(own?.fields.api ?? formatAddress(api.value), tls !== undefined) : undefined),
-    history: { retentionDays: settingOf<number>(sources, keys.retentionDays)?.value ?? limits.historyRetentionDefaultDays },
+    history: { retentionDays: settingOf<number>(sources, keys.retentionDays)?.value },
     storage: {
       logKeepMib: settingOf<number>(sources, keys.logKeepMib)?.value ?? limits.logKeepDefaultMib,
       logMemoryMib: settingOf<number>(sources, keys.logMemoryMib)?.value ?? usualLogMemoryMib(usableMemoryMib()),

@@ -15,16 +15,16 @@ import { implicitTlsWarning } from "./mailserver.ts";
 import { whyUnreadable } from "./paths.ts";
 
 export type Exposure = {
-  readonly about: "admin_token" | "node_key" | "shell_user" | "tls" | "trusted_proxies" | "email";
+  readonly about: "admin_token" | "node_key" | "tls" | "trusted_proxies" | "email";
   readonly text: string;
 };
 
 const OTHERS_READ = 0o004;
 const OTHERS_ENTER = 0o001;
 
-type Settings = Pick<Config, "auth" | "tls" | "shell" | "api" | "trustedProxies"> & Partial<Pick<Config, "node" | "email">>;
+type Settings = Pick<Config, "auth" | "tls" | "shell" | "trustedProxies"> & Partial<Pick<Config, "node" | "email">>;
 
-export function exposures({ auth: { adminTokenFile }, tls, shell, api, node, email, trustedProxies = [] }: Settings): readonly Exposure[] {
+export function exposures({ auth: { adminTokenFile }, tls, shell, node, email, trustedProxies = [] }: Settings): readonly Exposure[] {
   const found: Exposure[] = [];
   const note = (about: Exposure["about"], text: string): void => void found.push({ about, text });
   if (isWorldReadable(adminTokenFile)) {
@@ -38,9 +38,6 @@ export function exposures({ auth: { adminTokenFile }, tls, shell, api, node, ema
   }
   const denied = tls === undefined && node !== undefined ? whyUnreadable(join(node.dataDir, "tls", "ca.pem")) : undefined;
   if (denied !== undefined) note("tls", `TLS is off, because ${denied}`);
-  if (shell.enabled && shell.account === undefined && !isLoopback(api.host)) {
-    note("shell_user", "shell jobs can read this node's token, certificates and data: set shell.user to run them as another user");
-  }
   const local = shell.enabled ? trustedProxies.find(includesThisMachine) : undefined;
   if (local !== undefined) {
     const risk = "so shell jobs can fake their address in the audit log and evade login limits";
@@ -59,7 +56,7 @@ function includesThisMachine(range: string): boolean {
 
 export function exposureSamples(config: Settings): readonly (readonly [Exposure["about"], number])[] {
   const found = exposures(config).map(({ about }) => about);
-  return (["admin_token", "node_key", "shell_user"] as const).map((about) => [about, found.includes(about) ? 1 : 0]);
+  return (["admin_token", "node_key"] as const).map((about) => [about, found.includes(about) ? 1 : 0]);
 }
 
 /** The files that let their reader act as this node or its admin. */

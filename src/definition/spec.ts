@@ -115,6 +115,8 @@ export type ClassSpec = Values<typeof policyRows> & {
   readonly hasPayload: boolean;
   /** Absent: "default", and where a job was stored before classes had one. */
   readonly namespace?: string | undefined;
+  /** Its command was written without `admin@*` (planner/command-trust.ts). In a patch, false removes the mark. */
+  readonly isUntrusted?: boolean | undefined;
 };
 
 /** The delay before attempt n+1 is initialMs, times multiplier^(n-1) if exponential, at most maxMs, and then varied by +-jitter. */
@@ -167,6 +169,7 @@ function patchedClass({ class: present, namespace }: JobSpec, changed: Partial<C
   const concurrencyKey = changed.concurrencyKey && keyIn(namespace, changed.concurrencyKey);
   const merged: Record<string, unknown> = { ...present, ...defined({ ...changed, concurrencyKey }) };
   for (const field of policyFields) if (field.optional && isOmitted(field, merged[field.key])) merged[field.key] = undefined;
+  if (merged["isUntrusted"] === false) delete merged["isUntrusted"];
   return { ...merged, queue: merged["queue"] ?? usualQueue(namespace), namespace: usualQueue(namespace) } as ClassSpec;
 }
 

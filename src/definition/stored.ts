@@ -151,6 +151,7 @@ function findOverrides(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec
     const value = (shared as FieldValues)[field.key];
     if (field.key === "overlap" ? value !== usualOverlap(schedule) : !isOmitted(field, value)) (overrides ??= {})[field.key] = value;
   }
+  if (shared.isUntrusted === true) (overrides ??= {})["isUntrusted"] = true;
   return shared.namespace === undefined ? overrides : { ...overrides, namespace: shared.namespace };
 }
 
@@ -271,8 +272,8 @@ export const parseClass = memoized(256, (text) => JSON.parse(text) as ClassSpec)
 
 /** Returns the key used to intern a class. Equal classes have the same key. */
 export function classText(spec: ClassSpec): string {
-  const { jobType, hasPayload, namespace } = spec;
-  return JSON.stringify(inFixedOrder(policyFields, spec, { ...blankClass, jobType, hasPayload, namespace }));
+  const { jobType, hasPayload, namespace, isUntrusted } = spec;
+  return JSON.stringify(inFixedOrder(policyFields, spec, { ...blankClass, jobType, hasPayload, namespace, isUntrusted }));
 }
 
 function inFixedOrder(fields: readonly Field[], values: FieldValues, out: Record<string, unknown>): FieldValues {

@@ -2,6 +2,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { targetLimits } from "../limits/targets.ts";
+import { urlSecretOf } from "./secret-addresses.ts";
 
 /** URL parsers ignore tabs and line breaks, and take a backslash for a slash. */
 const ORIGIN = /^[^:]*:[\\/\t\r\n]*[^\\/?#]*/;
@@ -10,7 +11,9 @@ const ORIGIN = /^[^:]*:[\\/\t\r\n]*[^\\/?#]*/;
  * The scheme, host and port of an HTTP job's URL, as the job spells them. Apply stores this name, so it mustn't depend on the URL parser of
  * one version of Node.js.
  */
-export function targetOf(payload: unknown): string {
+export function targetOf(payload: unknown, namespace = "default"): string {
+  const secret = urlSecretOf(payload);
+  if (secret !== undefined) return `the URL in the secret ${namespace}/${secret}`;
   const url = typeof payload === "object" && payload !== null && "url" in payload ? payload.url : undefined;
   return typeof url === "string" ? (ORIGIN.exec(url)?.[0] ?? "").slice(0, targetLimits.nameMaxChars) : "";
 }

@@ -7,7 +7,8 @@ import { findDefinition } from "./tables/definitionrows.ts";
 
 export function targetOfJob(state: State, job: number, revision = state.jobs.revision[job] as number): string {
   const definition = findDefinition(state, job, revision);
-  return definition === undefined ? "" : targetOf(specOf(definition).payload);
+  const spec = definition && specOf(definition);
+  return spec === undefined ? "" : targetOf(spec.payload, spec.namespace);
 }
 
 export function targetOfRun(state: State, slot: number): string {

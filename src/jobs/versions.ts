@@ -8,6 +8,8 @@
 
 import { PawlError } from "../base/errors.ts";
 import { NEWEST_STATE_VERSION } from "../base/state-versions.ts";
+import { hasSecretAddress } from "../definition/secret-addresses.ts";
+import { storesPayload } from "./changed-specs.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { planType, planTypesIn, resultsAreWhole } from "./items.ts";
 import { limits } from "../limits.ts";
@@ -32,7 +34,7 @@ export const ownVersions: Versions = {
   max: NEWEST_STATE_VERSION,
   commands: new Map(since(commandKind)),
   items: new Map(since(planType)),
-  newFeatures: [],
+  newFeatures: [{ field: "a secret in payload.url or routing_key", isUsedBy: (change) => storesPayload(change, "http", hasSecretAddress) }],
 };
 
 /** For the handshake: a leader raises the state's version to the lowest of all members'. */

@@ -23,7 +23,8 @@ import type { Change } from "../jobs/views.ts";
 import type { Plannable } from "./changes.ts";
 import { authorizeManage } from "./managed.ts";
 import { selectionText } from "./operations.ts";
-import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
+import { isNewCommand } from "./command-trust.ts";
+import { auditedDetails } from "./inputauthorization.ts";
 import { BACKUP_JOB, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 import { permissionFor } from "../jobs/tables/operations.ts";
 import { hookedJobId } from "../base/abilities.ts";
@@ -36,7 +37,7 @@ export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTol
  * A retried request skips authorization, so it is marked with this invalid permissions index. If its idempotency key expires while it is in
  * flight, the state machine rejects the index as stale, and the request is then authorized from scratch.
  */
-const UNJUDGED = -1;
+export const UNJUDGED = -1;
 
 /**
  * Authorizes a change, or throws "forbidden" or "not_found". A retried request (`isKnown`) is let through, since it only fetches the stored
@@ -273,11 +274,11 @@ class Authorizer {
     return { book: "work", action, target: BACKUP_JOB, namespace: SYSTEM_NAMESPACE, ...auditedDetails(change) };
   }
 
-  private mayChange(spec: JobSpec, { class: shared, payload, schedule, inputs }: JobPatch): void {
+  private mayChange(spec: JobSpec, patch: JobPatch): void {
+    const { class: shared, schedule } = patch;
     const jobType = shared?.jobType ?? spec.class.jobType;
     if (jobType !== spec.class.jobType) checkBackupType(spec.namespace, jobType);
-    const isNewCommand = shared?.jobType !== undefined || payload !== undefined || isOtherInputs(spec.inputs, inputs);
-    if (runsPrograms(jobType) && isNewCommand) this.need("shell:write", spec.namespace);
+    if (runsPrograms(jobType) && isNewCommand(spec, patch)) this.need("shell:write", spec.namespace);
     if (schedule?.kind === "alert") this.need("settings:write", spec.namespace);
     this.mayHear(schedule);
   }

@@ -126,6 +126,7 @@ export class Pools {
         node.tags,
         node.offer?.types,
         node.offer?.withdrawn,
+        node.offer?.sharesUser,
         node.worker?.offer.namespaces,
         node.worker?.takesUnnamed,
         node.worker?.offer.steps,

@@ -18,6 +18,8 @@ import type { RetentionLag } from "../jobs/space.ts";
 import { rowsSearchedFor } from "../jobs/data-places.ts";
 import { decodeEarlier } from "../jobs/tables/placing.ts";
 import { withoutDeparted } from "../jobs/tables/definitionrows.ts";
+import type { MemberSettings } from "../jobs/tables/nodes.ts";
+import { settingNames } from "../jobs/tables/settings.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -45,6 +47,13 @@ export function blockScrub(state: State, rows: readonly Row[]): Command | undefi
 }
 
 type ForgetCommand = Extract<Command, { kind: "forget" }>;
+
+/** The longest retention that any member sets, even one that is down. The default counts only if none sets one. */
+export function retentionDaysOf({ settings }: State, others: readonly string[], ownDays: number | undefined): number {
+  const theirs = others.map((id) => (JSON.parse(settings.get(settingNames.offer(id)) || "{}") as MemberSettings).retentionDays);
+  const days = [ownDays, ...theirs].filter((each) => each !== undefined);
+  return days.length === 0 ? limits.historyRetentionDefaultDays : Math.max(...days);
+}
 
 /** How many days are kept, and how often days may go. */
 export type Retention = { readonly days: number; readonly everyMs: number };

@@ -4,6 +4,7 @@
 
 import { serviceBodies, withDiscordVersion } from "../base/alertservices.ts";
 import { PawlError } from "../base/errors.ts";
+import { supports } from "../base/state-versions.ts";
 
 export type AlertForm = { readonly job_type: "http" | "email" | "shell"; readonly payload: Readonly<Record<string, unknown>> };
 
@@ -38,6 +39,34 @@ function pagerDutyJob(key: string, url: string, field: string): AlertForm {
   if (/^[A-Za-z0-9]{32}$/.test(key)) return post(url, field, serviceBodies.pagerduty(key));
   throw new PawlError("invalid", `${field}: expected an Events API v2 integration key of 32 letters and digits`, { field });
 }
+
+/** The calls with which an alert's secret is stored. */
+export type SecretStore = { set(name: string, value: string): Promise<unknown>; remove(name: string): Promise<unknown> };
+
+/**
+ * Calls `submit` with a form whose URL or PagerDuty key is a new secret, so that no listing or export shows it. The secret's name ends with
+ * `random` in digits and letters, so it replaces no other. A cluster at `stateVersion` 7 gets the form as it is.
+ */
+export async function withAddressHidden<T>(
+  form: AlertForm,
+  { alert, random, stateVersion = 0 }: { readonly alert: string; readonly random: number; readonly stateVersion: number | undefined },
+  secrets: SecretStore,
+  submit: (form: AlertForm) => Promise<T>,
+): Promise<T> {
+  if (form.job_type !== "http" || !supports(stateVersion, "secretAddresses")) return submit(form);
+  const { url, body } = form.payload as { readonly url: string; readonly body?: { readonly routing_key?: string } };
+  const name = `${(alert.match(/[A-Za-z0-9]+/g) ?? ["alert"]).join("-").slice(0, 50)}-${random.toString(36).slice(2, 10)}`;
+  const reference = { $secret: name };
+  await secrets.set(name, body?.routing_key ?? url);
+  const hidden = body?.routing_key === undefined ? { url: reference } : { body: { ...body, routing_key: reference } };
+  return submit({ ...form, payload: { ...form.payload, ...hidden } }).catch(async (error: unknown) => {
+    // If the outcome is unknown, the alert may exist and need its secret.
+    if (REFUSALS.has((error as { readonly code?: unknown }).code)) await secrets.remove(name);
+    throw error;
+  });
+}
+
+const REFUSALS: ReadonlySet<unknown> = new Set(["exists", "invalid", "unprocessable", "forbidden", "conflict"]);
 
 /** Returns non-fatal warnings to show when an alert is added. */
 export function alertWarnings(kind: keyof typeof alertForms, target: string, on: readonly string[]): string[] {

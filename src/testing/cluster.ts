@@ -256,7 +256,7 @@ export class SimulatedCluster {
         state,
         history,
         cold,
-        retentionDays: limits.historyRetentionMaxDays,
+        retentionDays: () => limits.historyRetentionMaxDays,
         raft: { membership: () => ({ index: 0, membership }) },
         capabilitiesOf: () => ({ stateVersion: maxStateVersion, entryKinds }),
       },

@@ -30,12 +30,19 @@ export function investigator(sources: OutputSources, settings: AlertSettings, sy
     const expired = new Promise<undefined>((resolve) => (expire = () => resolve(undefined)));
     const timer = system.after(withinMs, expire);
     try {
-      const found = await new Investigation(sources, includesOutput, expired).of(executionId);
+      const isAllowed = includesOutput && (await Promise.race([allowsOutput(sources), expired])) === true;
+      const found = await new Investigation(sources, isAllowed, expired).of(executionId);
       return { ...found, dashboardUrl, timeZone };
     } finally {
       timer.cancel();
     }
   };
+}
+
+/** One member that leaves output out decides for all, even while it is down. */
+async function allowsOutput(sources: OutputSources): Promise<boolean> {
+  const response = await sources.query({ kind: "nodes" }).catch(() => undefined);
+  return response?.kind === "nodes" && !response.nodes.some(({ offer }) => offer?.hidesAlertOutput === true);
 }
 
 /** The event's own count is a last resort: it leaves out sleeps, and includes the attempts of replaced runs. */

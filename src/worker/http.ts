@@ -25,7 +25,7 @@ import { TargetProbes } from "./http/target-probes.ts";
 import { targetOf } from "../definition/targets.ts";
 import { toldPayloads } from "./alerts/webhook.ts";
 import { parseRequest } from "./request.ts";
-import { missingSecret } from "./secrets/references.ts";
+import { missingSecret, withAddressesRevealed } from "./secrets/references.ts";
 
 type Send = (payload: unknown, context: RunContext) => Promise<RunOutcome> | RunOutcome;
 
@@ -68,15 +68,16 @@ export function httpExecutor(options: GuardOptions): Executor {
     const restMs = !context.hasSent && !mayWait ? circuits.restMs(origin) : 0;
     if (restMs > 0) return givenBack(request.url, restMs, system);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
-    const watch = mayWait ? probes.watch(targetOf(context.payload), request.url) : undefined;
+    const watch = mayWait ? probes.watch(targetOf(context.payload, context.namespace), request.url) : undefined;
     const sending = { request, origin, signatures, context, circuits, system, watch };
     return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);
   };
   return {
     type: "http",
-    validate: (payload) => void parseRequest(payload),
+    validate: (payload) => void parseRequest(withAddressesRevealed(payload, () => "https://example.com/")),
     run(context) {
-      const { payload, news, executionId } = context;
+      const { news, executionId } = context;
+      const payload = withAddressesRevealed(context.payload, context.secretOf ?? missingSecret);
       return news === undefined ? send(payload, context) : sendInTurn(toldPayloads(payload, news, executionId), context, send);
     },
     open: (host) => void (probes.report = (targets) => host.cannotReach?.(targets)),

@@ -2,6 +2,7 @@
 // attempt's activity for its heartbeat timeout.
 
 import { BugError, messageOf } from "../base/errors.ts";
+import { urlSecretOf } from "../definition/secret-addresses.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { latenessOf, withoutFindings, type Investigate } from "./alerts/context.ts";
@@ -55,11 +56,11 @@ function call(options: Options, executor: Executor, context: RunContext, details
 function withSecrets(
   options: Options,
   context: RunContext,
-  { secrets, namespace = "" }: StartDetails,
+  { secrets, namespace = "", payload }: StartDetails,
   run: (context: RunContext) => Promise<RunOutcome> | RunOutcome,
 ): Promise<RunOutcome> | RunOutcome {
   if (secrets === undefined) return run(context);
-  const opened = new OpenedSecrets({ namespace, sealed: secrets }, options.vault, context.output);
+  const opened = new OpenedSecrets({ namespace, sealed: secrets, urlSecret: urlSecretOf(payload) }, options.vault, context.output);
   const { pod } = context;
   const masking = {
     ...context,

@@ -27,7 +27,7 @@ export const payloadForms = {
     type: "object",
     description: "For job_type http: the request to send",
     properties: {
-      url: { type: "string", description: "Absolute http or https URL, without a user or password" },
+      url: { anyOf: [{ type: "string" }, reference], description: "Absolute http or https URL, without a user or password" },
       method: { type: "string", description: "Default: GET, or POST if there is a body. CONNECT and TRACE aren't allowed" },
       headers: {
         ...stringMap,

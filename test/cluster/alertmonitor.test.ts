@@ -30,7 +30,7 @@ test("any node's certificate that expires within 30 days is reported after a del
     raft: { membership: () => ({ index: 0, membership: { voters: [["a", "b", "c", "d"]], learners: [], places: new Map() } }) },
     history: { oldestDay: undefined },
     cold: { page: async () => [...cold.rows] },
-    retentionDays: 30,
+    retentionDays: () => 30,
     capabilitiesOf: () => ({ stateVersion: 2, entryKinds: 2 }),
     health: () => ({ judgedBy: "a", members, findings: judgeHealth(facts) }),
   };

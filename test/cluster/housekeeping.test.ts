@@ -46,7 +46,7 @@ class Leading {
         },
       },
       cold: { page: page ?? rowsAfter },
-      retentionDays: 30,
+      retentionDays: () => 30,
       capabilitiesOf: (id) => {
         const stateVersion = this.versions.get(id);
         return stateVersion === undefined ? undefined : { stateVersion, entryKinds: 2 };

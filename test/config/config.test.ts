@@ -45,7 +45,7 @@ test("defaults of a node alone", (t) => {
     http: { allowAddresses: [], refuseAddresses: [], caFile: undefined },
     shell: { enabled: false },
     alerts: { includesOutput: true, dashboardUrl: undefined, timeZone: undefined },
-    history: { retentionDays: 30 },
+    history: { retentionDays: undefined },
     storage: { logKeepMib: 64, logMemoryMib: 128, jobCapacity: 10_000_000 },
     log: { level: "info" },
     plugins: [],

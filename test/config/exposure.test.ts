@@ -30,16 +30,9 @@ test("a world-readable token or key gets a warning, as does a guessable token", 
   assert.deepEqual(exposureSamples(settings), [
     ["admin_token", 1],
     ["node_key", 1],
-    ["shell_user", 0],
   ]);
   chmodSync(folder, 0o700);
   assert.deepEqual(warnings(), [], "nobody else gets to them");
-  const shell = { enabled: true };
-  const shellWarning = exposures({ ...settings, shell })
-    .map(({ text }) => text)
-    .join();
-  assert.match(shellWarning, /^shell jobs can read this node's token.*: set shell\.user to run them as another user$/);
-  assert.deepEqual(exposures({ ...settings, shell, api: { host: "127.0.0.1", port: 1 } }), []);
   writeFileSync(token, "passwordpassword\n");
   assert.deepEqual(warnings(), [`the token in ${token} is easy to guess: create a longer one with openssl rand -hex 32`]);
 });

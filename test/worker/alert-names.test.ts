@@ -121,3 +121,22 @@ test("a later job with the id, in another namespace, gives the message no name",
   const news = await briefing("order 2001", { createdAtMs: atMs + 1, spec: { namespace: "billing", class: {} } });
   assert.doesNotMatch(JSON.stringify(email(news)), /\/ label/);
 });
+
+test("a key mentions nobody in a custom body for Slack or Discord", async () => {
+  const body = { text: "{{title}} {{text}} {{details}}" };
+  const sent = async (url: string, name: string): Promise<string> => {
+    const news = await briefing(name);
+    const named = { ...news, events: news.events.map((event) => ({ ...event, text: name })) };
+    return JSON.stringify((alertPayload({ url, body }, named, "x-9") as { body: unknown }).body);
+  };
+  assert.match(await sent("https://hooks.slack.com/services/T/B/x", "<!channel>"), /^[^<]*&lt;!channel&gt;[^<]*$/);
+  assert.doesNotMatch(await sent("https://discord.com/api/webhooks/1/t", "@everyone <@&123456789012345678>"), /@/);
+  assert.match(await sent(URL, "<!channel> @here"), /<!channel> @here/);
+});
+
+test("long names, a note and a long link still fit in a message", async () => {
+  const news = await briefing("*".repeat(500));
+  const runs = ["k3x9a2bq-8", "k3x9a2bq-7"].map((executionId) => ({ executionId, nodeId: "_".repeat(63), output: "" }));
+  const long = { ...news, runs, dashboardUrl: `https://example.com/${"p".repeat(900)}` };
+  for (const style of [slackStyle, discordStyle]) assert.ok(detailedText(long, style).length <= style.maxChars);
+});

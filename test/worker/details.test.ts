@@ -152,6 +152,7 @@ async function fetchDetails(cluster: Cluster): Promise<[FailedRun?, ...string[]]
     self: "a",
     query: async (query) =>
       Object.assign({ kind: query.kind } as Answer, {
+        nodes: [],
         cluster: { members: [{ id: "a" }, { id: "b" }, { id: "c" }] },
         execution: "executionId" in query && query.executionId === "x-9" ? { jobId: "page", news } : { nodeId: ranOn, ...execution },
         job: "jobId" in query && query.jobId === "page" ? { spec: { namespace: "ops" } } : { spec: { namespace, class: {} }, createdAtMs },

@@ -1,6 +1,6 @@
 // Routes to log in, log out and identify the caller, for browsers and the CLI.
 
-import { COPIES_HEADER } from "../../base/call-copies.ts";
+import { CALL_HEADER, COPIES_HEADER } from "../../base/call-copies.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
 import { formatInstant } from "../../base/time.ts";
 import { permissions } from "../../jobs/access.ts";
@@ -33,7 +33,7 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
       ...reads("GET", `${PREFIX}/auth/me`, "signed-in", "any"),
       summary: "Returns the caller, their permissions, and the cluster they are calling",
       answers: { 200: answers.me },
-      handle: ({ caller }) => withNode(backend, describeCaller(caller, parts)),
+      handle: ({ caller, header }) => withNode(backend, describeCaller(caller, parts), header(CALL_HEADER) !== undefined),
     }),
     route({
       method: "POST",
@@ -171,9 +171,9 @@ function describeCaller({ name, number, rights, via, expiresAtMs }: Requester, {
 }
 
 /** Clients check a member with this route, and learn from its header whether they may copy a change (H56). */
-async function withNode(backend: Backend, caller: object): Promise<Result> {
+async function withNode(backend: Backend, caller: object, hasCallHeader: boolean): Promise<Result> {
   const { selfId, version } = backend.memberApi();
   const { cluster } = (await read(backend, "itself", { kind: "cluster" }, "stale")).answer;
   const node = { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };
-  return { body: { ...caller, ...node }, headers: { [COPIES_HEADER]: "1" } };
+  return { body: { ...caller, ...node }, headers: { [COPIES_HEADER]: hasCallHeader ? "1" : "0" } };
 }

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { alertForms, alertWarnings } from "../../protocol/alert-channels.ts";
+import { alertForms, alertWarnings, withAddressHidden, type SecretStore } from "../../protocol/alert-channels.ts";
 import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -120,8 +120,16 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
   const { in: home, namespace = home } = options;
   if (home !== undefined && namespace !== home) throw new PawlError("invalid", "give only one of --in and --namespace");
   if (home !== undefined) checkNamespace(home, "--in");
-  const job = { ...form, ...(home !== undefined && { namespace: home }), alert: alertOf({ ...options, namespace }) };
-  const done = await submitAlert(context.connect(options), name, channel, job);
+  const place = home === undefined ? {} : { namespace: home };
+  const job = { ...place, alert: alertOf({ ...options, namespace }) };
+  const client = context.connect(options);
+  const secrets: SecretStore = {
+    set: (secret, value) => client.secrets.set(secret, value, place),
+    remove: (secret) => client.secrets.remove(secret, place),
+  };
+  const stateVersion = form.job_type === "http" ? (await client.cluster.status()).state_version : undefined;
+  const naming = { alert: name ?? `alert-${channel}`, random: context.io.system.random(), stateVersion };
+  const done = await withAddressHidden(form, naming, secrets, (hidden) => submitAlert(client, name, channel, { ...hidden, ...job }));
   showDone(done, options, context);
   for (const warning of alertWarnings(channel, target, job.alert.on)) context.io.stderr.write(`warning: ${warning}\n`);
   if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a test message\n`);

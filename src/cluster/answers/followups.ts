@@ -48,7 +48,7 @@ type Parts = {
   readonly cold: ColdPages;
   readonly slices: Slices;
   readonly kept: KeptCounts;
-  readonly retentionDays: number;
+  readonly retentionDays: () => number;
 };
 
 type LetterPlaces = PlaceFilter & Pick<DeadLetterQuery, "isChild">;
@@ -61,7 +61,7 @@ export class FollowUps {
   private readonly cold: ColdPages;
   private readonly slices: Slices;
   private readonly kept: KeptCounts;
-  private readonly retentionDays: number;
+  private readonly retentionDays: () => number;
   private readonly summaries = new Kept<string, { readonly changes: number; readonly summary: FailureSummary }>(SUMMARIES_KEPT);
   private isCounting = false;
 
@@ -250,7 +250,7 @@ export class FollowUps {
   /** A dead letter goes with its job, which is kept until the day on which it finished leaves the history, or its `keep` ends. */
   private expiryOf(jobId: string): number | undefined {
     const ended = findJob(this.state, jobId) === 0 ? findEnded(this.state, jobId) : undefined;
-    return ended && Math.min(ended.keptUntilMs ?? Infinity, (Math.floor(ended.endedAtMs / DAY_MS) + 1 + this.retentionDays) * DAY_MS);
+    return ended && Math.min(ended.keptUntilMs ?? Infinity, (Math.floor(ended.endedAtMs / DAY_MS) + 1 + this.retentionDays()) * DAY_MS);
   }
 
   alerts(): AlertView[] {

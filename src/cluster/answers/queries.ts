@@ -105,7 +105,8 @@ export class Queries {
   readonly results: ResultWaits;
 
   constructor(
-    state: State, stored: HistoryReader, cold: ColdPages, system: System, retentionDays: number = limits.historyRetentionDefaultDays,
+    state: State, stored: HistoryReader, cold: ColdPages, system: System,
+    retentionDays: () => number = () => limits.historyRetentionDefaultDays,
   ) {
     const history = withoutErased(state, stored);
     this.state = state;

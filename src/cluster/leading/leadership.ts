@@ -20,7 +20,7 @@ import { upgradePending } from "../../jobs/versions.ts";
 import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { keyForLog, seenKey } from "../../jobs/tables/keys.ts";
-import { judge } from "../../planner/authorization.ts";
+import { judge, UNJUDGED } from "../../planner/authorization.ts";
 import { planChange } from "../../planner/changes.ts";
 import type { Plannable } from "../../planner/changes.ts";
 import { DueCheck } from "../../planner/duecheck.ts";
@@ -54,6 +54,7 @@ import { EntryWriter } from "./entry-writer.ts";
 import { KeyUpkeep } from "../../planner/key-upkeep.ts";
 import { newJobWaitsMs } from "../../jobs/apply/startnew.ts";
 import { nextTendingMs, tendCommand } from "../../planner/workflow-changes.ts";
+import { withCommandsMarked } from "../../planner/command-trust.ts";
 
 /** Offers an entry to the log; undefined when it is not taken now. */
 export type Propose = (data: Uint8Array) => { index: number; term: number } | undefined;
@@ -516,7 +517,8 @@ export class Leadership {
       const key = keyForLog(waiting.key);
       const isKnown = (): boolean => key !== undefined && seenKey(this.state, key) !== undefined;
       const judged = judge(this.state, change, isKnown);
-      const { settle, command } = planChange(this.state, this.book, change, key, clockMs, this.servedSinceMs);
+      const marked = judged === undefined || judged.actor.index === UNJUDGED ? change : withCommandsMarked(this.state, change);
+      const { settle, command } = planChange(this.state, this.book, marked, key, clockMs, this.servedSinceMs);
       if (settle) out.command({ kind: "plan", items: settle });
       out.command(judged === undefined ? command : { kind: "as", ...judged, command }, waiting);
     } catch (error) {

@@ -31,7 +31,7 @@ export type HousekeepingParts = {
     readonly bodies?: { readonly appendedBytes: number };
   };
   readonly cold: ColdPages;
-  readonly retentionDays: number;
+  retentionDays(): number;
   /** The state version at which this member holds the cluster. */
   readonly heldVersion?: number | undefined;
   readonly diskPace?: DiskPace;
@@ -48,6 +48,10 @@ export type HousekeepingIo = {
   alarm(message: string): void;
   failed(error: unknown): void;
 };
+
+export function othersIn({ voters, learners }: ReturnType<Raft["membership"]>["membership"], self: string): string[] {
+  return [...voters.flat(), ...learners].filter((id) => id !== self);
+}
 
 export class Housekeeping {
   private readonly parts: HousekeepingParts;
@@ -88,8 +92,7 @@ export class Housekeeping {
   /** What all members understand, this one included; 0 while one is not linked. */
   private understood(): number {
     const { self, state, raft, capabilitiesOf, heldVersion = state.versions.max } = this.parts;
-    const { voters, learners } = raft.membership().membership;
-    const others = [...voters.flat(), ...learners].filter((id) => id !== self);
+    const others = othersIn(raft.membership().membership, self);
     return Math.min(heldVersion, ...others.map((id) => capabilitiesOf(id)?.stateVersion ?? 0));
   }
 
@@ -106,7 +109,7 @@ export class Housekeeping {
     // A job that was deleted before it ran has a body, but no record.
     const days = [history.oldestDay, state.segments.oldestDay].filter((day) => day !== undefined);
     const oldestDay = days.length === 0 ? undefined : Math.min(...days);
-    const command = historyDrop(state, { days: retentionDays, everyMs: pace.historyDropMs }, oldestDay);
+    const command = historyDrop(state, { days: retentionDays(), everyMs: pace.historyDropMs }, oldestDay);
     if (command) this.io.propose(command);
   }
 }

@@ -47,7 +47,9 @@ export function keepOffer(
   };
 }
 
-/** Whether the cluster still lists a job type that only an earlier process of this node could run. */
+/** Whether the cluster still lists work that only an earlier process of this node could run. */
 export function hasInheritedTypes({ nodes }: State, { node, offer }: CoreOptions): boolean {
-  return nodes.find(node)?.offer?.types?.some((type) => offer?.types?.includes(type) === false) === true;
+  const listed = nodes.find(node)?.offer;
+  if (listed?.sharesUser === false && offer?.sharesUser === true) return true;
+  return listed?.types?.some((type) => offer?.types?.includes(type) === false) === true;
 }

@@ -3,9 +3,9 @@
 import { useState } from "preact/hooks";
 import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { option } from "../ui/filter.tsx";
-import { alertWarnings } from "../../protocol/alert-channels.ts";
+import { alertWarnings, withAddressHidden, type AlertForm, type SecretStore } from "../../protocol/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
-import { change } from "../app/api.ts";
+import { change, fetchApi } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
 import {
   EVENTS,
@@ -21,6 +21,11 @@ import { Text } from "../editor/text-field.tsx";
 import { textIn, withField, type Fields } from "../editor/draft.ts";
 import { DurationField } from "../editor/policy-fields.tsx";
 
+const secrets: SecretStore = {
+  set: (name, value) => change("Storing the alert's address", "PUT", `/secrets/${name}`, { value }),
+  remove: (name) => change("Deleting the alert's address", "DELETE", `/secrets/${name}`),
+};
+
 export function AddAlertForm({ taken, ...props }: CreateProps & { readonly taken: readonly string[] }) {
   const [typed, setTyped] = useState<Typed>(DEFAULT_ALERT);
   const needed = ["jobs:write", "settings:write", ...(typed.kind === "command" ? (["shell:write"] as const) : [])] as const;
@@ -29,8 +34,11 @@ export function AddAlertForm({ taken, ...props }: CreateProps & { readonly taken
   const { asks, hint } = alertChannels[typed.kind];
   const name = defaultAlertName(typed.kind, taken);
   const add = async (): Promise<Notice> => {
-    const definition = alertDefinition({ ...typed, id: typed.id.trim() || name });
-    const { job_id: id } = await change<{ job_id: string }>("Creating the alert", "POST", "/jobs", definition);
+    const alert = typed.id.trim() || name;
+    const { state_version: stateVersion } = (await fetchApi<{ state_version?: number }>("/cluster")).body;
+    const submit = (form: AlertForm): Promise<{ job_id: string }> => change("Creating the alert", "POST", "/jobs", form);
+    const naming = { alert, random: Math.random(), stateVersion };
+    const { job_id: id } = await withAddressHidden(alertDefinition({ ...typed, id: alert }), naming, secrets, submit);
     return { text: `${id} was created. Click Test to check that its messages arrive.` };
   };
   return (

@@ -1,7 +1,8 @@
 // Describes an alert's recipient, events and status, and builds the definition and command for a new alert.
 
 import { isObject, typeable } from "../../base/values.ts";
-import { alertForms } from "../../protocol/alert-channels.ts";
+import { urlSecretOf } from "../../definition/secret-addresses.ts";
+import { alertForms, type AlertForm } from "../../protocol/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
 import { toIsoDuration, shellScriptOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";
@@ -30,6 +31,8 @@ export function describeRecipient(type: string, payload: unknown): string {
     return Array.isArray(to) ? to.join(", ") : textIn(payload, "to");
   }
   if (type === "http") {
+    const secret = urlSecretOf(payload);
+    if (secret !== undefined) return `the URL in the secret ${secret}`;
     const url = URL.parse(textIn(payload, "url"));
     return HOSTS.find(([host]) => host.test(url?.hostname ?? ""))?.[1] ?? url?.host ?? "";
   }
@@ -83,7 +86,7 @@ export function defaultAlertName(kind: AlertKind, taken: readonly string[]): str
   return names.find((name) => !taken.includes(name)) ?? "";
 }
 
-export function alertDefinition({ kind, target, on, after, pattern, type = "", skipsChildren, id }: NewAlert): object {
+export function alertDefinition({ kind, target, on, after, pattern, type = "", skipsChildren, id }: NewAlert): AlertForm & { readonly alert: object } {
   if (target.trim() === "") throw new Error(`${alertChannels[kind].asks} is required`);
   if (on.length === 0) throw new Error("Choose at least one event");
   const isOverdue = on.includes("overdue");

@@ -23,6 +23,7 @@ import { InputsField } from "../jobs/upcoming-runs.tsx";
 import { AlertFields } from "../alerts/alert-form.tsx";
 import { describeRecipient } from "../alerts/describe.ts";
 import { nodeNowMs } from "../app/node-time.ts";
+import { urlSecretOf } from "../../definition/secret-addresses.ts";
 
 type PartProps = { readonly fields: Fields; readonly change: Change };
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
@@ -128,6 +129,8 @@ function Target({ fields, change, isTypeChosen }: PartProps & { readonly isTypeC
   if (type === "shell") return <Shell fields={fields} change={change} />;
   const { name, ...words } = TARGETS.get(String(type)) ?? { label: "", name: "" };
   if (name === "") return <p class="about soft">It runs {String(type)}. Its payload is under “All fields as JSON”.</p>;
+  const secret = type === "http" ? urlSecretOf(payload) : undefined;
+  if (secret !== undefined) return <p class="about soft">Its URL is in the secret {secret}. To change it, set that secret again.</p>;
   const set = (typed: string): void => change({ payload: withField(payload, name, name === "image" ? typed.trim() : typed) });
   const value = type === "email" ? describeRecipient(type, payload) : textIn(payload, name);
   return <Text key={name} {...words} field={`payload.${name}`} value={value} set={set} />;

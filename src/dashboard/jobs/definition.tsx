@@ -15,6 +15,7 @@ import { describeEvents, describeMatch } from "../alerts/describe.ts";
 import { UpstreamList } from "../editor/dependency-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { inputLines } from "../actions/trigger-skip.ts";
+import { urlSecretOf } from "../../definition/secret-addresses.ts";
 
 const overlaps: Readonly<Record<string, string>> = {
   skip: "skip the new run",
@@ -155,6 +156,7 @@ function commandOf({ job_type: type, payload, alert }: Job): string {
   const line = type === "container" ? "" : (shellScriptOf(payload) ?? textIn(payload, "command"));
   const listed = (name: string): string[] => (isObject(payload) && Array.isArray(payload[name]) ? payload[name].map(String) : []);
   const words = type === "container" ? [textIn(payload, "image"), ...listed("entrypoint"), ...listed("command")] : listed("argv");
-  const url = textIn(payload, "url");
+  const secret = urlSecretOf(payload);
+  const url = secret === undefined ? textIn(payload, "url") : `[secret ${secret}]`;
   return line || typeable(words) || (url === "" ? "" : `${methodOf({ payload, alert })} ${url}`);
 }

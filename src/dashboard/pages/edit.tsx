@@ -21,6 +21,7 @@ import { nameOf } from "../app/job-names.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
 import { jobPath, type Action } from "../actions/actions.ts";
 import { nodeNowMs } from "../app/node-time.ts";
+import { urlSecretOf } from "../../definition/secret-addresses.ts";
 
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
@@ -45,7 +46,7 @@ function withTime(fields: Fields): Fields {
 /** Validates the form before it is sent, and clears the server's errors from the previous attempt. */
 function validate({ job_type: type, payload }: Fields = {}): string | undefined {
   const field = type === "http" ? "payload.url" : "payload.argv";
-  const text = type === "http" ? textIn(payload, "url") : type === "shell" ? shellScriptOf(payload) : undefined;
+  const text = type === "http" ? (urlSecretOf(payload) ?? textIn(payload, "url")) : type === "shell" ? shellScriptOf(payload) : undefined;
   return findInvalidInput() ?? showFieldErrors(text?.trim() === "" ? [{ field, detail: "is empty" }] : []);
 }
 

@@ -258,10 +258,12 @@ export function lacksLargeValues({ worker }: NodeRow, { hasLargeValues }: ClassS
 
 export function acceptsJob(
   { offer, worker, rules }: Pick<NodeRow, "offer" | "worker" | "rules">,
-  { jobType, namespace, needsSteps, abilities = 0 }: Pick<RunNeeds, "jobType" | "namespace" | "needsSteps" | "abilities">,
+  needs: Pick<RunNeeds, "jobType" | "namespace" | "needsSteps" | "abilities" | "isUntrusted">,
 ): boolean {
+  const { jobType, namespace, needsSteps, abilities = 0, isUntrusted } = needs;
   // Every member can take a backup. A worker must never get its credentials, whatever types it offers (H32).
   if (namespace === SYSTEM_NAMESPACE) return worker === undefined;
+  if (isUntrusted === true && worker === undefined && offer?.sharesUser !== false) return false;
   if (needsSteps === true && !supportsSteps({ worker })) return false;
   if (!hasAbilities(offer, jobType, abilities)) return false;
   const types = offer?.types ?? (rules.tellTypes ? builtInTypes : undefined);

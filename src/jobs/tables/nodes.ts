@@ -10,7 +10,17 @@ import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { StoredHalt } from "./groups.ts";
 
 /** What a node has for jobs that say what they need, and which types it runs: any, while it has not said. */
-export type NodeOffer = ResourcesSpec & Pick<WorkerOffer, "bootId" | "withdrawn"> & { readonly types?: readonly string[] | undefined };
+export type NodeOffer = ResourcesSpec & Pick<WorkerOffer, "bootId" | "withdrawn"> & { readonly types?: readonly string[] | undefined } &
+  MemberSettings;
+
+/** The settings of a member that the others go by, even while it is down. A member of 0.7.0 publishes none. */
+export type MemberSettings = {
+  /** Whether commands run as the member's own user, and so can read its admin token. */
+  readonly sharesUser?: boolean | undefined;
+  /** Undefined if it doesn't set `history.retention_days`. */
+  readonly retentionDays?: number | undefined;
+  readonly hidesAlertOutput?: boolean | undefined;
+};
 
 /** Of one that is no member. */
 export type WorkerRow = {

@@ -5,7 +5,7 @@
 import { limits } from "../../limits.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { StoredHalt } from "../tables/groups.ts";
-import type { NodeRow } from "../tables/nodes.ts";
+import type { MemberSettings, NodeRow } from "../tables/nodes.ts";
 
 /** A "draining" node gets no new work until it is resumed. A "leaving" node finishes its runs and exits. */
 export const nodeStates = ["up", "draining", "leaving", "down"] as const;
@@ -27,7 +27,7 @@ export type NodeView = {
   readonly version?: string | undefined;
   readonly halt?: StoredHalt | undefined;
   /** The node's total resources (undefined until reported), and how much its running jobs have reserved. */
-  readonly offer?: ResourcesSpec | undefined;
+  readonly offer?: (ResourcesSpec & MemberSettings) | undefined;
   readonly reserved?: ResourcesSpec | undefined;
 };
 

@@ -84,7 +84,7 @@ function blocksOf(content: Briefing, style: TextStyle, roomChars: number): Reado
   return new Map(
     shown.flatMap((run) => {
       const event = events.find((each) => isRunProblem(each) && each.executionId === run.executionId);
-      return event === undefined ? [] : [[event, blockOf(event, run, content, style, maxChars)] as const];
+      return event === undefined ? [] : [[event, truncate(blockOf(event, run, content, style, maxChars), maxChars)] as const];
     }),
   );
 }

@@ -2,7 +2,7 @@
 // form.
 
 import { isDeepStrictEqual } from "node:util";
-import { isDiscordUrl, serviceBodies, withDiscordVersion, type Service } from "../../base/alertservices.ts";
+import { isDiscordUrl, isSlackUrl, serviceBodies, withDiscordVersion, type Service } from "../../base/alertservices.ts";
 import { limits } from "../../limits.ts";
 import type { Briefing } from "./context.ts";
 import { detailedText, discordStyle, plainStyle, slackStyle, type TextStyle } from "./details.ts";
@@ -58,20 +58,34 @@ function urlFor(url: string, body: unknown, expected: unknown): string {
 /**
  * Adapts the placeholder values to the receiver. If Pawl generated the body, {{text}} becomes the detailed message, and {{title}} has the
  * job's name. A custom Discord body may put the text in a code block, where escapes would be visible. So for such a body, the text isn't
- * escaped, but its Markdown links are disabled.
+ * escaped, but its Markdown links and mentions are disabled.
  */
 function valuesFor(url: string, body: unknown, news: Briefing, values: TemplateValues): TemplateValues {
   const service = serviceOf(body);
   if (service !== undefined) return { ...values, title: subjectFor(service, news), text: detailedText(news, styles[service]) };
+  if (isSlackUrl(url)) {
+    const quote: TextStyle["quote"] = (lines) => slackText(plainStyle.quote(lines));
+    const details = detailedText(news, { ...plainStyle, escape: slackText, quote });
+    return { ...values, title: slackText(values.title), text: truncate(slackText(values.text), limits.alertTextMaxChars), details };
+  }
   if (!isDiscordUrl(url)) return values;
-  const text = truncate(values.text.replaceAll("](", "] ("), limits.alertTextMaxChars);
-  return { ...values, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
+  const text = truncate(withoutMentions(values.text.replaceAll("](", "] (")), limits.alertTextMaxChars);
+  const details = withoutMentions(detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }));
+  return { ...values, title: withoutMentions(values.title), text, details };
 }
 
-/** Slack reads markup in the title, so a key like <!channel> would mention everyone. */
 function subjectFor(service: Service, news: Briefing): string {
-  const subject = alertSubject(news);
-  return service === "slack" ? subject.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;") : subject;
+  return service === "slack" ? slackText(alertSubject(news)) : alertSubject(news);
+}
+
+/** Otherwise a key like <!channel> would mention everyone. */
+function slackText(text: string): string {
+  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+}
+
+/** Uses the full-width at sign, which Discord doesn't take for a mention. The text keeps its length. */
+function withoutMentions(text: string): string {
+  return text.replace(/@(?=everyone|here|[!&]?\d{17})/g, "\uff20");
 }
 
 /** Fills the body's placeholders. A JSON string is parsed first, so that a quote in an error message can't break the JSON. */

@@ -3,6 +3,7 @@
 // the worker is upgraded.
 
 import { ByteWriter } from "../../base/bytes.ts";
+import { hasSecretAddress } from "../../definition/secret-addresses.ts";
 import { resultOutcome } from "../../jobs/items.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
@@ -19,7 +20,9 @@ export const OFFER_HEADER = "pawl-offer";
 /** Something that an attempt can need, and that only a worker of the newest state version has. */
 export type WorkerFeature = { readonly name: string; isNeededBy(details: StartDetails, jobType: string): boolean };
 
-const newFeatures: readonly WorkerFeature[] = [];
+const newFeatures: readonly WorkerFeature[] = [
+  { name: "a secret URL or key", isNeededBy: ({ payload }, jobType) => jobType === "http" && hasSecretAddress(payload) },
+];
 
 export type SiftedStarts = { readonly starts: StartBatch; readonly givenBack: ResultBatch | undefined };
 

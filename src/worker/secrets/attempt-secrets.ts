@@ -1,13 +1,14 @@
 // Decrypts an attempt's secrets for its executor, and masks them in its output, result and error.
 
 import { jsonOrText } from "../../handler/values.ts";
+import { limits } from "../../limits.ts";
 import type { OutputSink, RunOutcome } from "../executor.ts";
 import { unprocessable } from "../payload.ts";
 import type { Vault } from "./vault.ts";
 import { Mask, MaskedOutput } from "./mask.ts";
 import type { SecretOf } from "./references.ts";
 
-export type EncryptedSecrets = { readonly namespace: string; readonly sealed: Readonly<Record<string, string>> };
+export type EncryptedSecrets = { readonly namespace: string; readonly sealed: Readonly<Record<string, string>>; readonly urlSecret?: string | undefined };
 
 export class OpenedSecrets {
   readonly output: MaskedOutput;
@@ -16,14 +17,17 @@ export class OpenedSecrets {
   private readonly values = new Map<string, string>();
   private readonly unreadable = new Set<string>();
 
-  constructor({ namespace, sealed }: EncryptedSecrets, vault: Pick<Vault, "decrypt">, output: OutputSink) {
+  constructor({ namespace, sealed, urlSecret = "" }: EncryptedSecrets, vault: Pick<Vault, "decrypt">, output: OutputSink) {
     this.namespace = namespace;
     for (const [name, text] of Object.entries(sealed)) {
       const value = vault.decrypt(namespace, name, text);
       if (value === undefined) this.unreadable.add(name);
       else this.values.set(name, value);
     }
-    this.mask = new Mask(this.values);
+    // Servers quote a request's path in their errors, and that is the secret part of a webhook's URL.
+    const { pathname = "", search = "" } = URL.parse(this.values.get(urlSecret) ?? "") ?? {};
+    const parts = [pathname, search.slice(1)].filter((part) => part.length >= limits.secretMinBytes);
+    this.mask = new Mask([...this.values, ...parts.map((part) => [urlSecret, part] as const)]);
     this.output = new MaskedOutput(this.mask, output);
   }
 

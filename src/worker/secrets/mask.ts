@@ -14,7 +14,7 @@ export class Mask {
   private readonly needles: readonly Needle[];
   private readonly beginnings: ReadonlySet<number>;
 
-  constructor(secrets: ReadonlyMap<string, string>) {
+  constructor(secrets: Iterable<readonly [name: string, value: string]>) {
     const found = new Map<string, string>();
     for (const [name, value] of secrets) for (const text of encodingsOf(value)) if (!found.has(text)) found.set(text, `[secret ${name}]`);
     // Longest first, so the longest match at a position wins.

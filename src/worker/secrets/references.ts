@@ -1,5 +1,6 @@
 // Parses secret references such as {"$secret": "stripe", "prefix": "Bearer "}, and checks where a payload may use them.
 
+import { hasSecretAddress, isReference, mapAddresses } from "../../definition/secret-addresses.ts";
 import { limits } from "../../limits.ts";
 import { unprocessable } from "../payload.ts";
 
@@ -37,6 +38,12 @@ export function revealed(value: unknown, field: string, secretOf: SecretOf): unk
   return prefix + secretOf($secret);
 }
 
+/** Resolves the references in an HTTP job's URL and PagerDuty key. */
+export function withAddressesRevealed(payload: unknown, secretOf: SecretOf): unknown {
+  if (!hasSecretAddress(payload)) return payload;
+  return mapAddresses(payload, (value, field) => (isReference(value) ? revealed(value, field, secretOf) : value));
+}
+
 /** The payload fields that may contain secret references, by job type. */
 const SECRET_FIELDS: Readonly<Record<string, readonly string[]>> = {
   http: ["headers", "sign"],
@@ -55,10 +62,11 @@ export function checkReferences(jobType: string, payload: unknown): void {
   if (!supportsSecrets(jobType)) return;
   const allowed = SECRET_FIELDS[jobType] ?? [];
   if (Object.hasOwn(payload, "$secret")) refuseReferences(payload, "payload");
-  for (const [name, part] of Object.entries(payload)) if (!allowed.includes(name)) refuseReferences(part, `payload.${name}`);
+  const rest = jobType === "http" ? (withAddressesRevealed(payload, uncheckedSecret) as object) : payload;
+  for (const [name, part] of Object.entries(rest)) if (!allowed.includes(name)) refuseReferences(part, `payload.${name}`);
 }
 
-const whereAllowed = "headers and sign of an http job, env of a shell job, and env and registry of a container job";
+const whereAllowed = "url, headers, sign and body.routing_key of an http job, env of a shell job, and env and registry of a container job";
 
 function refuseReferences(value: unknown, field: string): void {
   if (typeof value !== "object" || value === null) return;

@@ -122,11 +122,12 @@ class Watch:
         return [in_thread(partial(self._ask, turn, home)) for turn, home in zip(turns, homes)]
 
     def _ask(self, turn: int, home: Connections) -> Alternative | None:
-        response = home.send(home.take(2 * CHECK_SECONDS), "GET", home.server.prefix + CHECK_PATH, None, self._headers())
+        headers = {**self._headers(), "Pawl-Call": "check"}
+        response = home.send(home.take(2 * CHECK_SECONDS), "GET", home.server.prefix + CHECK_PATH, None, headers)
         member = response.headers.get("Pawl-Node")
         response.read()
         self.heard(home, member)
-        return Alternative(turn, "Pawl-Copies" in response.headers) if response.status == 200 and member is not None else None
+        return Alternative(turn, response.headers.get("Pawl-Copies") == "1") if response.status == 200 and member is not None else None
 
 
 class Stopwatch:

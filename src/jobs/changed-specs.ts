@@ -1,0 +1,48 @@
+// Finds the job definitions that a change would store.
+
+import { parseClass } from "../definition/stored.ts";
+import type { JobSpec } from "../definition/spec.ts";
+import { Bulk, BulkWriter, withMode } from "./bulk.ts";
+import type { Change, StepChange } from "./views.ts";
+
+export type UpdateChange = Extract<Change, { kind: "update" }>;
+
+/** `created` gets each new job of the type. `updated` gets every update, since that needn't name a type. */
+export type SpecMapper = { created(spec: JobSpec): JobSpec; updated(change: UpdateChange): UpdateChange };
+
+/** Returns the change with other definitions. */
+export function mapSpecs<T extends Change>(change: T, jobType: string, mapper: SpecMapper): T;
+export function mapSpecs(change: Change, jobType: string, mapper: SpecMapper): Change {
+  const mapped = (spec: JobSpec): JobSpec => (spec.class.jobType === jobType ? mapper.created(spec) : spec);
+  switch (change.kind) {
+    case "create":
+    case "replace":
+      return change.spec.class.jobType === jobType ? { ...change, spec: mapped(change.spec) } : change;
+    case "signal":
+      return change.start === undefined ? change : { ...change, start: mapped(change.start) };
+    case "update":
+      return mapper.updated(change);
+    case "manage_step":
+      return { ...change, change: change.change && mapSpecs<StepChange>(change.change, jobType, mapper) };
+    case "create_many": {
+      const bulk = new Bulk(change.batch);
+      if (!bulk.classes.some((text) => parseClass(text).jobType === jobType)) return change;
+      const writer = new BulkWriter();
+      for (let at = 0; at < bulk.count; at++) writer.add(bulk.jobId(at), mapped(bulk.spec(at)));
+      return { ...change, batch: bulk.mode === undefined ? writer.take() : withMode(writer.take(), bulk.mode) };
+    }
+    default:
+      return change;
+  }
+}
+
+/** Whether the change stores a payload that passes the test, for a job that may have this type. */
+export function storesPayload(change: Change, jobType: string, test: (payload: unknown) => boolean): boolean {
+  let isFound = false;
+  const look = <T>(value: T, payload: unknown): T => {
+    isFound ||= test(payload);
+    return value;
+  };
+  mapSpecs(change, jobType, { created: (spec) => look(spec, spec.payload), updated: (update) => look(update, update.patch.payload) });
+  return isFound;
+}
