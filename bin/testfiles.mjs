@@ -34,7 +34,7 @@ export const parts = {
   processes: [
     "process/",
     ...under("library", "actions package hosts cluster"),
-    ...under("cli", "import onerun recovery rollback"),
+    ...under("cli", "import onerun recovery rollback exact-input"),
     "api/passwords.",
   ],
   example: ["example/"],

@@ -21,15 +21,18 @@ import type { Connections } from "../net/connections.ts";
 import { connectionMetrics } from "./http/client-connections.ts";
 import { clusterHealthRoutes } from "./routes/health.ts";
 import { backupQuery, bodyRoutes, presentSpan } from "./routes/bodies.ts";
-import type { ForcedRemovals } from "./routes/forced-removal.ts";
+import type { ForcedRemovals, RemovalLoss } from "./routes/forced-removal.ts";
+import type { RemovalDrains } from "./routes/removal-drain.ts";
+import { parseDuration } from "../base/time.ts";
 import { spaceRoutes } from "./routes/space.ts";
+import { limits } from "../limits.ts";
 
 const BACKUP_TYPE = "application/octet-stream";
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 /** `metrics`: what the face adds of itself. */
 export function clusterRoutes(
-  backend: Backend, system: System, connections: Connections, removals: ForcedRemovals,
+  backend: Backend, system: System, connections: Connections, removals: Removals,
   metrics: () => string, openApi: (host: string) => Promise<object>,
 ): readonly Route[] {
   return [
@@ -97,6 +100,8 @@ export function clusterRoutes(
   ];
 }
 
+type Removals = { readonly forced: ForcedRemovals; readonly drains: RemovalDrains };
+
 function growRoute(backend: Backend): Route {
   return route({
     method: "POST", path: `${PREFIX}/cluster/grow`, permission: "cluster:admin", reach: "cluster", change: true, audit: "command",
@@ -109,7 +114,7 @@ function growRoute(backend: Backend): Route {
   });
 }
 
-function memberRoutes(backend: Backend, system: System, removals: ForcedRemovals): readonly Route[] {
+function memberRoutes(backend: Backend, system: System, removals: Removals): readonly Route[] {
   const members = `${PREFIX}/cluster/members`;
   const one = `${members}/{member_id}`;
   const admin = {
@@ -119,19 +124,19 @@ function memberRoutes(backend: Backend, system: System, removals: ForcedRemovals
     route({
       ...admin, method: "POST", path: members, audit: "member.add", body: newMember, query: noQuery,
       summary: "Adds a member, initially as a learner",
-      handle: async ({ body: { id, peer, api, role = "voter" } }) => {
+      handle: async ({ body: { id, peer, api, role = "voter" }, origin }) => {
         await backend.cluster.change({ kind: "add", member: { id, peer, api: hostPort(api) }, as: role });
+        await removals.drains.undo(id, origin);
         return seen(backend, system, (cluster) => (role === "voter" ? votes(cluster, id) : memberOf(cluster, id) !== undefined));
       },
     }),
     route({
-      ...admin, method: "DELETE", path: one, audit: "member.remove", summary: "Removes a member", query: removeQuery,
+      ...admin, method: "DELETE", path: one, audit: "member.remove", query: removeQuery,
+      summary: "Drains a member, waits for its runs, and removes it",
       handle: async ({ param, query, origin }) => {
         const id = param("member_id");
-        const remove = (): Promise<void> => backend.cluster.change({ kind: "remove", id, force: query.force ?? false });
-        const revoke = query.revoke === true ? (): Promise<void> => revoked(backend, id, system, origin, remove) : undefined;
-        const lost = await (query.force === true ? removals.remove(id, revoke) : (revoke?.() ?? removals.removeAfterHistory(id, remove)));
-        const losses = { ...(lost?.bodies && { bodies_lost: presentSpan(lost.bodies) }), ...(lost?.runs && { runs_lost: lost.runs }) };
+        const lost = await removeMember(backend, system, removals, { id, origin, ...query });
+        const losses = { ...(lost.bodies && { bodies_lost: presentSpan(lost.bodies) }), ...(lost.runs && { runs_lost: lost.runs }) };
         return seen(backend, system, (cluster) => memberOf(cluster, id) === undefined, losses);
       },
     }),
@@ -163,6 +168,17 @@ function memberRoutes(backend: Backend, system: System, removals: ForcedRemovals
       },
     }),
   ];
+}
+
+type Removing = { readonly id: string; readonly origin: ChangeOrigin; readonly force?: boolean; readonly revoke?: boolean; grace?: string };
+
+async function removeMember(backend: Backend, system: System, { forced, drains }: Removals, asked: Removing): Promise<RemovalLoss> {
+  const { id, origin, force = false, grace } = asked;
+  const graceMs = Math.min(limits.removalGraceMs, grace === undefined ? Infinity : parseDuration(grace, "grace"));
+  const remove = (): Promise<void> => backend.cluster.change({ kind: "remove", id, force });
+  const revoke = (): Promise<void> => revoked(backend, id, system, origin, remove);
+  if (asked.revoke === true) return force ? forced.remove(id, revoke) : revoke().then(() => ({}));
+  return drains.before({ id, force, graceMs, origin }, () => (force ? forced.remove(id) : forced.removeAfterHistory(id, remove)));
 }
 
 /** (M1) */

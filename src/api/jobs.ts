@@ -15,7 +15,6 @@ import { placed, scoped } from "./access/new-jobs.ts";
 import type { Backend } from "./backend.ts";
 import { calendared } from "./job-input/calendar-days.ts";
 import { changed, changedJob, notThere } from "./responses/change-result.ts";
-import { withOverlapWarning } from "./responses/trigger-warning.ts";
 import { changeIn, submissionOf } from "./job-input/round-trip.ts";
 import { derivedId, timeOrderedId } from "./jobid.ts";
 import { presentGraph, presentJob, presentListedJob } from "./present.ts";
@@ -139,9 +138,7 @@ function aroundRoutes(backend: Backend): readonly Route[] {
         const inputs = givenInputs(body.inputs);
         if (inputs && body.restart) throw new PawlError("unprocessable", "restart: can't be combined with inputs", { field: "restart" });
         const own = { ...(inputs && { inputs }), ...restartOf(body.restart, body.keep_signals) };
-        const jobId = param("job_id");
-        const triggered = await changedJob(backend, { kind: "trigger", jobId, ...own }, origin);
-        return body.restart ? triggered : withOverlapWarning(backend, jobId, origin, triggered);
+        return changedJob(backend, { kind: "trigger", jobId: param("job_id"), ...own }, origin);
       },
     }),
   ];

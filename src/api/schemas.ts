@@ -265,6 +265,7 @@ export const removeQuery = input({
     description: "Proceed even if the cluster would tolerate fewer failures, or lose bodies. It still waits for a copy in progress",
   })),
   revoke: optional(Type.Boolean({ description: "Permanently revoke its current certificates" })),
+  grace: optional(Type.String({ maxLength: 64, description: "How long to wait for its runs, which it then stops. At most an hour" })),
 });
 
 const executionStatusWords = ["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const;
@@ -458,8 +459,8 @@ export const newOperation = input({
     error: ofDeadLetters.error,
     queue: optional(queueName),
     job_type: optional(jobType),
-    paused: optional(Type.Boolean({ description: "false leaves out paused jobs. Not for pause, resume or cancel" })),
-    alerts: optional(Type.Boolean({ description: "For cancel: false leaves out alerts" })),
+    paused: optional(Type.Boolean({ description: "true selects only paused jobs, which trigger, wake and redrive otherwise leave out" })),
+    alerts: optional(Type.Boolean({ enum: [false], description: "Has no effect, because no filter selects an alert" })),
     recurring: optional(Type.Boolean({ description: "For cancel: false leaves out recurring jobs" })),
     deleted: optional(Type.Boolean({ description: "For cancel: true also stops the attempts that deleted jobs have left running" })),
   }),

@@ -67,6 +67,7 @@ import { resultRoutes } from "./results/routes.ts";
 import { backupScheduleRoutes } from "./backups/routes.ts";
 import { CLOCK_HEADER } from "../base/clock-header.ts";
 import { withWallClock } from "../system/wall-clock.ts";
+import { RemovalDrains } from "./routes/removal-drain.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -119,7 +120,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const document = new ApiDocument(backend.memberApi(), access);
   const looking = insight(backend, system);
   const followed = new FollowedOutputs(backend, system);
-  const removals = new ForcedRemovals(removalCluster(backend), system, warn);
+  const removals = { forced: new ForcedRemovals(removalCluster(backend), system, warn), drains: new RemovalDrains(backend, system) };
   const shared = new SharedAnswers(system);
   const documentFor = (host: string) => document.for(routes, `${options.tls === undefined ? "http" : "https"}://${host}`);
   const rows: readonly Route[] = [
@@ -157,7 +158,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const routes = rows.map((row) => shared.of(superseding(recorded(discreet(row), backend, system, warn), backend)));
   guard(app, access, backend);
   answerFailures(app, routes, system);
-  closeWith(app, [streams, looking, followed, access, workers, taking, results, removals]);
+  closeWith(app, [streams, looking, followed, access, workers, taking, results, removals.forced, removals.drains]);
   mount(app, [...routes, ...(options.dashboard === true ? dashboardRoutes(backend.inbox !== undefined) : [])], access);
   await app.ready();
   return {

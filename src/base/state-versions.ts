@@ -113,6 +113,8 @@ export const introducedIn = {
   secretAddresses: 8,
   /** A command that a non-admin wrote doesn't run as a member's own user. */
   untrustedCommands: 8,
+  /** With the overlap policy `skip`, runs of every kind wait for each other. */
+  strictSkip: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -5,12 +5,42 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 }
 
 export function shellQuote(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+  return /^[\w@%+=:,./-](?:[\w@%+=:,./-]|(?<![=:])~)*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
-/** Joins words into a command line that can be pasted into a shell. */
-export function typeable(words: readonly string[]): string {
-  return words.map(shellQuote).join(" ");
+/** A word of a command line. An operand is a name that somebody chose, so it may look like an option. */
+export type Word = string | { readonly operand: string };
+
+export function operand(name: string): Word {
+  return { operand: name };
+}
+
+/** Joins words into a command line that can be pasted into a shell. If an operand begins with a dash, all operands follow `--`. */
+export function typeable(words: readonly Word[]): string {
+  const operands = words.flatMap((word) => (typeof word === "string" ? [] : word.operand));
+  if (!operands.some((name) => name.startsWith("-"))) {
+    return words.map((word) => shellQuote(typeof word === "string" ? word : word.operand)).join(" ");
+  }
+  const others = words.filter((word) => typeof word === "string");
+  const at = others.includes("--") ? others.indexOf("--") : others.length;
+  return typeable(others.toSpliced(at, 1, "--", ...operands));
+}
+
+/** Writes a `pawl` command as a template. An inserted text is an operand, unless it follows an option. A list is inserted as it is. */
+export function pawlCommand(texts: TemplateStringsArray, ...values: readonly (string | readonly Word[])[]): string {
+  const words: Word[] = ["pawl"];
+  for (const [at, text] of texts.entries()) {
+    words.push(...(text.match(/\S+/g) ?? []));
+    const value = values[at] ?? [];
+    if (typeof value !== "string") words.push(...value);
+    else words.push(/--[a-z-]+ $/.test(text) ? value : operand(value));
+  }
+  return typeable(words);
+}
+
+/** Like `pawlCommand`, in backticks for use in a sentence. */
+export function advice(texts: TemplateStringsArray, ...values: readonly (string | readonly Word[])[]): string {
+  return `\`${pawlCommand(texts, ...values)}\``;
 }
 
 /** Returns `fallback` if `read` throws anything at all. */

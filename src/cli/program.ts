@@ -22,6 +22,7 @@ import { commandAt, reworded, withGroup } from "./parser/rewrite-args.ts";
 import { instantOfShown, ownTime, timesFor, withLongTime, withTimes } from "./format/timestamps.ts";
 import { warnOfMisspelledVariables } from "./variables.ts";
 import { NodeClock } from "./connect/node-clock.ts";
+import { checkOptionValues } from "./parser/option-values.ts";
 
 /** Runs one command line (without program name) and returns its exit code. Never throws. */
 export async function run(argv: readonly string[], io: Io, parts: ProcessParts): Promise<ExitCode> {
@@ -62,6 +63,7 @@ export async function run(argv: readonly string[], io: Io, parts: ProcessParts):
     const line = withGroup(argv, commandNames);
     root = await program(context, line.words[0] ?? "");
     invocation = reworded(root, line);
+    checkOptionValues(invocation.command);
     await root.parseAsync([...invocation.argv], { from: "user" });
     stale.finish();
     return code;

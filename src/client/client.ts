@@ -323,8 +323,8 @@ function clusterCalls(caller: Caller, json: Json) {
     resume: () => json<{ status: "resumed" }>({ method: "POST", path: path("/resume"), change: true }),
     add: (added: NewMember) => change("POST", path("/members"), added),
     /** Refused when the cluster would bear fewer losses without it, unless `force` is true. `revoke`: refuse its certificates for good. */
-    remove: (id: string, { force, revoke }: { force?: boolean; revoke?: boolean } = {}) =>
-      change("DELETE", member(id, queryOf({ force: force === true ? "true" : undefined, revoke: revoke === true ? "true" : undefined }))),
+    remove: (id: string, { force, revoke, grace }: { force?: boolean; revoke?: boolean; grace?: string | undefined } = {}) =>
+      change("DELETE", member(id, queryOf({ force: force ? "true" : undefined, revoke: revoke ? "true" : undefined, grace }))),
     promote: (id: string) => change("POST", member(id, "/promote")),
     /** Makes a voter a learner that is promoted again when it has caught up. Refused as `remove` is, unless `force` is true. */
     demote: (id: string, options: { force?: boolean } = {}) =>

@@ -142,6 +142,7 @@ export class Host {
         start: (batch) => post({ kind: "start", batch }),
         stop: (batch) => post({ kind: "stop_attempts", batch }),
         recordOf: (ordinal) => this.assembled?.history.record(ordinal),
+        isRemoved: () => this.peers.isRemoved || this.assembled?.replica.raft.membership().membership.places.has(options.node) === false,
       },
     );
     this.begin(assembled, this.session);

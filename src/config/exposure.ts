@@ -14,10 +14,7 @@ import type { Config } from "./config.ts";
 import { implicitTlsWarning } from "./mailserver.ts";
 import { whyUnreadable } from "./paths.ts";
 
-export type Exposure = {
-  readonly about: "admin_token" | "node_key" | "tls" | "trusted_proxies" | "email";
-  readonly text: string;
-};
+export type Exposure = { readonly about: "admin_token" | "node_key" | "tls" | "trusted_proxies" | "email"; readonly text: string };
 
 const OTHERS_READ = 0o004;
 const OTHERS_ENTER = 0o001;

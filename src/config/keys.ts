@@ -191,7 +191,7 @@ export const keys = {
   ),
   alertsOutput: key(
     "alerts.include_output", "boolean", "true or false", "true",
-    "include a failed run's last lines of output in alerts from this node and its workers; default true",
+    "include a failed run's last lines of output in alerts, unless any member says false; default true",
     (value) => typeof value === "boolean",
   ),
   alertsDashboardUrl: key(
@@ -256,7 +256,7 @@ export const keys = {
   ),
   retentionDays: key(
     "history.retention_days", "integer", `an integer from 1 to ${limits.historyRetentionMaxDays}`, "30",
-    "days to keep finished runs and finished jobs; default 30", between(1, limits.historyRetentionMaxDays),
+    "days to keep finished runs and finished jobs; the longest that any member sets applies; default 30", between(1, limits.historyRetentionMaxDays),
   ),
   logKeepMib: key(
     "storage.log_keep_mib", "integer", `an integer from 1 to ${limits.logKeepMaxMib}`, "64",

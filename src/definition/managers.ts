@@ -1,6 +1,8 @@
 // Names the sets that manage jobs (H25). `pawl apply` has cluster-wide names. A set of `setSchedules` is named NAMESPACE:NAME, and belongs
 // to that namespace. The name of an apply can't have a colon, so the two never meet.
 
+import { pawlCommand } from "../base/values.ts";
+
 export function scheduleSetName(namespace: string, name: string): string {
   return `${namespace}:${name}`;
 }
@@ -18,5 +20,5 @@ export function managerText(set: string): string {
 }
 
 export function resetCommand({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
-  return `pawl schedule reset ${name} --namespace ${namespace}`;
+  return pawlCommand`schedule reset ${name} --namespace ${namespace}`;
 }

@@ -1,7 +1,6 @@
 // The sentences in which a dialog or a command says what its action will do. They are pure functions of the API's responses, so the
 // life-cycle tests can hold them against what then happens.
 
-import { triggersOverlap } from "../definition/overlap.ts";
 import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects, type RepeatedWork } from "../definition/actions.ts";
 import { isStepTooLarge, STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../definition/large-values.ts";
 import { count } from "./humanize.ts";
@@ -233,11 +232,4 @@ export const repeatTexts: Readonly<Record<RepeatedWork, string>> = {
 export function repeatWarning(repeated: number): string {
   if (repeated === 0) return "";
   return `This repeats the work of ${count(repeated, "job")}: a one-off job runs twice, and finished steps run again.`;
-}
-
-/** What to ask before a trigger, if its run would overlap another. */
-export function overlapText(job: Pick<DescribedJob, "running" | "overlap" | "max_concurrent" | "concurrency_key">): string | undefined {
-  const { running, overlap, max_concurrent: maxConcurrent, concurrency_key: concurrencyKey } = job;
-  if (running === 0 || !triggersOverlap({ overlap, maxConcurrent, concurrencyKey })) return undefined;
-  return "Another run hasn't finished, and the new one can run beside it. To make it wait, first set the job's concurrency limit to 1.";
 }

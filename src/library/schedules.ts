@@ -1,7 +1,7 @@
 // Implements `setSchedules`: builds each job as `set` would, and sends the whole list in one request.
 
 import { derivedId } from "../base/derived-ids.ts";
-import { isObject } from "../base/values.ts";
+import { advice, isObject } from "../base/values.ts";
 import { scheduleSetCalls } from "../client/schedule-sets.ts";
 import type { ScheduleSetBody } from "../protocol/schedule-sets.ts";
 import { checkNames, invalid } from "./errors.ts";
@@ -65,7 +65,9 @@ async function sendSchedules(link: ClusterLink, body: ScheduleSetBody): Promise<
   const changes = await scheduleSetCalls((call) => link.json(call)).set(body);
   if (changes.status === "outdated") {
     const problem = `the schedules "${body.name}" weren't changed, because their version is ${changes.version}, above ${body.version}`;
-    link.options.warn(`${problem}. After a rollback, run \`pawl schedule reset ${body.name} --namespace ${body.namespace}\`, and restart`);
+    link.options.warn(
+      `${problem}. After a rollback, run ${advice`schedule reset ${body.name} --namespace ${body.namespace ?? "default"}`}, and restart`,
+    );
   }
   return changes;
 }

@@ -47,6 +47,4 @@ export const healthLimits = {
   secretsRescanMs: 2_000,
   /** How long the note about a concurrency key with two rates stays. */
   mixedRatesMs: 600_000,
-  /** How many jobs of a namespace are checked for a schedule that is faster than its rate. */
-  heldSchedulesMax: 8,
 } as const;

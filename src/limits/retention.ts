@@ -85,6 +85,8 @@ export const retentionLimits = {
   holdingsAskMs: 1_000,
   /** A forced removal goes ahead once no member has gained a body for this long: several checkpoints, but less than a client's retries. */
   removalStallMs: 40_000,
+  /** A removal waits this long for the member's runs, which is their default timeout. */
+  removalGraceMs: 3_600_000,
 
   /** A log entry with this many items or bytes means the cluster is busy. Archiving then pauses for `archiveCalmMs`. */
   archiveBusyItems: 192,

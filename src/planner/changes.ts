@@ -324,7 +324,7 @@ export function settleItems(
   if (waitsThrough(state, job, updated)) return undefined;
   const shared = state.classOf(job);
   const { spec } = shared;
-  const sinceMs = typeof servedSinceMs === "number" ? servedSinceMs : servedSinceMs(spec.misfire.withinMs);
+  const sinceMs = typeof servedSinceMs === "number" ? servedSinceMs : servedSinceMs(spec);
   const judgedAtMs = Math.min(nowMs, servedSince(state, shared, spec.everyNode ? servedOnNodeSince(state, job, sinceMs) : sinceMs));
   const unsureUntilMs = isUnsure(state, job) ? state.unsureUntilMs : 0;
   const writer = new SkipAwareWriter(state, book);

@@ -83,12 +83,12 @@ export class LineIndex {
    */
   private pinnedLine(slot: number, shared: ShardClass, own: LineNeeds, job = this.state.live.job[slot] as number): Line {
     const { live, jobs } = this.state;
-    const { jobType, namespace, resources, placement, hasLargeValues, mayUseSpareSlot: isAlert = false } = own;
+    const { jobType, namespace, resources, placement, hasLargeValues, isUntrusted, mayUseSpareSlot: isAlert = false } = own;
     const [needsSteps, needsRoom] = [live.needsSteps(slot), live.kindOf(slot) === runKind.waiting];
     const abilities = requiredAbilities(this.state, slot);
     const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues} ${isAlert && (slot === 0 ? "due" : "ready")}`;
     const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
-    const name = `${jobs.class[job]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${abilities} ${size} ${where}`;
+    const name = `${jobs.class[job]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${abilities} ${isUntrusted} ${size} ${where}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
     const created = this.make(
@@ -100,6 +100,7 @@ export class LineIndex {
         resources,
         placement,
         hasLargeValues,
+        isUntrusted,
         needsSteps,
         needsRoom,
         abilities,
@@ -131,7 +132,8 @@ export function jobOf(state: State, item: number): number {
   return slot === 0 ? item : (state.live.job[slot] as number);
 }
 
-function sameNeeds({ jobType, resources, placement, hasLargeValues }: ClassSpec, other: ClassSpec): boolean {
+function sameNeeds({ jobType, resources, placement, hasLargeValues, isUntrusted }: ClassSpec, other: ClassSpec): boolean {
   const isSameSize = resources?.cpuMilli === other.resources?.cpuMilli && resources?.memoryMib === other.resources?.memoryMib;
-  return jobType === other.jobType && isSameSize && placement === other.placement && hasLargeValues === other.hasLargeValues;
+  const isSameKind = jobType === other.jobType && isUntrusted === other.isUntrusted;
+  return isSameKind && isSameSize && placement === other.placement && hasLargeValues === other.hasLargeValues;
 }

@@ -152,9 +152,9 @@ export class Flow {
   }
 }
 
-/** Whether a limit has held back runs like the line's since `dueMs`. */
-export function hasWaitedForLimit({ flow, key }: RunLine, dueMs: number): boolean {
-  return flow.share.limitedAtMs >= dueMs || (key !== undefined && flow.limitedAtMs >= dueMs);
+/** Whether a limit has held back runs like the line's since `dueMs`. A run waits for its key's rate unseen, so that always counts. */
+export function hasWaitedForLimit({ flow, key, shared }: RunLine, dueMs: number): boolean {
+  return shared.rate !== undefined || flow.share.limitedAtMs >= dueMs || (key !== undefined && flow.limitedAtMs >= dueMs);
 }
 
 /** The flows of one priority, earliest first: `ready` for existing executions, and `due` for due jobs or a fair queue. */

@@ -22,6 +22,7 @@ import { Turns } from "./turns.ts";
 import { Places } from "./waitplaces.ts";
 import { Shares } from "./shares.ts";
 import { hasRunRoomIn } from "../jobs/run-room.ts";
+import { isBounded } from "../jobs/tables/classes.ts";
 
 /** One plan opens up to this many key lines whose rates allow a start again. */
 const OPENS_PER_PLAN = 65_536;
@@ -423,9 +424,9 @@ export class Lines {
     if (this.full.count === 0) return;
     this.back(this.places.of(job));
     const { jobs, live } = this.state;
-    // A job without a strict concurrency limit may have a million sleeping runs, which is too many to scan here. Its runs are rarely
+    // A job without a concurrency limit may have a million sleeping runs, which is too many to scan here. Its runs are rarely
     // parked, so leave any parked runs to the polling in `lookAgain`.
-    if ((jobs.liveCount[job] as number) > limits.parkedLooksMax && !this.state.classOf(job).isStrict) return;
+    if ((jobs.liveCount[job] as number) > limits.parkedLooksMax && !isBounded(this.state.classOf(job))) return;
     let oldest = 0;
     for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {
       const place = this.places.of(this.state.itemOfLive(slot));

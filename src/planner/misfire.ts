@@ -15,8 +15,8 @@ import { awaitsRunRoom } from "../jobs/run-room.ts";
 /** Writes the plan item for a due time that will run. The caller chooses its slot and kind (items.ts). */
 export type Fire = (dueMs: number, nextDueMs: number) => void;
 
-/** The time when scheduling last resumed: either a constant, or a function of a job's `misfire.within`. */
-export type Served = number | ((withinMs: number) => number);
+/** The time when scheduling last resumed: either a constant, or a function of a job's policies. */
+export type Served = number | ((spec: ClassSpec) => number);
 
 /** When scheduling last resumed for a queue. Returns Infinity while the queue or the cluster is paused. */
 export function servedSince({ settings }: State, shared: ShardClass, sinceMs: number): number {
@@ -118,9 +118,4 @@ function firstDueTimes(book: ScheduleBook, job: number, dueMs: number, count: nu
   let lastMs = dueMs;
   for (let i = 1; i < count; i++) lastMs = book.next(job, lastMs);
   return { count, lastMs };
-}
-
-/** Whether it matters to a job that another one of its executions runs. */
-export function isBounded({ spec: { overlap }, isStrict }: ShardClass): boolean {
-  return overlap !== "allow" || isStrict;
 }

@@ -57,8 +57,8 @@ export function selectionText(select: Selection): string {
   const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due, paused } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
   const named = { namespace, ...labels, prefix, [select.isWide ? "match" : "search"]: search && "***", status, queue, job_type: jobType };
-  const { alerts, recurring, deleted } = select;
-  const counted = { counted_as: select.countedAs, error: select.error && "***", alerts, recurring, deleted };
+  const { recurring, deleted } = select;
+  const counted = { counted_as: select.countedAs, error: select.error && "***", recurring, deleted };
   const pairs = [...Object.entries(named), ...Object.entries({ last_status: lastStatus, owner, start_time: start, paused, ...counted })];
   const parts = pairs.filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`);
   return parts.length === 0 ? "all jobs" : parts.join(" ");

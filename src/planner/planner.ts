@@ -17,7 +17,7 @@
 import { isFull, isOnHold, ratesOpenAtMs, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
 import type { Obstacle } from "../jobs/apply/admission.ts";
 import { ResultCursor } from "../jobs/items.ts";
-import { hasOwnControls, pauseOf, type ShardClass } from "../jobs/tables/classes.ts";
+import { hasOwnControls, isBounded, pauseOf, type ShardClass } from "../jobs/tables/classes.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { lane } from "../jobs/state.ts";
@@ -36,7 +36,8 @@ import type { DueLists } from "./intake.ts";
 import { KeyOrder } from "./key-order.ts";
 import { Lines } from "./lines.ts";
 import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
-import { isBounded, isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
+import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
+import { NodeBreaks } from "./node-breaks.ts";
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
@@ -71,6 +72,7 @@ export class Planner {
   /** (P2) */
   private readonly reserved = new Reserved();
   readonly pools = new Pools(this.reserved);
+  readonly nodeBreaks: NodeBreaks;
   private readonly claims: Claims;
   readonly deadlines: Deadlines;
   readonly targets: Targets;
@@ -119,6 +121,7 @@ export class Planner {
     this.usable = usable;
     this.targets = new Targets(state, usable, electedAtMs);
     this.lookedAfterSinceMs = servedSinceMs;
+    this.nodeBreaks = new NodeBreaks(state, this.pools);
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
     this.order = new KeyOrder(state, lines, this.pools);
@@ -138,6 +141,7 @@ export class Planner {
     const { rows } = this.state.nodes;
     this.reserved.spareInUse = spareSlotsInUse(this.state);
     this.pools.begin(rows.filter(({ session, halt }) => session !== 0 && halt === undefined && this.usable(session)));
+    this.nodeBreaks.begin(nowMs);
     if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results);
     if (monotonicMs - this.lookedAgainAtMs >= limits.rereadMs) this.writer.skipWaiting(nowMs);
     const hasOpenedAll = this.lines.begin((this.nowMs = nowMs));
@@ -315,6 +319,11 @@ export class Planner {
     this.sinceMs = lines.waitingSinceMs(item);
     // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
     if (lines.fallsBack(line)) return 0;
+    const slot = this.state.liveOfItem(item);
+    if (slot === 0 && this.nodeBreaks.holdsBack(item)) {
+      lines.shares.closeFlow(from);
+      return 0;
+    }
     if (this.targets.consider(line, item, this.writer)) {
       this.note(item, this.state.memory.dueAtMs[item] as number);
       lines.shift(line);
@@ -324,7 +333,6 @@ export class Planner {
     const isOrdered = line.key !== undefined && lines.keepsOrder(item) && !this.waitsForOwn(line);
     if (isOrdered && this.pools.mayPlace(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
     const [taken, { free }] = [this.taken.length, this.pools];
-    const slot = this.state.liveOfItem(item);
     const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
       if (isOrdered && this.taken.length === taken) this.order.proposed(item);
@@ -534,7 +542,7 @@ export class Planner {
   private servedSinceMs(shared: ShardClass, job: number): number {
     const { spec } = shared;
     const sinceMs = servedSince(this.state, shared, this.lookedAfterSinceMs(spec.misfire.withinMs));
-    return spec.everyNode ? servedOnNodeSince(this.state, job, sinceMs) : sinceMs;
+    return spec.everyNode ? servedOnNodeSince(this.state, job, sinceMs) : Math.max(sinceMs, this.nodeBreaks.servedSinceMs(spec));
   }
 
   /** A copy stays due while its node is away, and its misfire policy decides when the node is back (H26). */

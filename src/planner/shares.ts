@@ -164,9 +164,9 @@ function strideOf(priority: number): number {
   return 1 / (PRIORITY_WEIGHTS[priority] as number);
 }
 
-function needsKey(needs: LineNeeds): string {
+export function needsKey(needs: LineNeeds): string {
   const { jobType, namespace, placement, resources, needsSteps = false, needsRoom = false, abilities = 0 } = needs;
   const { tags, mode } = placement;
   const size = [resources?.cpuMilli, resources?.memoryMib, needs.hasLargeValues];
-  return JSON.stringify([jobType, namespace, tags, mode, size, needsSteps, needsRoom, abilities, needs.mayUseSpareSlot]);
+  return JSON.stringify([jobType, namespace, tags, mode, size, needsSteps, needsRoom, abilities, needs.mayUseSpareSlot, needs.isUntrusted]);
 }

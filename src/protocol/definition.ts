@@ -18,15 +18,21 @@ export const stateFields = [
 ] as const;
 
 const states: ReadonlySet<string> = new Set(stateFields);
-const activeStatuses: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "paused", "queued"]);
+const activeStatuses: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "paused", "queued", "running"]);
+
+/** Whether this is a one-off job that is running, or is between two attempts. */
+export function hasBegunOnce(job: Readonly<Record<string, unknown>>): boolean {
+  const { status, detail, start_time: startedAt = null, schedule = null, depends_on: upstreams, alert } = job;
+  const isOneOff = schedule === null && upstreams === undefined && alert === undefined;
+  return isOneOff && (status === "running" || (status === "queued" && (detail !== undefined || startedAt !== null)));
+}
 
 /** Returns undefined if the job must not be recreated (D1). */
 export function definitionOf(job: Readonly<Record<string, unknown>>): Submission | undefined {
-  const { status = "scheduled", schedule = null, namespace, queue } = job;
+  const { status = "scheduled", namespace, queue } = job;
   // Skip the copies of an every-node job, because the cluster creates them automatically.
   if (job["copy_of"] !== undefined) return undefined;
-  const isRecurring = schedule !== null;
-  if (!activeStatuses.has(status) && !(isRecurring && status === "running")) return undefined;
+  if (!activeStatuses.has(status) || hasBegunOnce(job)) return undefined;
   const unused = unusedFields(job);
   // Omit the default queue, which a new job gets anyway.
   const isDefaultQueue = queue === (typeof namespace === "string" ? (usualQueue(namespace) ?? "default") : "default");

@@ -73,6 +73,8 @@ export interface SessionIo {
   forget?(sequence: number, token: number): void;
   /** It has a result, which it keeps until then. */
   ended?(token: number): void;
+  /** Whether this member knows that it was removed. */
+  isRemoved?(): boolean;
   /** A record of the history, where this node has it. */
   recordOf?(ordinal: number): HistoryRow | undefined;
   /** Even a no-op without a payload starts with its definition. A simulation needs that to make it take time, or fail. */
@@ -167,6 +169,8 @@ export class WorkerSession {
   /** Renews the lease or asks for a session; sends again what was not heard of. */
   tick(nowMs: number, wallMs: number): void {
     if (this.session !== 0 && nowMs >= this.leaseUntilMs && this.leaseUntilMs !== Number.NEGATIVE_INFINITY) this.session = 0;
+    // It can't report these attempts, and the leader is about to start them elsewhere.
+    if (this.session === 0 && this.io.isRemoved?.() === true) this.voidRunning(() => false);
     if (nowMs < this.nextBeatMs) return;
     this.nextBeatMs = nowMs + limits.beatMs - BEAT_EARLY_MS;
     const { node } = this.identity;

@@ -23,6 +23,11 @@ export const everyNode: readonly Mutant[] = [
   }),
   mutant("H26b", "a copy takes a time from its earlier schedule", plays,
     editCopy("if (isAsSeen(each) && everyNode.copies", "if (everyNode.copies")),
+  mutant("H9e", "runs pile up while no node can run them", "test/planner/node-breaks.test.ts", {
+    file: "src/planner/planner.ts",
+    find: "if (slot === 0 && this.nodeBreaks.holdsBack(item)) {",
+    put: "if (slot === 0 && this.nodeBreaks.holdsBack(item) && nowMs < 0) {",
+  }),
   mutant("H26c", "runs pile up for a node that is down", plays, {
     file: "src/planner/planner.ts", find: "spec.everyNode && this.waitsForNode(job)", put: "false",
   }),

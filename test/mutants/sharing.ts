@@ -12,8 +12,8 @@ export const limiting: readonly Mutant[] = [
   }),
   mutant("H17a", "a job's own concurrency limit is ignored", SEEDS, {
     file: "src/jobs/apply/admission.ts",
-    find: "if (isStrict) return (state.jobs.running[job] as number) + sleepersAhead(state, slot, spec) >= ownMax(spec);",
-    put: "if (isStrict) return false;",
+    find: "if (waitsForAll) return (state.jobs.running[job] as number) + sleepersAhead(state, slot, spec) >= ownMax(spec);",
+    put: "if (waitsForAll) return false;",
   }),
   mutant("H17b", "running executions still count in their old queue", SEEDS, {
     file: "src/jobs/tables/occupancy.ts",

@@ -4,13 +4,11 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { AnySpec, RuleSpec, ScheduleSpec } from "../../src/definition/spec.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
-import { fastSchedules } from "../../src/planner/fast-schedules.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
@@ -350,33 +348,12 @@ test("a key's equal rates are one limit, also across the upgrade, and health nam
   assert.deepEqual(mixed(), []);
 });
 
-test("health notes a schedule that is faster than its rate, until it is paused or deleted", () => {
-  const shop = new Shop({ version: 6, slots: 9 });
-  const notes = (): string[] => {
-    const { state, clockMs: nowMs } = shop.machine;
-    const findings = judgeHealth({ ...stateFacts(state), fastSchedules: fastSchedules(state), nowMs, members: [], hasMajority: true });
-    return findings.filter(({ code }) => code === "schedule_too_fast").map((finding) => `${finding.class}: ${finding.text}`);
-  };
-  const add = (name: string, everyMs: number): string =>
-    shop.add(name, 1, key(name, { rate: "6/1m", overlap: "skip" }), { kind: "every", everyMs, anchorMs: 0 });
-  add("equal", 10 * SECOND);
-  shop.run(60, SECOND);
-  assert.deepEqual(notes(), []);
-  const jobId = add("fast", 3 * SECOND);
-  shop.run(60, SECOND);
-  assert.deepEqual(notes(), [
-    `note: the schedule of ${jobId} in default is faster than its rate of 6/1m, so its runs can't all start on time`,
-  ]);
-  shop.change({ kind: "pause", jobId });
-  assert.deepEqual(notes(), []);
-  const rule = { kind: "every", everyMs: 3 * SECOND, anchorMs: shop.machine.clockMs + 1 } as const;
-  const window = { kind: "any", of: [rule], startMs: shop.machine.clockMs, endMs: shop.machine.clockMs + HOUR } as const;
-  const windowed = shop.add("window", 1, key("window", { rate: "6/1m" }), window);
-  shop.run(60, SECOND);
-  assert.equal(notes().length, 1);
-  shop.change({ kind: "cancel", jobId: windowed, running: "leave" });
-  shop.run(2, SECOND);
-  assert.deepEqual(notes(), []);
+test("H9d: a schedule that is faster than its key's rate skips the times that pass meanwhile", () => {
+  const shop = new Shop({ version: 7, slots: 9 });
+  const jobId = shop.add("fast", 1, key("fast", { rate: "6/1m", overlap: "skip" }), { kind: "every", everyMs: 3 * SECOND, anchorMs: 0 });
+  shop.run(600, SECOND);
+  const { machine } = shop;
+  assert.ok(machine.clockMs - (machine.state.jobs.dueAtMs[machine.job(jobId)] as number) <= 10 * SECOND);
 });
 
 test("H9d: a schedule that waits for a node in a fair queue runs once", () => {

@@ -12,6 +12,8 @@ import { realSystem } from "../../src/system.ts";
 import { ranWith, type Ran } from "../cli/helpers.ts";
 import { requires, rootUser } from "../support/requires.ts";
 import { layOut, TOKEN, until, type RealNode } from "../support/processes.ts";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 
 type Received = { readonly path: string; readonly body: string };
 const SHELL = "[shell]\nenabled = true\n";
@@ -132,4 +134,39 @@ test("the careful member decides", async (t) => {
     await client.jobs.submit({ job_type: "shell", schedule_time: new Date().toISOString(), retry: { max_attempts: 1 }, payload: failing });
     assert.doesNotMatch(await until("the alert arrives", 30_000, () => received[0]?.body), /private/);
   });
+});
+
+test("a removal waits for the member's runs, and stops those that outlast its grace", async (t) => {
+  const { nodes, client, folder } = await layOut(t, ["node-a", "node-b", "node-c"], SHELL);
+  for (const node of nodes) node.start();
+  await Promise.all(nodes.map((node) => node.ready()));
+  const pawl = commandLine(nodes[0] as RealNode);
+  const ledger = (): string => (existsSync(join(folder, "ledger")) ? readFileSync(join(folder, "ledger"), "utf8") : "");
+  const stateOf = async (id: string): Promise<unknown> => (await client.nodes.list()).find(({ node_id: node }) => node === id)?.state;
+  const begin = async (node: string): Promise<void> => {
+    const command = `trap 'echo stop ${node} >> ledger; exit' TERM; echo start ${node} >> ledger; until [ -e ${node}.go ]; do sleep 0.1; done`;
+    const payload = { command, cwd: folder };
+    await client.jobs.submit({
+      job_id: node,
+      job_type: "shell",
+      schedule_time: new Date().toISOString(),
+      placement: { tags: [`node:${node}`] },
+      payload,
+    });
+    await until("the run has started", 20_000, () => ledger().includes(`start ${node}`));
+  };
+
+  await begin("node-c");
+  assert.match((await pawl("cluster", "remove", "node-c")).stderr, /force/);
+  assert.equal(await stateOf("node-c"), "up", "a refusal drains nothing");
+  const removal = pawl("cluster", "remove", "node-c", "--force");
+  await until("the member drains", 20_000, async () => (await stateOf("node-c")) === "draining");
+  writeFileSync(join(folder, "node-c.go"), "");
+  assert.equal((await removal).code, 0);
+  assert.equal((await client.jobs.get("node-c")).status, "completed");
+
+  await begin("node-b");
+  assert.equal((await pawl("cluster", "remove", "node-b", "--force", "--grace", "1s")).code, 0);
+  await until("the removed member has stopped its run", 30_000, () => ledger().includes("stop node-b"));
+  assert.equal(ledger(), "start node-c\nstart node-b\nstop node-b\n");
 });

@@ -12,6 +12,8 @@ import { specOf } from "../../src/jobs/definition.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { demand } from "./oracle.ts";
 import type { Turns } from "./turns.ts";
+import { supports } from "../../src/base/state-versions.ts";
+import { origin } from "../../src/jobs/apply/executions.ts";
 
 type Starts = { readonly rate: Rate; readonly atMs: number[] };
 
@@ -50,7 +52,9 @@ export class Places {
     const slots = runningIn(state);
     const running = (fits: (other: number) => boolean): number => slots.filter((other) => fits(live.job[other] as number)).length;
     const ofJob = running((other) => other === job);
-    demand(!isStrict || ofJob <= ownMax(spec), "I12", `${ofJob} of ${of} run`);
+    const isBackfill = live.originOf(slot) === origin.backfill;
+    const isLimited = isStrict || (supports(state, "strictSkip") && !isBackfill);
+    demand(!isLimited || ofJob <= ownMax(spec), "I12", `${ofJob} of ${of} run`);
     const keyed = key === undefined ? 0 : running((other) => keyNameOf(state, other) === key);
     demand(keyed <= (spec.maxConcurrent ?? 1), "I12", `${keyed} run with ${key}, ${spec.maxConcurrent} may`);
     const max = queue.settings?.maxConcurrent ?? Number.POSITIVE_INFINITY;

@@ -5,6 +5,7 @@ import { MINUTE_MS } from "../../base/duration.ts";
 import { formatInstant, formatDuration } from "../../base/time.ts";
 import type { ForecastView, BusyMinute } from "../../jobs/views.ts";
 import type { System } from "../../system.ts";
+import { pawlCommand } from "../../base/values.ts";
 
 const TURN_STEPS = 1_440;
 const DIGITS_MAX = 16;
@@ -103,6 +104,6 @@ function suggestJitter({ count, jobs }: BusyMinute, counts: Float64Array, at: nu
   const minutes = fitting.find((each) => moved / each <= Math.max(1, others)) ?? fitting.at(-1);
   if (moved < count / 2 || minutes === undefined) return undefined;
   const jitter = formatDuration(minutes * MINUTE_MS);
-  const commands = movable.map(({ jobId }) => `pawl job update ${jobId} --jitter ${jitter}`);
+  const commands = movable.map(({ jobId }) => pawlCommand`job update ${jobId} --jitter ${jitter}`);
   return { jitter, count: Math.round(count - moved + moved / minutes), commands };
 }

@@ -38,7 +38,6 @@ export const operationPreview = Type.Object({
   refused: count,
   paused: count,
   managed: count,
-  repeated: Type.Optional(Type.Integer({ minimum: 0, description: "For trigger: one-off jobs, and jobs with stored steps" })),
   sample: Type.Array(text),
   cancel_effects: cancelEffects,
   ...progress,

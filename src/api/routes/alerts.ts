@@ -1,5 +1,6 @@
 // Routes to list, mute and test alerts. Alerts are jobs, so the job routes handle everything else.
 
+import { advice } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration } from "../../base/time.ts";
 import type { AlertView } from "../../jobs/views.ts";
@@ -51,7 +52,7 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
         const jobId = param("job_id");
         const { answer } = await read(backend, origin, { kind: "job", jobId });
         if (answer.job !== undefined && answer.job.spec.schedule.kind !== "alert") {
-          const hint = `run it with \`pawl job trigger ${jobId}\`, or list the alerts with \`pawl alert ls\``;
+          const hint = `run it with ${advice`job trigger ${jobId}`}, or list the alerts with \`pawl alert ls\``;
           throw new PawlError("conflict", `${jobId} is not an alert; ${hint}`, { field: "job_id" });
         }
         return changedJob(backend, { kind: "trigger", jobId }, origin);

@@ -1,5 +1,6 @@
 // Routes for calendars, which define days off.
 
+import { advice } from "../../base/values.ts";
 import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -104,7 +105,7 @@ async function throwNotFound(backend: Backend, name: string, reader: Reader): Pr
     name,
     answer.calendars.map((each) => each.name),
   );
-  const hint = near === undefined ? `create it with \`pawl calendar import ${name} FILE.ics\`` : `did you mean ${near}?`;
+  const hint = near === undefined ? `create it with ${advice`calendar import ${name} ${"FILE.ics"}`}` : `did you mean ${near}?`;
   throw new PawlError("not_found", `there is no calendar ${name}; ${hint}`, { field: "calendar" });
 }
 

@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import { selectsDeadLetters, type BackfillSpec, type Selection } from "../../jobs/tables/operations.ts";
+import { selectsDeadLetters, type BackfillSpec, type OperationAction, type Selection } from "../../jobs/tables/operations.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -14,10 +14,14 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { backfill, newOperation, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
 import { presentRefusal } from "../responses/stored-errors.ts";
-import { searchWarning } from "./search-warning.ts";
+import { checkExactSearch } from "../../protocol/exact-search.ts";
 import { searchIn } from "./list-filters.ts";
 
-const CANCEL_FILTERS = ["alerts", "recurring", "deleted"];
+const CANCEL_FILTERS = ["recurring", "deleted"];
+/** These leave out so little that they don't stand in for `all`. */
+const WIDE_FILTERS = ["alerts", "paused", ...CANCEL_FILTERS];
+/** These take a paused job only if the filter asks for paused jobs. */
+const STARTING: readonly OperationAction[] = ["trigger", "wake", "redrive"];
 
 export function operationRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/operations`;
@@ -118,8 +122,8 @@ function throwNotFound(id: string): never {
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
   const { action, all, rate, dry_run: isDry, running, dependants, steps, force, large_values: isLarge, reason } = body;
   const select = selectionOf(body);
-  if (Object.keys(select).every((name) => name === "paused" || CANCEL_FILTERS.includes(name)) && select.paused !== true && all !== true) {
-    const problem = select.paused === undefined ? "is empty" : "only leaves out paused jobs";
+  if (Object.keys(select).every((name) => WIDE_FILTERS.includes(name)) && select.paused !== true && all !== true) {
+    const problem = body.select.paused === undefined ? "is empty" : "only leaves out paused jobs";
     throw new PawlError("unprocessable", `select: ${problem}; to select all jobs, set "all": true`, { field: "select" });
   }
   if (action !== "cancel" && (running ?? dependants) !== undefined) {
@@ -141,11 +145,17 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     ...(force === true && { force }),
     ...(isLarge === true && { hasLargeValues: isLarge }),
   };
-  const warning = await searchWarning(backend, origin, { action, select });
+  if (action !== "cancel") await checkExactSearch(select.search, (search) => countSelected(backend, origin, action, { ...select, search }));
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
   const visible = caller.rights.where("jobs:read");
   const operation = await getOperation(backend, id, "itself", visible && [...visible]);
-  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: { ...presentOperation(operation), warning } };
+  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
+}
+
+/** Returns undefined if one read doesn't reach the end. */
+async function countSelected(backend: Backend, reader: Reader, action: OperationAction, select: Selection): Promise<number | undefined> {
+  const { answer } = await read<"operation_preview">(backend, reader, { kind: "operation_preview", action, select });
+  return answer.cursor === undefined ? answer.counts.total + answer.counts.refused : undefined;
 }
 
 export function finalityOf({ action, final }: Pick<NewOperationBody, "action" | "final">): { readonly final?: true } {
@@ -155,6 +165,9 @@ export function finalityOf({ action, final }: Pick<NewOperationBody, "action" | 
 
 export function selectionOf({ action, select }: Pick<NewOperationBody, "action" | "select">): Selection {
   const { job_type: jobType, last_status: lastStatus, start_time: start, counted_as: countedAs, match, ...others } = select;
+  if (select.labels !== undefined && !isSet(select.labels)) {
+    throw new PawlError("unprocessable", "select.labels: is empty; give a label, or leave the field out", { field: "select.labels" });
+  }
   if (action === "cancel" && match !== undefined) {
     throw new PawlError("unprocessable", "select.match: too wide for a deletion; use search", { field: "select.match" });
   }
@@ -178,11 +191,12 @@ export function selectionOf({ action, select }: Pick<NewOperationBody, "action" 
     throw new PawlError("unprocessable", `select.${misplaced}: only applies to cancel`, { field: `select.${misplaced}` });
   }
   const due = start === undefined ? undefined : startTimeSpan(start);
-  const named: Selection = { ...others, ...searchIn(select, "select.match"), jobType, countedAs, lastStatus, due };
+  const sparesPaused = STARTING.includes(action) && select.status !== "paused" && countedAs !== "paused";
+  const paused = select.paused ?? (sparesPaused ? false : undefined);
+  const named: Selection = { ...others, ...searchIn(select, "select.match"), jobType, countedAs, lastStatus, due, paused };
   return Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));
 }
 
-/** An empty object, such as `labels: {}`, counts as unset. */
 function isSet(value: unknown): boolean {
   return value !== undefined && (typeof value !== "object" || Object.keys(value ?? {}).length > 0);
 }

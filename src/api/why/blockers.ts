@@ -1,5 +1,6 @@
 // Explains why a job is blocked: the cluster is paused, the queue is paused, no node can run the job, or an earlier job goes first.
 
+import { advice } from "../../base/values.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import type { Blocker, JobView, WaitingFor } from "../../jobs/views.ts";
 import type { Cause } from "./facts.ts";
@@ -7,7 +8,7 @@ import type { Cause } from "./facts.ts";
 export const SEE_NODES = "`pawl node ls` shows the nodes, with their tags and job types";
 
 export function runNow(jobId: string): string {
-  return `\`pawl job trigger ${jobId}\` runs it now`;
+  return `${advice`job trigger ${jobId}`} runs it now`;
 }
 
 export function queueOf(job: JobView): string {
@@ -17,7 +18,7 @@ export function queueOf(job: JobView): string {
 export function stepFor(job: JobView, blocker: Blocker): string {
   const { kind } = blocker;
   if (kind === "key_order") {
-    return `\`pawl job why ${blocker.jobId}\` shows what that job waits for; jobs in different queues don't wait for each other's turn`;
+    return `${advice`job why ${blocker.jobId}`} shows what that job waits for; jobs in different queues don't wait for each other's turn`;
   }
   if (kind === "placement") return SEE_NODES;
   return `\`pawl ${kind === "cluster_paused" ? "cluster resume" : `queue resume ${queueOf(job)}`}\` ends the pause`;

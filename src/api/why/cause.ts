@@ -3,6 +3,7 @@
 //      Every due time leaves a record, for as long as history is retained. So if there is no record, then the job didn't exist, was paused
 //      or wasn't due.
 
+import { advice } from "../../base/values.ts";
 import { hashText } from "../../base/checksum.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
@@ -11,7 +12,6 @@ import { rewindState, currentState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
 import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
-import { withFastSchedule } from "./fast-schedule.ts";
 import type { Moment } from "./moment.ts";
 import { nearlyDue } from "./nearly-due.ts";
 import { explainRun, explainWait } from "./run-outcome.ts";
@@ -34,8 +34,7 @@ export function searchRange(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment
 export function causeAt(facts: Facts, moment: Moment): Cause {
   const found = causeIn(facts, moment);
   const isUpcoming = found.code === "waiting" || found.code === "will_run";
-  const blocked = withBlockers(facts.job, found, isUpcoming);
-  const cause = isUpcoming ? withFastSchedule(blocked, facts.job) : blocked;
+  const cause = withBlockers(facts.job, found, isUpcoming);
   if (moment.skipped === undefined) return cause;
   const then = cause.code === "clock_change" ? "The job skips times that don't exist." : cause.text;
   const text = `${moment.skipped} didn't exist that day: DST moved the clocks forward to ${facts.clock.at(moment.fromMs)}. ${then}`;
@@ -56,7 +55,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   if (run !== undefined) return explainRun(facts, run, dueAtMs ?? run.scheduledAtMs);
   const id = job.jobId;
   if (fromMs < job.createdAtMs) {
-    const earlier = `\`pawl job history ${id} --earlier\` shows the runs of any deleted job with this ID`;
+    const earlier = `${advice`job history ${id} --earlier`} shows the runs of any deleted job with this ID`;
     return { code: "not_made", text: `${id} didn't exist yet: it was created at ${clock.at(job.createdAtMs)}.`, next: earlier };
   }
   const ended = explainEnd(facts, fromMs);
@@ -72,7 +71,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   if (dueAtMs === undefined) return explainNotDue(facts, then, schedule, { fromMs, toMs });
   if (then.schedule.kind === "at" && then.schedule !== job.spec.schedule && facts.isCut !== true) {
     const text = `It was scheduled for ${clock.at(dueAtMs)}, but was rescheduled before that run started.`;
-    return { code: "not_due", text, next: `\`pawl job get ${id}\` shows its schedule` };
+    return { code: "not_due", text, next: `${advice`job get ${id}`} shows its schedule` };
   }
   const usedUp = then.schedule === job.spec.schedule ? explainRunLimit(facts, schedule, dueAtMs) : undefined;
   if (usedUp !== undefined) return { ...usedUp, dueAtMs };
@@ -115,7 +114,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const isDeleted = deleted !== undefined || status === "cancelled";
   const overMs = deleted?.atMs ?? endedAtMs;
   if (atMs < overMs) return undefined;
-  const next = `\`pawl job history ${jobId}\` shows its runs; to run it again, create it again`;
+  const next = `${advice`job history ${jobId}`} shows its runs; to run it again, create it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
   // A one-off job is "cancelled" if either the job was deleted or its run was cancelled. We can tell the two apart because only a deletion
   // appears in the change history. Once that is removed, all that is certain is that the run was cancelled.
@@ -129,7 +128,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   if (over !== undefined) return over;
   if (job.actions?.includes("redrive") === true) {
     const text = `The job ${status === "unknown" ? "ended as unknown" : "failed"} at ${clock.at(overMs)}, and is a dead letter.`;
-    return { code: "ended", text, next: `\`pawl dead-letter show ${jobId}\` shows why, and how to run it again` };
+    return { code: "ended", text, next: `${advice`dead-letter show ${jobId}`} shows why, and how to run it again` };
   }
   return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };
 }
@@ -145,7 +144,7 @@ function explainPause({ job, clock, nowMs }: Facts, { pause, resume }: PastState
   const by = pause?.by === undefined ? "" : ` by ${pause.by}`;
   const others = pause?.withOthers === true ? ", along with other jobs" : "";
   if (resume === undefined) {
-    const next = `\`pawl job resume ${jobId}\` resumes it`;
+    const next = `${advice`job resume ${jobId}`} resumes it`;
     const loses = atMs > nowMs && dueAtMs !== undefined ? " It won't run then unless it is resumed." : "";
     const state = pause === undefined ? "It is paused" : `It has been paused${by} since ${clock.seenFrom(nowMs, pause.atMs)}`;
     return { code: "paused", text: `${state}${others}.${loses}`, next, dueAtMs };
@@ -162,11 +161,11 @@ function explainUntimed({ jobId, spec: { schedule }, copies, bootless = [] }: Jo
   if (schedule.kind === "any" && schedule.calendar !== undefined) {
     const { name } = schedule.calendar;
     const text = `It has no more runs: all its scheduled times fall on days off in the calendar ${name}.`;
-    return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows the days off; change the calendar or the job's schedule` };
+    return { code: "holiday", text, next: `${advice`calendar get ${name}`} shows the days off; change the calendar or the job's schedule` };
   }
   const isAlert = schedule.kind === "alert";
   const text = isAlert ? "It has no schedule: it runs when there is something to report." : "It has no schedule: it runs after other jobs.";
-  const next = isAlert ? `\`pawl alert test ${jobId}\` sends a test message` : `\`pawl job graph ${jobId}\` shows them`;
+  const next = isAlert ? `${advice`alert test ${jobId}`} sends a test message` : `${advice`job graph ${jobId}`} shows them`;
   return { code: "not_due", text, next };
 }
 
@@ -181,12 +180,12 @@ function explainNotDue(facts: Facts, { schedule: spec, isKnown }: PastState, sch
   const { job, clock, nowMs } = facts;
   const nearly = nearlyDue(facts, spec as ScheduleSpec, moment);
   if (nearly !== undefined) return nearly;
-  const next = `\`pawl job get ${job.jobId}\` shows its schedule`;
+  const next = `${advice`job get ${job.jobId}`} shows its schedule`;
   const around = [lastBefore(schedule, moment.fromMs), schedule.nextAfter(moment.fromMs)];
   const times = around.flatMap((atMs) => (atMs === undefined || atMs < job.createdAtMs ? [] : [clock.at(atMs)]));
   if (times.length === 0 && moment.fromMs > nowMs && ["running", "sleeping", "retrying", "queued"].includes(job.execution?.status ?? "")) {
     const text = "No new run is due then, but its current run hasn't finished.";
-    return { code: "not_due", text, next: `\`pawl job why ${job.jobId}\` says when that goes on` };
+    return { code: "not_due", text, next: `${advice`job why ${job.jobId}`} says when that goes on` };
   }
   if (times.length === 0) return { code: "not_due", text: "It isn't due then or at any later time.", next };
   const by = isKnown || moment.fromMs > nowMs ? "" : ", according to its current schedule";
@@ -196,14 +195,14 @@ function explainNotDue(facts: Facts, { schedule: spec, isKnown }: PastState, sch
 
 export function causeNow(facts: Facts): Cause {
   const cause = withStreak(ownCauseNow(facts), facts.job);
-  return withFastSchedule(withBlockers(facts.job, cause, cause.code !== "running"), facts.job);
+  return withBlockers(facts.job, cause, cause.code !== "running");
 }
 
 function withStreak(cause: Cause, { streak, jobId }: JobView): Cause {
   if (streak === undefined) return cause;
   const count = streak.failures === 1 ? "One attempt has" : `${streak.failures} attempts in a row have`;
   const text = `${cause.text} ${count} failed, counting runs that newer ones replaced. The last error was: ${streak.error}.`;
-  return { ...cause, text, ...(cause.code === "not_due" && { next: `\`pawl job history ${jobId}\` shows those runs` }) };
+  return { ...cause, text, ...(cause.code === "not_due" && { next: `${advice`job history ${jobId}`} shows those runs` }) };
 }
 
 function ownCauseNow(facts: Facts): Cause {
@@ -218,12 +217,12 @@ function ownCauseNow(facts: Facts): Cause {
   if (then.paused) return withEndedRun(explainPause(facts, then, nowMs, undefined), job);
   if (endings.some((ending) => ending === job.status)) {
     const text = `The job has ended as ${job.status}, and jobs that depend on it are still waiting.`;
-    return withLastRun({ code: "ended", text, next: `\`pawl job graph ${jobId}\` shows them` }, execution);
+    return withLastRun({ code: "ended", text, next: `${advice`job graph ${jobId}`} shows them` }, execution);
   }
   const skip = nextDueAtMs === undefined ? undefined : explainPlannedSkip(facts, nextDueAtMs);
   if (skip !== undefined) return skip;
   if (job.copies !== undefined && job.runningCount > 0) {
-    return { code: "running", text: "Some of its runs haven't finished.", next: `\`pawl job get ${jobId}\` shows each node` };
+    return { code: "running", text: "Some of its runs haven't finished.", next: `${advice`job get ${jobId}`} shows each node` };
   }
   const isDue = nextDueAtMs !== undefined && nextDueAtMs <= nowMs;
   if (isDue) return { ...explainWait(facts, waitingFor, nextDueAtMs), dueAtMs: nextDueAtMs };
@@ -244,7 +243,7 @@ function withEndedRun(paused: Cause, { spec: { schedule }, lastScheduledAtMs = 0
 
 function withRedrive(cause: Cause, { jobId, actions, execution }: JobView): Cause {
   if (actions?.includes("redrive") !== true || execution?.status !== "failed") return cause;
-  return { ...cause, next: `${cause.next}; \`pawl dead-letter show ${jobId}\` shows how to run it again` };
+  return { ...cause, next: `${cause.next}; ${advice`dead-letter show ${jobId}`} shows how to run it again` };
 }
 
 function withLastRun(cause: Cause, run: ExecutionView | undefined): Cause {
@@ -257,13 +256,13 @@ function lastRunProblem({ status, executionId: id, jobId, error = "" }: Executio
   if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
   if (status !== "cancelled" && status !== "unknown") return undefined;
   const text = status === "cancelled" ? "Its last run was cancelled." : "The outcome of its last run is unknown.";
-  return { text, next: id === "" ? `\`pawl job history ${jobId}\` shows why` : `\`pawl execution get ${id}\` shows its attempts` };
+  return { text, next: id === "" ? `${advice`job history ${jobId}`} shows why` : `\`pawl execution get ${id}\` shows its attempts` };
 }
 
 /** Explains why a past due time has no record. The job existed at that time and, as far as we know, wasn't paused. */
 function explainUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isKnown }: PastState, dueAtMs: number): Cause {
   const { jobId } = job;
-  const history = `\`pawl job history ${jobId}\` shows what was recorded`;
+  const history = `${advice`job history ${jobId}`} shows what was recorded`;
   if (isCut) return { code: "aged_out", text: "There is too much history to search in one request.", next: history, dueAtMs };
   if (!isKnown) {
     const text = "There is no record of it. It was due on its current schedule, but its schedule at that time is no longer known.";
@@ -278,5 +277,5 @@ function explainUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isK
   }
   // Every other reason for a missing record has been ruled out, so a bulk operation must have paused the job (W1).
   const text = "It was paused then by a bulk operation. Who started it and how long the pause lasted are no longer known.";
-  return { code: "paused", text, next: `\`pawl job trigger ${jobId}\` runs it now`, dueAtMs };
+  return { code: "paused", text, next: `${advice`job trigger ${jobId}`} runs it now`, dueAtMs };
 }

@@ -1,5 +1,6 @@
 // Explains an every-node job by summarizing the runs of its per-node copies, since the job itself never runs.
 
+import { advice } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { JobView } from "../../jobs/views.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
@@ -41,5 +42,5 @@ export function explainNoCopies({ job }: Pick<Facts, "job">, { fromMs }: Moment)
 }
 
 function nextFor({ jobId, nodeId }: CopyView): string {
-  return `\`pawl job history ${jobId}\` shows its runs on ${nodeId}`;
+  return `${advice`job history ${jobId}`} shows its runs on ${nodeId}`;
 }

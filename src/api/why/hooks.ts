@@ -1,5 +1,6 @@
 // Adds to an explanation what became of the run's hook, whom the job belongs to, and what a redrive would risk.
 
+import { advice } from "../../base/values.ts";
 import { parentText } from "../../descriptions/parents.ts";
 import type { JobView, HookView } from "../../jobs/views.ts";
 import type { Cause } from "./facts.ts";
@@ -10,7 +11,7 @@ export function withHook(cause: Cause, hook: HookView | undefined): Cause {
   if (hook === undefined) return cause;
   const text = `${cause.text} The run's ${hook.name} hook ${hookState(hook)}.`;
   if (hook.status === "completed" || hook.status === "cancelled") return { ...cause, text };
-  const own = hook.status === "failed" ? redriveStep(hook.jobId) : `\`pawl job why ${hook.jobId}\` explains the hook`;
+  const own = hook.status === "failed" ? redriveStep(hook.jobId) : `${advice`job why ${hook.jobId}`} explains the hook`;
   if (cause.next.includes(own)) return { ...cause, text };
   return { ...cause, text, next: [cause.next, own, leftoverAdvice(hook.jobId, hook.waitingFor?.text ?? "") ?? []].flat().join("; ") };
 }
@@ -24,13 +25,13 @@ function hookState({ status, error, waitingFor }: HookView): string {
 }
 
 function redriveStep(jobId: string): string {
-  return `\`pawl job redrive ${jobId}\` runs only the hook again`;
+  return `${advice`job redrive ${jobId}`} runs only the hook again`;
 }
 
 /** Nobody can create a hook again, which is the advice for other jobs that have finished. */
 function hookStep({ next }: Cause, { jobId, endedAtMs, actions }: JobView): string {
   if (endedAtMs === undefined) return next;
-  return actions?.includes("redrive") === true ? redriveStep(jobId) : `\`pawl job history ${jobId}\` shows its runs`;
+  return actions?.includes("redrive") === true ? redriveStep(jobId) : `${advice`job history ${jobId}`} shows its runs`;
 }
 
 export function withRelatives(cause: Cause, job: JobView): Cause {

@@ -1,5 +1,6 @@
 // Explains why a job wasn't due at a time that seems to match its schedule: DST, a day off, or the schedule's start or end.
 
+import { advice } from "../../base/values.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { hashText } from "../../base/checksum.ts";
 import { scheduleOfJob, timezoneOf, type ScheduleSpec } from "../../schedule/schedule.ts";
@@ -17,7 +18,7 @@ export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Mo
   const { clock } = facts;
   const { jobId } = facts.job;
   const isDueBy = (other: ScheduleSpec): boolean => dueIn(scheduleOfJob(other, hashText(jobId)), fromMs, toMs) !== undefined;
-  const next = `\`pawl job trigger ${jobId}\` runs it now`;
+  const next = `${advice`job trigger ${jobId}`} runs it now`;
   if (spec.kind === "any") {
     if (isDueBy({ ...spec, startMs: undefined, endMs: undefined })) return explainOutside(facts, spec, fromMs);
     if (spec.calendar !== undefined && isDueBy({ ...spec, calendar: undefined })) return explainHoliday(facts, spec, spec.calendar, fromMs);
@@ -43,5 +44,5 @@ function explainHoliday({ job: { jobId }, clock }: Facts, spec: AnySpec, { name,
   const [, day = ""] = localText(atMs, timezoneOf(spec)).split(" ");
   const holiday = days?.names?.get(Date.parse(day) / DAY_MS);
   const text = `That is a day off in the calendar ${name}${holiday === undefined ? "" : ` (${holiday})`}, and ${then}.`;
-  return { code: "holiday", text, next: `\`pawl calendar get ${name}\` shows the days off` };
+  return { code: "holiday", text, next: `${advice`calendar get ${name}`} shows the days off` };
 }

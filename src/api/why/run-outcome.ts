@@ -1,5 +1,6 @@
 // Explains the outcome or current status of a run.
 
+import { advice } from "../../base/values.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
@@ -136,7 +137,7 @@ function durationOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): numb
 function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Explanation {
   const { status, reason = "", executionId, rangeCount = 1 } = run;
   const id = job.jobId;
-  const again = `\`pawl job trigger ${id}\` runs it now`;
+  const again = `${advice`job trigger ${id}`} runs it now`;
   const others = ["", "", " The same goes for one adjacent run."][rangeCount] ?? ` The same goes for ${rangeCount - 1} adjacent runs.`;
   if (reason === NODE_GONE) {
     return { code: "missed", text: `It was missed: its node was offline and then lost this copy of the job.${others}`, next: SEE_NODES };
@@ -171,7 +172,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
   }
   if (reason === "overlap") {
     const which = beside === undefined ? "" : ` The run scheduled for ${clock.at(beside.scheduledAtMs)} ${ranUntil(beside, clock)}.`;
-    const next = `\`pawl job update ${id} --overlap queue\` makes runs wait instead`;
+    const next = `${advice`job update ${id} --overlap queue`} makes runs wait instead`;
     return { code: "skipped", text: `It was skipped because the previous run hadn't finished.${which}${others}`, next };
   }
   if (reason === "capacity") {
@@ -179,7 +180,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
     return { code: "skipped", text: text + others, next: again };
   }
   const text = reason === "upstream" ? `It was skipped: ${deadEnd(job.upstreams ?? [])}.` : `It was skipped: ${reason}.`;
-  return { code: "skipped", text, next: `\`pawl job graph ${id}\` shows the jobs it depends on` };
+  return { code: "skipped", text, next: `${advice`job graph ${id}`} shows the jobs it depends on` };
 }
 
 /** True if the run had started by `atMs`. Assumed true for a retried run, since only the last attempt's start is recorded. */
@@ -238,7 +239,7 @@ export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, du
     return { code: "waiting", text, next: "`pawl execution ls --status queued` and `pawl top` show what else is waiting" };
   }
   if (wait === undefined) {
-    return { code: "waiting", text: "It is due and about to start.", next: `\`pawl job get ${job.jobId}\` shows its progress` };
+    return { code: "waiting", text: "It is due and about to start.", next: `${advice`job get ${job.jobId}`} shows its progress` };
   }
   const { reason, text } = wait;
   const begin = reason === "upstream" ? "It is waiting" : "It is due, but is waiting";
@@ -260,23 +261,23 @@ function stepText({ clock, nowMs }: Facts, { currentStep: step }: ExecutionView)
 
 function ownStep({ jobId, waitingFor }: Facts["job"]): string {
   const text = waitingFor?.text ?? "";
-  if (text === ON_HOLD.text) return `start the outbox's sender; \`pawl job resume ${jobId}\` ends the hold without it`;
+  if (text === ON_HOLD.text) return `start the outbox's sender; ${advice`job resume ${jobId}`} ends the hold without it`;
   const hook = text.startsWith(HOOK_WAIT) && text.slice(HOOK_WAIT.length);
-  if (hook) return `\`pawl job why ${hook}\` explains the hook; \`pawl job rm ${hook}\` drops it`;
-  return `\`pawl job history ${jobId}\` shows what is running; \`pawl execution cancel\` stops a run`;
+  if (hook) return `${advice`job why ${hook}`} explains the hook; ${advice`job rm ${hook}`} drops it`;
+  return `${advice`job history ${jobId}`} shows what is running; \`pawl execution cancel\` stops a run`;
 }
 
 const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"], pod?: ExecutionView["pod"]) => string>> = {
   self: ownStep,
   key: () => "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run that holds the key",
-  queue: (job) => `\`pawl queue set ${queueOf(job)} --max-concurrent\` changes the concurrency limit`,
-  rate: (job) => `\`pawl queue set ${queueOf(job)} --rate\` changes the rate limit`,
-  paused: (job) => `\`pawl queue resume ${queueOf(job)}\` or \`pawl cluster resume\` ends the pause`,
+  queue: (job) => `${advice`queue set ${queueOf(job)} --max-concurrent N`} changes the concurrency limit`,
+  rate: (job) => `${advice`queue set ${queueOf(job)} --rate RATE`} changes the rate limit`,
+  paused: (job) => `${advice`queue resume ${queueOf(job)}`} or \`pawl cluster resume\` ends the pause`,
   slot: () => "`pawl top` shows what is running; `worker.slots` sets how many runs a node takes at once",
   steps: () => "`pawl namespace ls` shows who uses the room; `pawl namespace set` changes a namespace's limits",
   placement: () => SEE_NODES,
   capacity: () => "`pawl execution ls --status retrying` shows runs that take up room; the job starts when some have ended",
   pod: (_, pod) => (pod ? `\`kubectl describe pod -n ${pod.namespace} ${pod.name}\` shows more` : "`kubectl get events -A` may show more"),
   adoption: () => "`pawl node ls` shows the workers; `pawl worker --kubernetes` starts one",
-  upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows the chain`,
+  upstream: ({ jobId }) => `${advice`job graph ${jobId}`} shows the chain`,
 };

@@ -1,5 +1,6 @@
 // Explains runs that were skipped manually. Also explains after_end schedules, where the interval starts when the previous run ends.
 
+import { advice } from "../../base/values.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { isTimed } from "../../definition/spec.ts";
 import { skipNote } from "../../jobs/onerun.ts";
@@ -16,8 +17,8 @@ export function explainPlannedSkip({ job, clock, nowMs }: Facts, dueAtMs: number
   if (skip === undefined) return undefined;
   const after = nextRunAtMs === undefined ? "" : ` Its next run is at ${clock.seenFrom(nowMs, nextRunAtMs)}.`;
   const text = `The run at ${clock.at(dueAtMs)} will be skipped, as requested ${sentence(skipNote(skip))}${after}`;
-  const which = skip === skips[0] ? "" : ` --at ${formatInstant(dueAtMs)}`;
-  return { code: "skipped", text, next: `\`pawl job skip ${job.jobId} --undo${which}\` lets it run`, dueAtMs };
+  const which = skip === skips[0] ? [] : ["--at", formatInstant(dueAtMs)];
+  return { code: "skipped", text, next: `${advice`job skip ${job.jobId} --undo ${which}`} lets it run`, dueAtMs };
 }
 
 /** `note` is the skip reason stored in the history record. */
@@ -43,5 +44,5 @@ export function explainAfterEnd({ job, clock, nowMs }: Facts, { schedule }: Past
   const due = nextDueAtMs === undefined ? "" : ` It is next due at ${clock.seenFrom(nowMs, nextDueAtMs)}.`;
   const running = nextDueAtMs === undefined && runningCount > 0 ? " Its current run hasn't finished." : "";
   const text = `${lead} It has no fixed times: it runs ${scheduleInWords(schedule)}.${due}${running}`;
-  return { code: "not_due", text, next: `\`pawl job history ${jobId}\` shows when it ran` };
+  return { code: "not_due", text, next: `${advice`job history ${jobId}`} shows when it ran` };
 }

@@ -1,6 +1,6 @@
 // Explains what a suspended workflow waits for.
 
-import { typeable } from "../../base/values.ts";
+import { advice, operand, typeable } from "../../base/values.ts";
 import type { WaitingView, WaitView } from "../../jobs/views/attemptviews.ts";
 
 const SHOWN_MAX = 3;
@@ -32,8 +32,8 @@ function actionsOf(id: string, waits: readonly WaitView[]): string[] {
   const [sleep, signal, call] = (["sleep", "signal", "call"] as const).map((kind) => waits.find((wait) => wait.kind === kind));
   const named = (signal ?? call) === undefined ? "" : ` --wait ${typeable([sleep?.name ?? ""])}`;
   return [
-    ...(signal ? [`\`pawl execution signal ${id} ${typeable(signal.topics?.slice(0, 1) ?? [])}\` sends the signal`] : []),
-    ...(call?.jobId && call.blocked === undefined ? [`\`pawl job why ${call.jobId}\` explains the child`] : []),
+    ...(signal ? [`${advice`execution signal ${id} ${signal.topics?.slice(0, 1).map(operand) ?? []}`} sends the signal`] : []),
+    ...(call?.jobId && call.blocked === undefined ? [`${advice`job why ${call.jobId}`} explains the child`] : []),
     ...(sleep ? [`\`${wake}${named}\` ends ${sleep.name} now`] : []),
   ];
 }

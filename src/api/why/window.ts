@@ -1,5 +1,6 @@
 // Explains times when a schedule is inactive: before start_at, after end_at, or after reaching max_executions.
 
+import { advice } from "../../base/values.ts";
 import { countBetween, type DueTimes } from "../../schedule/schedule.ts";
 import { managerText, resetCommand, splitScheduleSet } from "../../definition/managers.ts";
 import type { AnySpec } from "../../definition/spec.ts";
@@ -17,8 +18,8 @@ export function explainOutside(facts: Facts, spec: AnySpec, atMs: number): Cause
   const edgeMs = (isBefore ? spec.startMs : spec.endMs) ?? atMs;
   const [did, does] = isBefore ? ["started", "starts"] : ["ended", "ends"];
   const text = `Its schedule ${edgeMs > nowMs ? does : did} at ${clock.at(edgeMs)}: nothing is due ${isBefore ? "before" : "after"} that.`;
-  const changes = `\`pawl job update ${jobId} ${isBefore ? "--start-at" : "--end-at"}\` changes that`;
-  return { code, text, next: schedule === spec ? changes : `\`pawl job trigger ${jobId}\` runs it now` };
+  const changes = `${advice`job update ${jobId} ${[isBefore ? "--start-at" : "--end-at", "TIME"]}`} changes that`;
+  return { code, text, next: schedule === spec ? changes : `${advice`job trigger ${jobId}`} runs it now` };
 }
 
 /** Explains that the job finished because its schedule ended. Returns undefined if the schedule has no end. */
@@ -29,7 +30,7 @@ export function explainEnded(facts: Facts, schedule: DueTimes | undefined): Caus
   if (spec.kind !== "any") return undefined;
   const { endMs, runsMax } = spec;
   const last = lastScheduledAtMs === undefined ? "" : `, the last one at ${clock.at(lastScheduledAtMs)}`;
-  const again = `\`pawl job rm ${jobId}\` frees its ID, so you can create it again with`;
+  const again = `${advice`job rm ${jobId}`} frees its ID, so you can create it again with`;
   const isOver = runsMax === undefined || schedule?.nextAfter(lastScheduledAtMs ?? 0) === undefined;
   if (endMs !== undefined && isOver) {
     const text = `Its schedule ended at ${clock.at(endMs)}, so the job is finished: nothing is due after that.`;
@@ -54,7 +55,7 @@ export function explainRunLimit({ job, clock, nowMs }: Facts, schedule: DueTimes
   const { schedule: spec } = job.spec;
   if (spec.kind !== "any" || spec.runsMax === undefined) return undefined;
   const left = spec.runsMax - runsMade;
-  const next = `\`pawl job update ${jobId} --max-executions\` raises the limit`;
+  const next = `${advice`job update ${jobId} --max-executions N`} raises the limit`;
   if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has reached its limit of ${runsText(spec.runsMax)}.`, next };
   if (left <= 0 || dueAtMs <= nowMs || nextDueAtMs === undefined) return undefined;
   const { count, lastMs } = countBetween(schedule, nextDueAtMs, dueAtMs, left);

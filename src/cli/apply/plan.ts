@@ -2,6 +2,7 @@
 // removed items, dependents of replaced jobs, and dangling references. Before planning, it reads the version of the managed set (the items
 // that earlier applies manage). The cluster uses that version to detect a concurrent apply (H25a).
 
+import { advice } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
 import { sourceDigest } from "../../jobs/managed.ts";
@@ -168,7 +169,7 @@ function dependencyProblems(wanted: readonly PlanEntry[], deleted: readonly Plan
     if (others <= 0) return [];
     const who = others === 1 ? "a job that this apply doesn't delete runs" : `${others} jobs that this apply doesn't delete run`;
     const done = waitsForDependents(item) ? "run on every node" : item.plan.action === "replace" ? "be replaced" : "be deleted";
-    return problemOf(item, `it can't ${done}: ${who} after it; see \`pawl job graph ${item.name}\``);
+    return problemOf(item, `it can't ${done}: ${who} after it; see ${advice`job graph ${item.name}`}`);
   });
   const { inCycles } = wavesOf(createdJobs(wanted), upstreamsInFiles);
   return [...blocked, ...inCycles.map((item) => problemOf(item, "depends_on: it would depend on itself, directly or through other jobs"))];

@@ -1,6 +1,7 @@
 // `pawl alert`: manages alerts, which are jobs that send notifications about other jobs.
 
-import type { Command } from "commander";
+import { advice } from "../../base/values.ts";
+import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { alertForms, alertWarnings, withAddressHidden, type SecretStore } from "../../protocol/alert-channels.ts";
 import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
@@ -12,8 +13,9 @@ import { checkNamespace, pairs } from "../flags/payload.ts";
 import { plain } from "../output.ts";
 import { alertTable } from "../views.ts";
 import { collect } from "../flags/job-fields.ts";
-import { filterOption, once } from "../flags/job-filter.ts";
+import { filterOption } from "../flags/job-filter.ts";
 import { showDeleted, showDone } from "../format/results.ts";
+import { neverEmpty } from "../parser/option-values.ts";
 
 type FormName = keyof typeof alertForms;
 type AddOptions = GlobalOptions & { readonly [Name in FormName]?: string } & {
@@ -81,7 +83,7 @@ export function addAlert(program: Command, context: Context): void {
     .action(async (id: string, options: GlobalOptions) => {
       const client = context.connect(options);
       const job = await client.jobs.get(id);
-      if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: \`pawl job rm ${id}\``);
+      if (job.alert === undefined) throw new PawlError("conflict", `${id} is not an alert. To delete the job: ${advice`job rm ${id}`}`);
       showDeleted(await client.jobs.cancel(id), options, context);
     });
 }
@@ -97,10 +99,10 @@ function addAdd(alert: Command, context: Context): void {
     else add.option(`--${name} ${value}`, text);
   }
   add
-    .option("--match <pattern>", "only jobs whose id matches, like 'etl-*'")
-    .addOption(filterOption("type", "jobs", "of this type, and their hooks").argParser(once("--type")))
+    .addOption(neverEmpty(new Option("--match <pattern>", "only jobs whose id matches, like 'etl-*'")))
+    .addOption(filterOption("type", "jobs", "of this type, and their hooks"))
     .option("--skip-children", "leave out children, because their workflow is told how they end")
-    .option("--namespace <name>", "only jobs in this namespace")
+    .addOption(filterOption("namespace"))
     .option("--in <namespace>", "like --namespace, but the alert belongs to that namespace, so messages include its jobs' output")
     .option("--label <name=value>", "only jobs with this label", collect)
     .option("--after <duration>", "with overdue: how long after its scheduled time a run must be complete")
@@ -132,7 +134,7 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
   const done = await withAddressHidden(form, naming, secrets, (hidden) => submitAlert(client, name, channel, { ...hidden, ...job }));
   showDone(done, options, context);
   for (const warning of alertWarnings(channel, target, job.alert.on)) context.io.stderr.write(`warning: ${warning}\n`);
-  if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a test message\n`);
+  if (!options.json) context.io.stderr.write(`${advice`alert test ${done.job_id}`} sends a test message\n`);
 }
 
 /** An unnamed alert is named after its channel, with a number added if that name is taken. */

@@ -1,5 +1,6 @@
 // `pawl job backfill`. The cluster backfills one job per operation, so the CLI starts an operation for each selected job.
 
+import { advice } from "../../base/values.ts";
 import type { Command } from "commander";
 import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -15,9 +16,10 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import {
   nowFor,
   addSelection,
+  checkSearchOf,
+  listFilterOf,
   filtersFor,
   pastInstant,
-  refuseEmpty,
   selectionOf,
   selectsJobs,
   type SelectionFlags,
@@ -60,7 +62,6 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   const { from, to, rerun, maxConcurrent: max, dryRun, all } = options;
   const isBulk = all === true || selectsJobs(options);
   if (isBulk === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
-  refuseEmpty(options);
   const nowMs = await nowFor(options, context);
   const period: BackfillPeriod = {
     from: pastInstant(from, "--from", nowMs),
@@ -74,7 +75,7 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   const operation = await client.jobs.backfill(id, period);
   if (operation.warning !== undefined) context.io.stderr.write(`warning: ${plain(operation.warning)}\n`);
   const isPaused = operation.status === "running" && (await client.jobs.get(id)).status === "paused";
-  if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after \`pawl job resume ${plain(id)}\`\n`);
+  if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after ${advice`job resume ${id}`}\n`);
   await follow(operation, client, options, context);
 }
 
@@ -104,7 +105,8 @@ async function backfillMany(period: BackfillPeriod, client: Client, options: Opt
   if (!options.dryRun && count > 0) out.line(BACKFILL_RESULTS);
 }
 
-async function selectedIds(flags: SelectionFlags, { jobs }: Client): Promise<readonly string[]> {
+async function selectedIds(flags: SelectionFlags, { jobs, counts }: Client): Promise<readonly string[]> {
+  await checkSearchOf(listFilterOf(flags, filtersFor.definitions), async (filter) => (await counts.jobs(filter)).total);
   const { labels = {}, ...filter } = selectionOf(flags, filtersFor.definitions);
   const wanted = Object.entries(labels);
   const ids: string[] = [];

@@ -1,6 +1,7 @@
 // `pawl dead-letter`: lists, redrives and sets aside jobs whose latest run failed with no retries left.
 // (D1) `--all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
 
+import { advice } from "../../base/values.ts";
 import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { AllRedriven, Client, DeadLetter, DeadLetterErrors, DeadLetterFilter, Execution, Job, Output } from "../../client/index.ts";
@@ -18,15 +19,12 @@ import { redriveAdvice, showSteps } from "../format/steps.ts";
 import * as filters from "../flags/job-filter.ts";
 import { AsideSummary, effectsText, onFailureText, sumOfEffects } from "../../descriptions/consequences.ts";
 import { lettersOfJobs, tell, tellOfRedrives, tellsConsequences, timeIn } from "../format/consequences.ts";
-import { labelList } from "../flags/job-fields.ts";
 import { withFamily, withNames } from "../format/job-names.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 
 type NarrowingFlags = { readonly skipPaused?: boolean; readonly skipChildren?: boolean; readonly onlyChildren?: boolean };
-type FilterOptions = GlobalOptions & filters.FilterFlags & NarrowingFlags & { readonly select?: readonly string[] };
-type ListOptions = GlobalOptions &
-  filters.ListFlags &
-  NarrowingFlags &
-  LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
+type FilterOptions = GlobalOptions & filters.SelectionFlags & NarrowingFlags;
+type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean; readonly byType?: boolean; readonly count?: boolean };
 type TargetOptions = FilterOptions & { readonly all?: boolean; readonly dryRun?: boolean };
 type RedriveOptions = TargetOptions & StepFlags;
 type AsideOptions = TargetOptions & { readonly reason: string };
@@ -39,13 +37,13 @@ Examples:
 
 export function addDeadLetter(program: Command, context: Context): void {
   const group = program.command("dead-letter").description("list jobs whose last run failed, and run them again");
-  addNarrowing(filters.addListFilters(addLimit(group.command("ls")), filters.filtersFor.deadLetters))
+  addNarrowing(addLimit(group.command("ls")))
     .description("list jobs whose last run failed and has no attempts left")
     .option("--by-error", "count the jobs by error")
     .option("--by-type", "count the jobs by type and error, with addresses, URLs and ids masked")
     .option("--count", "print only how many jobs match")
     .action(async (options: ListOptions) => {
-      const filter = { ...lettersOf({ ...options, label: undefined }), ...(await filters.listFilterOf(options, [], context)) };
+      const filter = lettersOf(options);
       if (options.count) return showCount({ total: await countLetters(filter, options, context) }, options, context);
       if (options.byError || options.byType) return byError(filter, options, context);
       const limit = limitOf(options);
@@ -58,7 +56,7 @@ export function addDeadLetter(program: Command, context: Context): void {
   const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
   show.action((id: string, options: GlobalOptions) => showLetter(id, options, context));
   addTargets(addStepFlags(group.command("redrive").argument("[job...]")))
-    .description("run failed jobs again, even if they are paused")
+    .description("run failed jobs again; a paused one only if you name it")
     .option("--dry-run", "list the jobs without running them")
     .addHelpText("after", examples)
     .action((ids: string[], options: RedriveOptions) => redrive(ids, options, context));
@@ -70,28 +68,24 @@ export function addDeadLetter(program: Command, context: Context): void {
 }
 
 function addNarrowing(command: Command): Command {
-  return command
-    .option("--skip-paused", "leave out paused jobs")
+  return filters
+    .addSelection(command, filters.filtersFor.deadLetters)
+    .option("--skip-paused", "leave out paused jobs, as a redrive always does")
     .option("--skip-children", "leave out children whose parent was told of the failure")
     .addOption(new Option("--only-children", "only those children").conflicts("skipChildren"));
 }
 
 function addTargets(command: Command): Command {
-  return addNarrowing(filters.addFilters(command, filters.filtersFor.deadLetters))
-    .option("--select <label=value,...>", "only jobs with all of these labels", labelList)
-    .option("--all", "all dead letters, or all that match the filters");
+  return addNarrowing(command).option("--all", "all dead letters, or all that match the filters");
 }
 
-function lettersOf({ error, namespace, prefix, label, select = [], skipPaused, ...others }: FilterOptions): DeadLetterFilter {
-  // Released scripts may pass these three empty, to mean any.
-  const optional = { error: error || undefined, namespace: namespace || undefined, prefix: prefix || undefined };
-  const labels = filters.labelParameters(label === undefined ? select : [label, ...select]);
-  const filter = { ...filters.filterOf({ ...others, ...optional }, filters.filtersFor.deadLetters), ...labels };
-  const child = others.skipChildren ? false : others.onlyChildren;
-  return { ...filter, ...(skipPaused && { paused: false }), ...(child !== undefined && { child }) };
+function lettersOf(options: FilterOptions): DeadLetterFilter {
+  const child = options.skipChildren ? false : options.onlyChildren;
+  const filter = filters.listFilterOf(options, filters.filtersFor.deadLetters);
+  return { ...filter, ...(options.skipPaused && { paused: false }), ...(child !== undefined && { child }) };
 }
 
-async function countLetters(filter: DeadLetterFilter, options: ListOptions, { connect }: Context): Promise<number> {
+async function countLetters(filter: DeadLetterFilter, options: GlobalOptions, { connect }: Context): Promise<number> {
   return (await connect(options).deadLetters.errors(filter)).matching;
 }
 
@@ -124,6 +118,7 @@ type Details = {
 
 async function showLetter(id: string, options: GlobalOptions, context: Context): Promise<void> {
   const details = await detailsOf(id, context.connect(options));
+  makeOutputPrivate(context.io);
   if (options.json) return context.out.json(details);
   const { dead_letter: letter, job, execution, output, last_completed: last } = details;
   const { time } = context.out;
@@ -149,13 +144,13 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
     context.out.line(`\n${stream} of attempt ${attempt}:`);
     writeJobOutput(context.io.stdout, text.endsWith("\n") ? text : `${text}\n`);
   }
-  const typed = plain(letter.job_id);
-  const aside = `\`pawl dead-letter aside ${typed} --reason ...\` sets it aside`;
+  const typed = letter.job_id;
+  const aside = `${advice`dead-letter aside ${typed} --reason ...`} sets it aside`;
   context.io.stderr.write(`${redriveAdvice(letter, execution ?? {})}; ${aside}\n`);
   // Only a job that has finished expires. Deleting any other would end its schedule.
   if (!letter.has_on_cancel || letter.expires_at === undefined) return;
   const hook = onFailureText(letter, timeIn(context));
-  tell(`\`pawl job rm ${typed} --final\` gives it up and runs its onCancel hook${hook === undefined ? "" : `. ${hook}`}`, context);
+  tell(`${advice`job rm ${typed} --final`} gives it up and runs its onCancel hook${hook === undefined ? "" : `. ${hook}`}`, context);
 }
 
 async function detailsOf(id: string, client: Client): Promise<Details> {
@@ -190,24 +185,20 @@ function ignoreMissing(error: unknown): readonly Output[] {
   throw error;
 }
 
-function checkTargets(ids: readonly string[], options: TargetOptions, { argv, io }: Context): void {
+function checkTargets(ids: readonly string[], options: TargetOptions): void {
   const isFiltered = Object.keys(lettersOf(options)).length > 0;
   if (ids.length > 0 && (options.all || isFiltered)) throw new PawlError("invalid", "job names can't be combined with --all or a filter");
-  const labels = argv.flatMap((word, at) => (word === "--label" ? (argv[at + 1] ?? []) : (/^--label=(.*)/s.exec(word)?.[1] ?? [])));
-  if (labels.length > 1) {
-    if (!options.all) throw new PawlError("invalid", filters.ONE_LABEL);
-    // Released scripts may repeat it with --all.
-    filters.warnOfLastLabel(labels, labels.slice(-1), io);
-  }
-  if (ids.length > 0 || options.all) return;
-  if (!filters.selectsJobs(options)) throw new PawlError("invalid", "name the jobs, or use --all or a filter like --type");
-  filters.refuseEmpty(options);
+  if (ids.length > 0 || options.all || filters.selectsJobs(options)) return;
+  throw new PawlError("invalid", "name the jobs, or use --all or a filter like --type");
+}
+
+function checkSearch(options: TargetOptions, context: Context): Promise<void> {
+  return filters.checkSearchOf(lettersOf(options), (filter) => countLetters(filter, options, context));
 }
 
 async function setAside(ids: readonly string[], options: AsideOptions, context: Context): Promise<void> {
-  checkTargets(ids, options, context);
-  // Even with --all, because setting aside can't be undone.
-  filters.refuseEmpty(options);
+  checkTargets(ids, options);
+  await checkSearch(options, context);
   const summary = new AsideSummary();
   const tells = tellsConsequences(options, context);
   const [only, second] = ids;
@@ -274,8 +265,9 @@ async function previewAside(
 }
 
 async function redrive(ids: readonly string[], given: RedriveOptions, context: Context): Promise<void> {
-  checkTargets(ids, given, context);
-  const options = { ...given, all: ids.length === 0 };
+  checkTargets(ids, given);
+  const options = { ...given, all: ids.length === 0, skipPaused: true };
+  await checkSearch(options, context);
   const { deadLetters } = context.connect(options);
   const choice = stepChoice(options);
   if (options.dryRun) {
@@ -371,7 +363,6 @@ async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions
     });
   for (const id of jobs.first) out.line(plain(id));
   io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "job")} would run again\n`);
-  notePaused(paused, options, io);
   if (options.all && options.fresh) tell(effectsText(effects, false), context);
   const note = (ids: Sample<string>, text: string): void => {
     if (ids.count === 0) return;
@@ -385,10 +376,6 @@ async function printDryRun(found: AsyncIterable<Target>, options: RedriveOptions
 
 const SHOWN_MAX = 20;
 
-function notePaused(count: number, { all }: RedriveOptions, { stderr }: Context["io"]): void {
-  if (count > 0) stderr.write(`this includes ${counted(count, "paused job")}${all ? "; --skip-paused leaves paused jobs out" : ""}\n`);
-}
-
 async function redriveAll(
   found: AsyncIterable<Target> | Iterable<Target>,
   deadLetters: Client["deadLetters"],
@@ -399,7 +386,7 @@ async function redriveAll(
   const refused: Refusal[] = [];
   const warnings: JobWarning[] = [];
   const choice = { ...stepChoice(options), force: options.force };
-  let [redriven, paused] = [0, 0];
+  let redriven = 0;
   for await (const group of inGroups(found, limits.redrivesMax)) {
     // After a restore, a dead letter may have no run. The server would take it for one that was named, and only warn.
     const undone = group.filter((job) => !job.execution_id && job.may_be_undone !== undefined && !options.force);
@@ -411,14 +398,12 @@ async function redriveAll(
     const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
     const done = await deadLetters.redriveAll(targets, choice).catch((error: unknown) => throwPartial(error, hint));
     redriven += done.redriven;
-    paused += jobs.filter((job) => job.paused && !done.refused.some(({ job_id: id }) => id === job.job_id)).length;
     refused.push(...done.refused);
     warnings.push(...(done.warnings ?? []));
     shown.at(redriven + refused.length);
   }
   shown.end();
   printResult("redriven", redriven, { refused, warnings }, options, context);
-  if (!options.json) notePaused(paused, options, context.io);
 }
 
 function undoneRefusal({ job_id, may_be_undone: why }: Target): Refusal {

@@ -12,11 +12,12 @@ import { bestEffort, showDone, showOne } from "../format/results.ts";
 import { addLimit, limitOf, pageSize, showCount, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
-import { nowFor, addListFilters, filtersFor, listFilterOf, type ListFlags } from "../flags/job-filter.ts";
+import { nowFor, addSelection, filtersFor, listFilterOf, type SelectionFlags } from "../flags/job-filter.ts";
 import { addSignal } from "./signal.ts";
 import { withFamily, withNames } from "../format/job-names.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 
-type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & ListFlags & {
+type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & SelectionFlags & {
   readonly job?: string;
   readonly node?: string;
   readonly ranOn?: string;
@@ -25,7 +26,7 @@ type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & ListFlags &
 
 export function addExecution(program: Command, context: Context): void {
   const execution = program.command("execution").description("list, inspect, cancel and wake runs; also `pawl runs`");
-  addListFilters(addExecutionFilter(addLimit(execution.command("ls"))), filtersFor.runs, "runs of jobs")
+  addSelection(addExecutionFilter(addLimit(execution.command("ls"))), filtersFor.runs, "runs of jobs")
     .description("list runs, newest first")
     .option("--job <job>", "only runs of this job")
     .option("--node <node>", "only runs in progress on this node")
@@ -36,7 +37,7 @@ export function addExecution(program: Command, context: Context): void {
       const limit = limitOf(options);
       const { job, node, ranOn } = options;
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
-      const ofJobs = await listFilterOf(options, filtersFor.runs, context);
+      const ofJobs = listFilterOf(options, filtersFor.runs);
       const filter = { ...executionFilterOf(options, await nowFor(options, context)), ...named, ...ofJobs };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const client = context.connect(options);
@@ -49,6 +50,7 @@ export function addExecution(program: Command, context: Context): void {
     const options = command.optsWithGlobals<GlobalOptions>();
     const [client, { out }] = [context.connect(options), context];
     const run = await client.executions.get(id);
+    makeOutputPrivate(context.io);
     if (options.json) return out.json(run);
     const timeline = run.steps ?? run.failed_step ?? run.waits ?? run.unread_signals;
     if (timeline === undefined) return showOne(await withFamily(run, run.job_id, client, out), options, context);

@@ -9,17 +9,16 @@ import { makeOutputPrivate, writePrivately } from "../auth/private-file.ts";
 import { LeftBehind } from "../format/left-behind.ts";
 import { bestEffort } from "../format/results.ts";
 import { progress } from "../progress.ts";
-import { addListFilters, filtersFor, listFilterOf, ONE_LABEL, type ListFlags } from "../flags/job-filter.ts";
+import { addSelection, filtersFor, listFilterOf, type SelectionFlags } from "../flags/job-filter.ts";
 
-type Flags = GlobalOptions & ListFlags & { readonly out?: string };
+type Flags = GlobalOptions & SelectionFlags & { readonly out?: string };
 
 export function addExport(job: Command, context: Context): void {
-  addListFilters(job.command("export"), filtersFor.definitions)
+  addSelection(job.command("export"), filtersFor.definitions)
     .description("export the definitions of active jobs for `pawl job import`, without their runs")
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .action(async (flags: Flags) => {
-      if (flags.label?.[1] !== undefined) throw new PawlError("invalid", ONE_LABEL);
-      const filter = await listFilterOf(flags, filtersFor.definitions, context);
+      const filter = listFilterOf(flags, filtersFor.definitions);
       const [client, left] = [context.connect(flags), new LeftBehind()];
       const jobs = definitions(client, filter, left);
       if (flags.out !== undefined && flags.out !== "-") await toFile(jobs, flags.out, flags, context);

@@ -2,6 +2,7 @@
 // (H1) Finding the runs of deleted jobs requires scanning the whole history. By default only part of it is scanned, and the output suggests
 //      --earlier for the rest.
 
+import { advice } from "../../base/values.ts";
 import type { Command } from "commander";
 import type { Client, Execution, ExecutionFilter } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -39,7 +40,7 @@ async function history(id: string, options: Options, context: Context): Promise<
   const elsewhere = job && runsAreOnNodes(job, "history");
   if (elsewhere !== undefined) return void context.io.stderr.write(`${elsewhere}\n`);
   if (search.isWhole || options.json) return;
-  const hint = `\`pawl job history ${id} --earlier\` searches the whole history`;
+  const hint = `${advice`job history ${id} --earlier`} searches the whole history`;
   context.io.stderr.write(`there may be more runs, from deleted jobs with this id: ${hint}\n`);
 }
 

@@ -1,6 +1,7 @@
 // Commands that act on jobs chosen by name or by filter. Named jobs are handled in order. If an error affects only one job, the command
 // continues with the remaining jobs.
 
+import { advice } from "../../base/values.ts";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Triggered } from "../../client/index.ts";
@@ -13,7 +14,7 @@ import { bestEffort, blockersOf, showDeleted, showDone, tellBlockers } from "../
 import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
-import { overlapText, repeatTexts, repeatWarning } from "../../descriptions/consequences.ts";
+import { repeatTexts, repeatWarning } from "../../descriptions/consequences.ts";
 import { foreseeDeletion, jobsWithActions, tell, tellOfRedrives, tellsConsequences } from "../format/consequences.ts";
 import { addSignal } from "./signal.ts";
 import { isAboutUnknownId, suggestIds } from "../format/key-hints.ts";
@@ -135,7 +136,6 @@ async function endDryRun(action: JobAction, ids: readonly string[], options: Opt
     const jobs = await jobsWithActions(ids, client);
     const repeats = jobs.flatMap((job) => job.trigger_repeats ?? []);
     tell(ids.length === 1 ? repeats[0] && repeatTexts[repeats[0]] : repeatWarning(repeats.length), context);
-    if (ids.length === 1) tell(jobs[0] && overlapText(jobs[0]), context);
   }
   context.io.stderr.write(action === "redrive" ? ONLY_LOOKED_UP + REDRIVE_PREVIEW : ONLY_LOOKED_UP);
 }
@@ -144,7 +144,7 @@ async function endDryRun(action: JobAction, ids: readonly string[], options: Opt
 async function tellIfRunContinues(id: string, client: Client, { io }: Context): Promise<void> {
   const job = await bestEffort(client.jobs.get(id));
   if (job?.status !== "queued" && job?.status !== "running") return;
-  const ways = `\`pawl queue pause ${job.queue}\` holds it, and \`pawl execution cancel ${job.execution_id}\` stops it`;
+  const ways = `${advice`queue pause ${job.queue ?? "QUEUE"}`} holds it, and \`pawl execution cancel ${job.execution_id}\` stops it`;
   io.stderr.write(`${plain(`note: its run continues. ${ways}`)}\n`);
 }
 

@@ -4,7 +4,7 @@
 
 import { Option, type Command } from "commander";
 import { tooLargeError } from "../../base/named-file.ts";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, JobUpdate, NewJob, Upserted } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -139,7 +139,7 @@ function checkWork({ type }: Flags, body: Partial<NewJob>): void {
 /** Warns if the command is one argument that looks like shell syntax. It isn't an error, since a path can contain spaces. */
 function warnOfShellSyntax(id: string, [first = "", ...others]: readonly string[], { io }: Context): void {
   if (others.length > 0 || !/[\s|;&<>]/.test(first)) return;
-  const fix = typeable(["pawl", "job", "update", id, "--", "sh", "-c", first]);
+  const fix = typeable(["pawl", "job", "update", operand(id), "--", "sh", "-c", first]);
   io.stderr.write(`${plain(`warning: no shell runs this command, so all of it is taken as a program's name. To use a shell: ${fix}`)}\n`);
 }
 

@@ -22,11 +22,11 @@ import { addSwitches } from "./job-actions.ts";
 import { addWhy } from "./why.ts";
 import { addSkip } from "./skip.ts";
 import { addWait } from "./wait.ts";
-import { addListFilters, filtersFor, listFilterOf, type ListFlags } from "../flags/job-filter.ts";
+import { addSelection, filtersFor, listFilterOf, type SelectionFlags } from "../flags/job-filter.ts";
 import { addErase } from "./erase.ts";
 import { withFamily, withNames } from "../format/job-names.ts";
 
-type ListOptions = GlobalOptions & LimitOptions & ListFlags & {
+type ListOptions = GlobalOptions & LimitOptions & SelectionFlags & {
   readonly sort?: JobFilter["sort"];
   readonly count?: boolean;
 };
@@ -62,13 +62,13 @@ export function addJob(program: Command, context: Context): void {
 }
 
 function addList(job: Command, context: Context): void {
-  addListFilters(addLimit(job.command("ls")), filtersFor.jobs)
+  addSelection(addLimit(job.command("ls")), filtersFor.jobs)
     .description("list jobs with their next run and last result")
     .option("--sort <order>", "name, next_run or time; a leading - reverses it")
     .option("--count", "print only how many jobs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
-      const selected: JobFilter = await listFilterOf({ ...options, type: options.type || undefined }, filtersFor.jobs, context);
+      const selected: JobFilter = listFilterOf(options, filtersFor.jobs);
       if (options.count) return showCount(await context.connect(options).counts.jobs(selected), options, context);
       const limit = limitOf(options);
       const filter = { ...selected, ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };

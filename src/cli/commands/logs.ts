@@ -1,7 +1,7 @@
 // `pawl job logs` and `pawl execution logs`: prints a run's output, keeping stdout and stderr separate.
 
 import type { Command } from "commander";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, Output } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -71,7 +71,7 @@ async function runNamed(id: string, { executions }: Client, error: unknown): Pro
 }
 
 function whyHint(id: string): string {
-  return `To see why: ${plain(typeable(["pawl", "job", "why", id]))}`;
+  return `To see why: ${plain(typeable(["pawl", "job", "why", operand(id)]))}`;
 }
 
 /** Picks the run to show. With --follow, if the job hasn't run yet but still can, waits for its first run. */

@@ -10,12 +10,13 @@ import { recordsText } from "../../jobs/health/holders-view.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { readClusterNotes } from "../devfile.ts";
-import { counted } from "../output.ts";
+import { typedDuration } from "../durations.ts";
+import { formatDuration } from "../../base/time.ts";
 import { inWords, untilSpared, whileCopying } from "./bodies.ts";
 
 type Waits = { readonly wait: boolean };
 type AddOptions = GlobalOptions & Waits & { readonly peer: string; readonly api: string; readonly learner?: boolean };
-type RemoveOptions = GlobalOptions & Waits & { readonly force?: boolean; readonly revoke?: boolean };
+type RemoveOptions = GlobalOptions & Waits & { readonly force?: boolean; readonly revoke?: boolean; readonly grace?: string };
 
 /** What was asked for: how to see that it is so, and what to tell. */
 type Wanted = {
@@ -41,6 +42,7 @@ export function addMembers(cluster: Command, context: Context): void {
     .command("remove <id>")
     .description("remove a member from the running cluster permanently; `pawl cluster init --remove` then deletes its folder")
     .option("--force", "remove it even if the cluster would then tolerate fewer failures, or lose bodies of finished jobs")
+    .option("--grace <duration>", "how long to wait for its runs, which it then stops; an hour by default")
     .option("--revoke", "permanently revoke its certificates; use this if its machine was lost or compromised")
     .option(...noWait)
     .action((id: string, _: unknown, command: Command) => remove(id, command.optsWithGlobals<RemoveOptions>(), context));
@@ -75,6 +77,7 @@ function add(id: string, options: AddOptions, context: Context): Promise<void> {
 
 /** For the cluster it is done already; but who names nobody has mistyped. */
 async function remove(id: string, options: RemoveOptions, context: Context): Promise<void> {
+  const grace = options.grace === undefined ? undefined : formatDuration(typedDuration(options.grace, "--grace"));
   const member = memberOf(await context.connect(options).cluster.status(), id);
   if (member === undefined) {
     throw new PawlError("unknown_member", `${id} is not a member; \`pawl cluster status\` lists the members`);
@@ -83,16 +86,29 @@ async function remove(id: string, options: RemoveOptions, context: Context): Pro
   const canHandOver = Boolean(member.version) && options.revoke !== true;
   if (options.wait && options.force !== true) await untilSpared(context.connect(options), id, context);
   else if (options.wait && canHandOver) await whileCopying(context.connect(options), id, context);
-  const running = canHandOver && !options.json ? await runsOn(id, context.connect(options)) : 0;
+  const running = canHandOver ? await runsOn(id, context.connect(options)) : 0;
+  const request = { force: options.force === true, revoke: options.revoke === true, grace };
   await change({
-    ask: (client) => client.cluster.remove(id, { force: options.force === true, revoke: options.revoke === true }),
+    ask: (client) => (running === 0 ? client.cluster.remove(id, request) : removeBusy(id, request, client, context)),
     holds: (cluster) => memberOf(cluster, id) === undefined,
     done: ({ name }) => `${id} is no longer a member; stop it if it's still running${folderHint(id, name, context)}`,
   }, options, context);
-  if (running === 0) return;
-  // A removed member can't report its results. Draining it here would make scripts wait that don't today.
-  const advice = "to avoid that, drain a member before you remove it, with `pawl node drain NAME --wait 10m`";
-  context.io.stderr.write(`warning: ${id} had ${counted(running, "run")} in progress, which can run again elsewhere; ${advice}\n`);
+}
+
+/** The wait for a member's runs outlasts a request. A repeated request joins it. */
+async function removeBusy(id: string, request: Parameters<Client["cluster"]["remove"]>[1], client: Client, { io }: Context): Promise<Cluster> {
+  const untilMs = io.system.monotonicMs() + limits.removalGraceMs + limits.memberWaitMs;
+  const notice = io.system.after(limits.memberPollMs * 8, () => io.stderr.write(`waiting for the runs on ${id}; --grace shortens this\n`));
+  try {
+    for (;;) {
+      const cluster = await client.cluster.remove(id, request).catch((error: unknown) => {
+        if (!(error instanceof PawlError) || error.outcome !== "unknown" || io.system.monotonicMs() > untilMs) throw error;
+      });
+      if (cluster !== undefined) return cluster;
+    }
+  } finally {
+    notice.cancel();
+  }
 }
 
 async function runsOn(id: string, client: Client): Promise<number> {

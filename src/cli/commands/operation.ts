@@ -25,15 +25,14 @@ import {
   selectsJobs,
   type SelectionFlags,
 } from "../flags/job-filter.ts";
-import { typeable } from "../../base/values.ts";
-import { deletionText, repeatWarning } from "../../descriptions/consequences.ts";
+import { advice, typeable } from "../../base/values.ts";
+import { deletionText } from "../../descriptions/consequences.ts";
 import { tell, tellsConsequences } from "../format/consequences.ts";
 import { howToHold } from "../format/queue-hints.ts";
 
 export type BulkFlags = GlobalOptions &
   SelectionFlags & {
     readonly all?: boolean;
-    readonly skipPaused?: boolean;
     readonly dryRun?: boolean;
     readonly rate?: string;
     readonly running?: boolean;
@@ -66,7 +65,7 @@ export function addBulkFlags(command: Command): Command {
   const names = BULK_FILTERS.filter((name) => !(LEFT_OUT[command.name()] ?? ["error"]).includes(name));
   addSelection(command, names);
   if (command.name() === "rm") command.addOption(filterOption("search", "jobs", "that contain this as one text; check with --dry-run"));
-  if (startsRuns(command.name())) command.option("--skip-paused", "with a filter or --all: leave out paused jobs");
+  if (startsRuns(command.name())) command.option("--skip-paused", "no effect: only --status paused selects paused jobs");
   return command
     .option("--all", "all jobs")
     .option("--dry-run", "only show which jobs are selected, and change nothing")
@@ -77,17 +76,17 @@ export function addBulkFlags(command: Command): Command {
 export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
   const isSelected = options.all === true || selectsJobs(options);
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
-  const given = { "a filter": isSelected || options.error, "--rate": options.rate, "--skip-paused": options.skipPaused };
-  const [extra] = Object.entries(given).find(([, value]) => value !== undefined && value !== false) ?? [];
+  const given = { "a filter": isSelected || options.error, "--rate": options.rate };
+  const [extra] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
   if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `give either job names or ${extra}, not both`);
   return jobId === undefined;
 }
 
 export async function changeMany(action: BulkAction, options: BulkFlags & StepFlags, context: Context): Promise<void> {
-  const { all, dryRun, rate, running, dependants, final, skipPaused } = options;
+  const { all, dryRun, rate, running, dependants, final } = options;
   const request: NewOperation = {
     action,
-    select: { ...selectionOf(options, BULK_FILTERS), ...(skipPaused && { paused: false }) },
+    select: selectionOf(options, BULK_FILTERS),
     ...(all && { all }),
     ...(dryRun && { dry_run: true }),
     ...(rate !== undefined && { rate: numberOf(rate, "--rate") }),
@@ -97,20 +96,12 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
     ...bulkStepChoice(options),
   };
   const client = context.connect(options);
-  const mayRunPaused = startsRuns(action) && !skipPaused && !["paused", "scheduled", "waiting"].includes(options.status ?? "");
   const tellsOfDeletion = action === "cancel" && tellsConsequences(options, context);
-  const hasPreview = !options.json && (dryRun === true || mayRunPaused || action === "trigger" || tellsOfDeletion);
+  const hasPreview = !options.json && (dryRun === true || tellsOfDeletion);
   // If the request is wrong, the operation's own refusal explains why.
   const refusals = ignoreErrors("invalid", "forbidden", "overloaded");
   const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
-  if (mayRunPaused && preview?.paused) {
-    context.io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; --skip-paused leaves paused jobs out\n`);
-  }
-  if (preview?.repeated) tell(`${repeatWarning(preview.repeated)} \`pawl job wake\` hurries jobs without adding runs`, context);
-  const started = await client.operations.begin(request);
-  if (started.warning !== undefined) context.io.stderr.write(`warning: ${plain(started.warning)}\n`);
-  if (mayRunPaused && hasPreview && preview === undefined) context.io.stderr.write("this includes paused jobs, if any match\n");
-  await follow(started, client, options, context);
+  await follow(await client.operations.begin(request), client, options, context);
   if (action === "pause" && !options.json) await tellWhatStillRuns(options, client, context);
   if (tellsOfDeletion && preview?.total) tell(deletionText(preview.cancel_effects ?? {}, final === true), context);
   if (action === "cancel" && !options.json && !final && (options.status === "failed" || options.status === "unknown")) {
@@ -138,7 +129,7 @@ function failedJobsAdvice(options: BulkFlags): string {
 async function tellWhatStillRuns({ type, queue, namespace }: BulkFlags, client: Client, { io }: Context): Promise<void> {
   if ((type ?? queue ?? namespace) === undefined) return;
   const ofType = type === undefined || queue !== undefined ? undefined : await howToHold(type, namespace, client);
-  const way = ofType ?? `\`pawl queue pause ${plain(queue ?? "QUEUE")}\` holds everything in that queue`;
+  const way = ofType ?? `${advice`queue pause ${queue ?? "QUEUE"}`} holds everything in that queue`;
   io.stderr.write(`note: new jobs still run, and so do runs that are queued, retrying or sleeping. ${way}\n`);
 }
 

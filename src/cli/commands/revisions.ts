@@ -8,6 +8,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import { limitOf, type LimitOptions } from "./paging.ts";
 import { showDone } from "../format/results.ts";
+import { makeOutputPrivate } from "../auth/private-file.ts";
 
 const COMMIT_CHARS = 10;
 const RUN_FILTERS = ["status", "type", "from", "to", "earlier"];
@@ -22,6 +23,7 @@ export function addRevisions(job: Command, context: Context): void {
     .argument("[to]", "the revision to compare it with; the current one by default")
     .description("show the differences between two revisions of a job")
     .action(async (id: string, from: string, to: string | undefined, options: GlobalOptions) => {
+      makeOutputPrivate(context.io);
       const between = { from: parseRevision(from), ...(to !== undefined && { to: parseRevision(to) }) };
       const diff = await context.connect(options).jobs.diff(id, between);
       if (options.json) return context.out.json(diff);
@@ -60,6 +62,7 @@ function whatLines(revision: JobRevision): string[] {
 }
 
 export async function showRevisions(id: string, options: GlobalOptions & LimitOptions, context: Context): Promise<void> {
+  makeOutputPrivate(context.io);
   const { io, out } = context;
   const stray = RUN_FILTERS.find((name) => name in options);
   if (stray !== undefined) throw new PawlError("invalid", `--${stray} selects runs, so it can't be combined with --changes`);

@@ -1,5 +1,6 @@
 // `pawl token`: manages service and personal tokens. A new token is written to a private file, or printed by itself on stdout.
 
+import { advice } from "../../base/values.ts";
 import type { Command } from "commander";
 import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
@@ -109,7 +110,7 @@ function isUsable(token: AccessToken, file: string, { grants = [] }: NewAccessTo
   const isInFile = unlessRefused(() => tokenInFile(file))?.includes(`_${token.id}_`) === true;
   const hasExpired = token.expires_at !== null && Date.parse(token.expires_at) <= nowMs;
   if (!isDeepStrictEqual(new Set(grants), new Set(token.grants))) {
-    throw new PawlError("conflict", `${token.name} exists with other grants; to replace it, first run \`pawl token rm ${token.name}\``);
+    throw new PawlError("conflict", `${token.name} exists with other grants; to replace it, first run ${advice`token rm ${token.name}`}`);
   }
   return isInFile && !hasExpired;
 }
@@ -137,7 +138,7 @@ export async function createToken({ tokens }: Client, wanted: NewAccessToken): P
   await tokens.remove(created.name);
   const again = await tokens.add(wanted);
   if (again.token !== null) return again;
-  throw new PawlError("unavailable", `the response with the token was lost twice; run \`pawl token rm ${created.name}\` and try again`);
+  throw new PawlError("unavailable", `the response with the token was lost twice; run ${advice`token rm ${created.name}`} and try again`);
 }
 
 function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken, { time }: Display): string[] {

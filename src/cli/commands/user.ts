@@ -1,5 +1,6 @@
 // `pawl user`: manages users and their grants.
 
+import { advice } from "../../base/values.ts";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { User, UserCode } from "../../client/index.ts";
@@ -94,7 +95,7 @@ function addCodeCommands(user: Command, context: Context): void {
 function printCode(made: UserCode, options: GlobalOptions, { io, out }: Context): void {
   if (options.json) return out.json(made);
   const { name, code } = made;
-  if (code === null) return out.line(`${name} exists, but the login code was lost; get a new one with \`pawl user code ${name}\``);
+  if (code === null) return out.line(`${name} exists, but the login code was lost; get a new one with ${advice`user code ${name}`}`);
   const { servers, ca } = findConnection(options, io.env);
   const [server = ""] = servers;
   out.line(`${name} can use this code once, within an hour, to log in and choose a password:`);

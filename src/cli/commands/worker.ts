@@ -277,7 +277,7 @@ function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
   const isOn = (name: "shell" | "container" | "kubernetes"): boolean | undefined => {
     const text = variable(name);
     if (flags[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
-      stderr.write(`warning: PAWL_WORKER_${name.toUpperCase()}=${JSON.stringify(text)} counts as false; use true or false\n`);
+      throw new PawlError("config", `PAWL_WORKER_${name.toUpperCase()}: expected true or false, got ${JSON.stringify(text)}`);
     }
     return flags[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
   };

@@ -4,13 +4,12 @@ import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { joinLabels } from "../../base/label-lists.ts";
 import { formatInstant } from "../../base/time.ts";
-import { typeable } from "../../base/values.ts";
-import type { Client } from "../../client/index.ts";
 import { typedDuration } from "../durations.ts";
-import { plain } from "../output.ts";
 import { collect, labelList } from "./job-fields.ts";
 import { pairs } from "./payload.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { neverEmpty } from "../parser/option-values.ts";
+import { checkExactSearch } from "../../protocol/exact-search.ts";
 
 type Filter = readonly [flag: string, parameter: string, help: string];
 
@@ -34,9 +33,6 @@ const filters = {
 
 export type FilterName = keyof typeof filters;
 export type FilterFlags = { readonly [Name in FilterName]?: string | undefined };
-/** Of a list. Each --label or --select gives one entry. */
-export type ListFlags = Omit<FilterFlags, "label"> & { readonly label?: readonly (readonly string[])[] };
-/** Of a command that can require several labels. */
 export type SelectionFlags = Omit<FilterFlags, "label"> & { readonly label?: readonly string[]; readonly select?: readonly string[] };
 
 /** These only narrow a change. Alone they need --all, because unrelated jobs can have the same error. */
@@ -52,11 +48,11 @@ export const filtersFor = {
   types: ["namespace", "queue"],
 } as const satisfies Record<string, readonly FilterName[]>;
 
+/** An unset shell variable must not widen a selection. Only the pattern of an error can really be empty. */
 export function filterOption(name: FilterName, items = "jobs", help: string = filters[name][2]): Option {
-  return new Option(filters[name][0], `only ${items} ${help}`);
+  const option = new Option(filters[name][0], `only ${items} ${help}`);
+  return name === "errorPattern" ? option : neverEmpty(option);
 }
-
-export const ONE_LABEL = "--label: give it only once. To require several labels, use --select a=1,b=2";
 
 /** If the last one won, as with other flags, more would be selected than was meant. */
 export function once(flag: string): (value: string, before: string | undefined) => string {
@@ -72,72 +68,24 @@ export function addFilters(command: Command, names: readonly FilterName[], items
   return command;
 }
 
-/** Like `addFilters`, for a command that reads its flags with `listFilterOf`. */
-export function addListFilters(command: Command, names: readonly FilterName[], items = "jobs"): Command {
-  const entry =
-    (split: (text: string) => readonly string[]) =>
-    (text: string, before: ListFlags["label"] = []): ListFlags["label"] => [...before, split(text)];
-  const select = new Option("--select <label=value,...>", `only ${items} with all of these labels`).argParser(entry(labelList));
-  // Both flags fill one list, because the last of either counts.
-  select.attributeName = () => "label";
-  const others = names.filter((name) => name !== "label");
-  return addFilters(command, others, items)
-    .addOption(filterOption("label", items).argParser(entry((text) => [text])))
-    .addOption(select);
+/** The parameters of a list. Unlike in a bulk action, a label's key alone matches any value. */
+export function listFilterOf({ label = [], select = [], ...flags }: SelectionFlags, names: readonly FilterName[]): Record<string, string> {
+  return { ...filterOf(flags, names), ...labelParameters([...select, ...label]) };
 }
 
-/** A repeated flag keeps its released meaning, although a bulk action would require all of the labels. So that gets a warning. */
-export async function listFilterOf(
-  options: ListFlags & GlobalOptions,
-  names: readonly FilterName[],
-  { io, connect }: Pick<Context, "io" | "connect">,
-): Promise<Record<string, string>> {
-  const { label = [], ...flags } = options;
-  const typed = label.at(-1) ?? [];
-  const whyOne = typed.length > 1 ? await whyOneLabel(connect(options), typed) : undefined;
-  const last = whyOne === undefined ? typed : [typed.join()];
-  if (whyOne !== undefined) io.stderr.write(`warning: ${plain(typed.join())} counts as one label, since ${whyOne}\n`);
-  else if (label.length > 1) warnOfLastLabel(label.flat(), last, io);
-  else if (last.length === 1 && labelList(last.join()).length > 1) {
-    io.stderr.write(
-      `warning: ${plain(last.join())} counts as one label. To require several, use ${plain(typeable(["--select", ...last]))}\n`,
-    );
-  }
-  return { ...filterOf(flags, names), ...labelParameters(last) };
+/** For a command that lists jobs, and then changes them one by one. */
+export function checkSearchOf<Filter extends { readonly search?: string | undefined; readonly match?: string | undefined }>(
+  filter: Filter,
+  count: (filter: Filter) => Promise<number>,
+): Promise<void> {
+  const name = filter.match === undefined ? "search" : "match";
+  return checkExactSearch(filter[name], (text) => count({ ...filter, [name]: text }));
 }
 
-/** Earlier releases took `--select` for one label, whose value may contain commas. Whatever they found or accepted still works. */
-async function whyOneLabel({ jobs }: Client, labels: readonly string[]): Promise<string | undefined> {
-  const whole = jobs.list({ label: labels.join(), limit: 1 })[Symbol.asyncIterator]();
-  const first = await whole.next().catch(ignoreInvalid);
-  if (first === undefined) return undefined;
-  if (first.done !== true) return "a job has it. A bulk action would split it";
-  const page = await jobs.page({ ...labelParameters(labels), limit: 1 }).catch(ignoreInvalid);
-  return page === undefined ? "its parts aren't labels" : undefined;
-}
-
-function ignoreInvalid(error: unknown): undefined {
-  if (error instanceof PawlError && error.code === "invalid") return undefined;
-  throw error;
-}
-
-export function warnOfLastLabel(given: readonly string[], last: readonly string[], { stderr }: Context["io"]): void {
-  const words = labelWords(given);
-  const advice = words === undefined ? "" : `. To require all of them, use ${typeable(words)}`;
-  stderr.write(`warning: ${plain(`only the last --label counts: ${last.join()}${advice}`)}\n`);
-}
-
-export function labelParameters(labels: readonly string[]): { readonly label?: string; readonly labels?: string } {
+function labelParameters(labels: readonly string[]): { readonly label?: string; readonly labels?: string } {
   const [label, other] = labels;
   if (other === undefined) return label === undefined ? {} : { label };
   return { labels: joinLabels(labels.map((each) => each.trim().replace(/\s*=\s*/, "="))) };
-}
-
-/** The spelling in which every command requires all of these labels. Undefined if a value would be split. */
-function labelWords(labels: readonly string[]): readonly string[] | undefined {
-  if (labels.length < 2) return labels.flatMap((label) => ["--label", label]);
-  const text = labels.toSorted((a, b) => Number(a.includes("=")) - Number(b.includes("="))).join();
-  return labelList(text).length === labels.length ? ["--select", text] : undefined;
 }
 
 /**
@@ -147,21 +95,21 @@ function labelWords(labels: readonly string[]): readonly string[] | undefined {
 export function deadLetterWords({ label = [], select = [], ...flags }: SelectionFlags): readonly string[] | undefined {
   const typed = (Object.keys(filters) as FilterName[]).flatMap((name) => (name === "label" || flags[name] === undefined ? [] : name));
   const known: readonly FilterName[] = filtersFor.deadLetters;
-  const labels = labelWords([...select, ...label]);
-  if (labels === undefined || typed.some((name) => !known.includes(name))) return undefined;
+  const labels = [...select, ...label].flatMap((each) => ["--label", each]);
+  if (typed.some((name) => !known.includes(name))) return undefined;
   const words = [...typed.flatMap((name) => [filters[name][0].replace(/ .*/, ""), flags[name] as string]), ...labels];
   return labels.length > 0 || selectsJobs(flags) ? words : ["--all", ...words];
 }
 
-/** Like `addFilters`, for a command that reads its flags with `selectionOf`. */
-export function addSelection(command: Command, names: readonly FilterName[]): Command {
+/** Like `addFilters`, for a command that can require several labels. */
+export function addSelection(command: Command, names: readonly FilterName[], items = "jobs"): Command {
   const others = names.filter((name) => name !== "label");
-  return addFilters(command, others)
-    .addOption(filterOption("label", "jobs", "with this label; repeat it to require several").argParser(collect))
-    .option("--select <label=value>", "like --label, and takes several with commas", labelList);
+  return addFilters(command, others, items)
+    .addOption(filterOption("label", items, "with this label; repeat it to require several").argParser(collect))
+    .addOption(neverEmpty(new Option("--select <label=value,...>", "like --label, and takes several with commas").argParser(labelList)));
 }
 
-/** The API's parameters. Empty values are sent, so that the server refuses them. Dropping one would select everything. */
+/** The API's parameters. */
 export function filterOf(flags: FilterFlags, names: readonly FilterName[]): Record<string, string> {
   return Object.fromEntries(names.flatMap((name) => (flags[name] === undefined ? [] : [[filters[name][1], flags[name]]])));
 }
@@ -181,12 +129,6 @@ export function selectionOf(
 /** Whether a change has a filter that needs no --all. */
 export function selectsJobs(flags: { readonly [Name in FilterName | "select"]?: unknown }): boolean {
   return flags.select !== undefined || filtersFor.jobs.some((name) => flags[name] !== undefined);
-}
-
-/** An unset shell variable must not widen a change. */
-export function refuseEmpty(flags: { readonly [Name in FilterName]?: unknown }): void {
-  const empty = [...byDefinition, "error" as const].find((name) => flags[name] === "");
-  if (empty !== undefined) throw new PawlError("invalid", `--${empty} is empty; give it a value, or leave it out`);
 }
 
 /** Reads a duration like "7d" as "7 days ago". Other values are left for the server to validate. */

@@ -7,6 +7,7 @@ import { isName, nameExpected } from "../../config/keys.ts";
 import { nodeTag } from "../../definition/copies.ts";
 import { recordOf, type JobBody } from "./payload.ts";
 import { plain } from "../output.ts";
+import { pawlCommand } from "../../base/values.ts";
 
 /** Adds the --node values to the job's placement. With several nodes, the job can run on any of them. */
 export function withNodes(fields: JobBody, typed: readonly string[] | undefined): JobBody {
@@ -31,7 +32,7 @@ export function copyRows({ text, nodes = [] }: JobCopies): string[][] {
 export function runsAreOnNodes({ job_id: id, copies }: Job, verb: "history" | "logs"): string | undefined {
   if (copies === undefined) return undefined;
   const copy = copies.nodes?.find(({ status }) => status === "failed") ?? copies.nodes?.[0];
-  const example = copy === undefined ? "" : ` Each node has its own runs, for example: pawl job ${verb} ${copy.job_id}`;
+  const example = copy === undefined ? "" : ` Each node has its own runs, for example: ${pawlCommand`job ${[verb]} ${copy.job_id}`}`;
   return plain(`${id} runs on every node: ${copies.text}.${example}`);
 }
 
@@ -44,5 +45,7 @@ export function ownTimesNote(jobId: string, { every_node: isEveryNode, schedule 
 /** Returns a note that a job still runs on every node after its at-boot schedule was replaced. The user may not expect that. */
 export function stillEveryNodeNote({ job_id: id, every_node: isEveryNode, schedule }: Job): string | undefined {
   if (isEveryNode !== true || schedule?.at_boot === true) return undefined;
-  return plain(`note: ${id} still runs on every node that matches it. To run it on one: pawl job update ${id} --unset every_node`);
+  return plain(
+    `note: ${id} still runs on every node that matches it. To run it on one: ${pawlCommand`job update ${id} --unset every_node`}`,
+  );
 }

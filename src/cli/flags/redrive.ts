@@ -37,14 +37,14 @@ export function stepChoice({ resume, fresh, retry, largeValues }: StepFlags): St
 }
 
 /** For an operation, which selects jobs that nobody has looked at. */
-export function bulkStepChoice(flags: StepFlags & SelectionFlags & { readonly skipPaused?: boolean }): {
+export function bulkStepChoice(flags: StepFlags & SelectionFlags): {
   readonly steps?: "resume" | "fresh";
   readonly force?: true;
   readonly large_values?: true;
 } {
   if (flags.retry) {
     const filter = deadLetterWords(flags);
-    const command = filter && typeable(["pawl", "dead-letter", "redrive", ...filter, ...(flags.skipPaused ? ["--skip-paused"] : [])]);
+    const command = filter && typeable(["pawl", "dead-letter", "redrive", ...filter]);
     throw new PawlError("invalid", `--retry needs the jobs' names${command ? `, or \`${command}\`` : ""}`);
   }
   return { ...stepChoice(flags), ...(flags.force && { force: true }) };

@@ -1,7 +1,7 @@
 // Rewords server errors in terms of the CLI's flags and commands. The code, field, outcome and any quoted text are unchanged.
 
 import type { Command } from "commander";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable, type Word } from "../../base/values.ts";
 import { PawlError, type ErrorCode, type ErrorReason } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
 import { reasonOf, type CodedError } from "../../protocol/error-reasons.ts";
@@ -19,7 +19,7 @@ const byReason: Readonly<Record<string, Reword>> = {
   job_exists: advise(
     /^job (\S+) exists;.*/,
     `to change it, use ${line("job", "update")}`,
-    (id) => `${id} already exists. To change it: ${line("job", "update", id)}`,
+    (id) => `${id} already exists. To change it: ${line("job", "update", operand(id))}`,
   ),
   no_such_job: (message) => message.replace("no job_id ", "no job "),
   nothing_to_redrive: (message) => message.replace(/^the newest execution of (\S+) .*/, (_, id: string) => nothingToRedrive(id)),
@@ -42,7 +42,7 @@ const byCode: Readonly<Record<string, Reword>> = {
   no_quorum: (message) => message.replace(/,[^,]*\?consistency=stale/, ""),
 } satisfies Partial<Record<ErrorCode, Reword>>;
 
-function line(...words: readonly string[]): string {
+function line(...words: readonly Word[]): string {
   return `\`${typeable(["pawl", ...words])}\``;
 }
 

@@ -2,22 +2,21 @@
 
 import type { Job } from "../../client/index.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
+import { hasBegunOnce } from "../../protocol/definition.ts";
 
-type Kind = "begun" | "waiting" | "running" | "finished" | "deadLetters";
+type Kind = "begun" | "waiting" | "finished" | "deadLetters";
 
 const ADVICE = "To move live work, use `pawl backup` and `pawl restore`, or let it finish first.";
 
 const lines: Readonly<Record<Kind, (count: number, jobs: string) => string>> = {
-  begun: (count, jobs) =>
-    `the steps, progress, signals and children of ${count} ${jobs} that ${count === 1 ? "has" : "have"} begun; an import starts over`,
+  begun: (count, jobs) => `${count} one-off ${jobs} that ${count === 1 ? "has" : "have"} begun, which the file omits`,
   waiting: (count, jobs) => `any signals and parents of ${count} one-off ${jobs}; after an import, both the copy and the original run`,
-  running: (count, jobs) => `${count} running ${jobs} without a schedule, which the file omits`,
   finished: (count, jobs) => `the ids, keys and results of ${count} finished ${jobs}; after an import, the same work can be added again`,
   deadLetters: (count) => `${count} dead ${count === 1 ? "letter" : "letters"}`,
 };
 
 export class LeftBehind {
-  readonly counts: Record<Kind, number> = { begun: 0, waiting: 0, running: 0, finished: 0, deadLetters: 0 };
+  readonly counts: Record<Kind, number> = { begun: 0, waiting: 0, finished: 0, deadLetters: 0 };
 
   async *counting(jobs: AsyncIterable<Job>): AsyncGenerator<Job, void, undefined> {
     for await (const job of jobs) {
@@ -37,12 +36,11 @@ export class LeftBehind {
 }
 
 function kindOf(job: Job): Kind | undefined {
-  const { status, detail } = job;
+  const { status } = job;
   if (job.job_id === BACKUP_JOB || job.copy_of !== undefined || job.alert !== undefined) return undefined;
   if (status === "completed" || status === "failed" || status === "unknown") return "finished";
-  if (status === "queued" && (detail !== undefined || job.start_time)) return "begun";
+  if (hasBegunOnce(job)) return "begun";
   if (job.schedule !== null) return undefined;
-  if (status === "running") return "running";
   const isWaiting = status === "scheduled" || status === "queued" || status === "paused";
   return isWaiting && job.depends_on === undefined ? "waiting" : undefined;
 }

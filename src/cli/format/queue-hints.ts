@@ -1,5 +1,6 @@
 // Tells somebody who wants to stop a job type which queue to pause. Only a queue's pause holds new jobs, retries and sleeping runs.
 
+import { advice } from "../../base/values.ts";
 import { splitAbilityType } from "../../base/abilities.ts";
 import type { Client } from "../../client/index.ts";
 import { plain } from "../output.ts";
@@ -15,7 +16,7 @@ export async function howToHold(type: string, namespace: string | undefined, { j
     const types = (await bestEffort(jobs.types({ queue }))) ?? [];
     const others = types.map((each) => each.job_type).filter((name) => name !== type && splitAbilityType(name) === undefined);
     const names = `${others.slice(0, NAMED_MAX).join(", ")}${others.length > NAMED_MAX ? ", ..." : ""}`;
-    ways.push(`\`pawl queue pause ${queue}\` holds everything in that queue${others.length > 0 ? `, including ${names}` : ""}`);
+    ways.push(`${advice`queue pause ${queue}`} holds everything in that queue${others.length > 0 ? `, including ${names}` : ""}`);
   }
   return ways.length === 0 ? undefined : plain(ways.join("; "));
 }

@@ -1,6 +1,6 @@
 // Prints a run's steps as a timeline.
 
-import { typeable } from "../../base/values.ts";
+import { advice } from "../../base/values.ts";
 import type { Client, DeadLetter, Execution } from "../../client/index.ts";
 import { recordedRows, stepRows, tallyText, type StepRow } from "../../descriptions/step-rows.ts";
 import { roughDuration } from "../durations.ts";
@@ -62,27 +62,27 @@ function shortened(text: string): string {
 export function redriveAdvice(letter: DeadLetter, run: StepLog): string {
   const { needs_force: reason, needs_retry: calls, redrive_warning: warning } = letter;
   if (warning?.includes(STEP_NEEDS_ROOM) === true) {
-    const command = `pawl dead-letter redrive ${plain(letter.job_id)} --resume --large-values`;
-    return `${plain(withRetryFlags(warning))}. To give it that, run \`${command}\``;
+    const command = advice`dead-letter redrive ${letter.job_id} --resume --large-values`;
+    return `${plain(withRetryFlags(warning))}. To give it that, run ${command}`;
   }
   if (isStepTooLarge(letter.error)) return plain(withRetryFlags(warning ?? STEP_TOO_LARGE));
   const told = warning === undefined || (reason !== undefined && calls === undefined) ? [] : [plain(withRetryFlags(warning))];
-  const advice = [...told, ...(calls === undefined ? [resumeAdvice(letter, run)] : [])].join(". ");
-  if (reason === undefined) return advice;
-  return calls ? `${advice} --force` : `${advice}. It may have been undone, because ${reason}, so check that and add --force`;
+  const text = [...told, ...(calls === undefined ? [resumeAdvice(letter, run)] : [])].join(". ");
+  if (reason === undefined) return text;
+  return calls ? `${text} --force` : `${text}. It may have been undone, because ${reason}, so check that and add --force`;
 }
 
 function resumeAdvice(letter: DeadLetter, { steps = [], failed_step: failed }: StepLog): string {
-  const command = `pawl dead-letter redrive ${plain(letter.job_id)}`;
+  const redrive = (...options: string[]): string => plain(advice`dead-letter redrive ${letter.job_id} ${options}`);
   if (letter.steps === undefined) {
-    return failed || letter.workflow ? `\`${command} --resume\` runs it again with the same keys` : `\`${command}\` runs it again`;
+    return failed || letter.workflow ? `${redrive("--resume")} runs it again with the same keys` : `${redrive()} runs it again`;
   }
-  if (steps.length === 0) return `its steps can't be listed; \`${command} --resume\` continues after them, and --fresh starts over`;
+  if (steps.length === 0) return `its steps can't be listed; ${redrive("--resume")} continues after them, and --fresh starts over`;
   const at = steps.findIndex(({ name, kind }) => kind === "failure" && name === failed?.name);
   const later = steps.slice(at + 1).flatMap(({ name, kind, wait }) => (kind === "sleep" || wait === "signal" ? [] : plain(name)));
   if (failed === undefined || at === -1 || (letter.workflow && later.length === 0))
-    return `\`${command} --resume\` continues after these steps, and --fresh starts over`;
-  const retry = `\`${command} --resume --retry ${plain(typeable([failed.name]))}\` runs that step again with the same key`;
+    return `${redrive("--resume")} continues after these steps, and --fresh starts over`;
+  const retry = `${redrive("--resume", "--retry", failed.name)} runs that step again with the same key`;
   // In a workflow, what ended later may have begun earlier.
   const sequel = `${letter.workflow ? "these also ended:" : "the run went on to"} ${later.join(", ")}`;
   const caution = later.length === 0 ? "" : `after ${plain(failed.name)} failed, ${sequel}; check that first. `;

@@ -146,7 +146,8 @@ export async function leaveIfScaledDown(member: MemberPod, parts: PodContext): P
   };
   const remove = async (): Promise<void> => {
     await untilSpared(client, id, parts);
-    await client.cluster.remove(id, { force: true });
+    // The drain has used up the pod's grace period.
+    await client.cluster.remove(id, { force: true, grace: (await nodeOf(client, id))?.running ? "PT0S" : undefined });
     if (isListed(await client.cluster.status(), id)) throw new PawlError("change_pending", `${id} is still a member`);
   };
   // A removed member can't report results, so its runs must finish first.

@@ -15,7 +15,6 @@ import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
-import { fastSchedules } from "../../planner/fast-schedules.ts";
 import type { System } from "../../system.ts";
 import { memberViews, type ViewParts } from "../members/clusterview.ts";
 import type { Replica } from "../replica.ts";
@@ -92,7 +91,6 @@ export class HealthMonitor {
       unreadableSecrets: this.secrets.unreadable,
       erasure: replica.bodies.erasing.oldest(replica.leads),
       overdueDays: this.parts.lag().overdueDays,
-      fastSchedules: fastSchedules(replica.state),
       backup: backupStatus(replica.state, replica.clock.ownMs() ?? nowMs) ?? { state: "off" },
     });
     return { judgedBy: replica.id, members, findings, ...(held && { load: this.load(members, held) }) };

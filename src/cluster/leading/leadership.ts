@@ -55,6 +55,7 @@ import { KeyUpkeep } from "../../planner/key-upkeep.ts";
 import { newJobWaitsMs } from "../../jobs/apply/startnew.ts";
 import { nextTendingMs, tendCommand } from "../../planner/workflow-changes.ts";
 import { withCommandsMarked } from "../../planner/command-trust.ts";
+import type { ClassSpec } from "../../definition/spec.ts";
 
 /** Offers an entry to the log; undefined when it is not taken now. */
 export type Propose = (data: Uint8Array) => { index: number; term: number } | undefined;
@@ -133,7 +134,8 @@ export class Leadership {
   private readonly alarm: (message: string) => void;
   /** In which every entry is put together. */
   private readonly entryBytes = new ByteWriter(65_536, limits.entryMaxBytes);
-  private readonly servedSinceMs = (withinMs?: number): number => this.clock.servedSinceMs(withinMs);
+  private readonly servedSinceMs = (spec: ClassSpec): number =>
+    Math.max(this.clock.servedSinceMs(spec.misfire.withinMs), this.planner.nodeBreaks.servedSinceMs(spec));
 
   constructor(
     state: State,
@@ -178,7 +180,8 @@ export class Leadership {
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);
-    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), this.servedSinceMs, mayOverrun);
+    const servedSinceMs = (withinMs: number): number => clock.servedSinceMs(withinMs);
+    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), servedSinceMs, mayOverrun);
     this.planner.pools.fitness = this.desk.fitness;
     this.planner.pools.lightTypesOf = (session) => this.desk.lightTypesOf(session);
     this.keyUpkeep = new KeyUpkeep(state, () => this.planner.earliestTurns());

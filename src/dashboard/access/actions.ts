@@ -1,5 +1,6 @@
 // Dashboard actions for users, tokens and secrets.
 
+import { operand } from "../../base/values.ts";
 import type { Action, ActionResult } from "../actions/actions.ts";
 import { explainGrants } from "./grants.ts";
 import { change } from "../app/api.ts";
@@ -35,7 +36,7 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       permission: "access:admin",
       asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: explainGrants }],
       about: `${GRANTS_HELP}. These replace all of ${own}'s current grants immediately.`,
-      command: (name, values) => ["pawl", "user", "set", name, ...grantOptions(values?.["grants"] ?? grants.join(" "))],
+      command: (name, values) => ["pawl", "user", "set", operand(name), ...grantOptions(values?.["grants"] ?? grants.join(" "))],
       call: async (name, values = {}) => {
         const next = parseGrants(values["grants"] ?? "");
         await change(`Updating ${name}`, "PUT", userPath(name), { grants: next });
@@ -46,7 +47,7 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       name: "user-code",
       label: "New code",
       permission: "access:admin",
-      command: (name) => ["pawl", "user", "code", name],
+      command: (name) => ["pawl", "user", "code", operand(name)],
       call: async (name) =>
         loginCodeNotice(await change<CodeResponse>(`Creating a code for ${name}`, "POST", `${userPath(name)}/code`), location.origin),
     },
@@ -55,7 +56,7 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       label: "Delete",
       permission: "access:admin",
       warning: "This user and their personal tokens lose access. The jobs they created are kept.",
-      command: (name) => ["pawl", "user", "rm", name],
+      command: (name) => ["pawl", "user", "rm", operand(name)],
       call: async (name) => {
         await change(`Deleting ${name}`, "DELETE", userPath(name));
         return { text: `${name} was deleted.` };
@@ -76,7 +77,7 @@ export function deleteTokenAction({ owner }: AccessToken, me: string | undefined
     label: "Delete",
     permission: owner !== null && owner === me ? undefined : "access:admin",
     warning: "Programs that use it lose access immediately.",
-    command: (name) => ["pawl", "token", "rm", name],
+    command: (name) => ["pawl", "token", "rm", operand(name)],
     call: async (name) => {
       await change(`Deleting the token ${name}`, "DELETE", `/tokens/${encodeURIComponent(name)}`);
       return { text: `The token ${name} was deleted.` };

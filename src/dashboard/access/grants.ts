@@ -1,7 +1,7 @@
 // Converts the forms for users and tokens into request bodies and CLI commands. Also works out the status of a user or token.
 
 import { DAY_MS } from "../../base/duration.ts";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import { toIsoDuration } from "../editor/draft.ts";
 import { ALL_NAMESPACES, describeGrant, parseGrants } from "./permissions.ts";
 import type { AccessToken, User } from "../app/types.ts";
@@ -58,13 +58,13 @@ export function tokenBody(input: NewToken): object {
 }
 
 export function userCommand(input: NewUser): string {
-  return typeable(["pawl", "user", "add", input.name.trim() || "anna", "--grant", grantOf(input)]);
+  return typeable(["pawl", "user", "add", operand(input.name.trim() || "anna"), "--grant", grantOf(input)]);
 }
 
 export function tokenCommand(input: NewToken): string {
   const ends = toIsoDuration(input.ends);
   const may = input.isOwn ? ["--own"] : ["--grant", grantOf(input)];
-  return typeable(["pawl", "token", "add", input.name.trim() || "ci", ...may, ...(ends === undefined ? [] : ["--expires", ends])]);
+  return typeable(["pawl", "token", "add", operand(input.name.trim() || "ci"), ...may, ...(ends === undefined ? [] : ["--expires", ends])]);
 }
 
 type StatusBadge = { readonly state: string; readonly word: string };

@@ -1,7 +1,7 @@
 // The OIDC groups section of the People page: each group's grants, and a form to map another group.
 
 import { useState } from "preact/hooks";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable, type Word } from "../../base/values.ts";
 import type { Action } from "../actions/actions.ts";
 import { grantOf, explainGrants } from "./grants.ts";
 import { change } from "../app/api.ts";
@@ -20,8 +20,8 @@ import { DialogButton } from "../ui/form-dialog.tsx";
 
 const groupPath = (group: string): string => `/groups/${encodeURIComponent(group)}`;
 
-function mapCommand(group: string, grants: string): string[] {
-  return ["pawl", "access", "map", group, ...(grants.match(/[^\s,]+/g) ?? []).flatMap((grant) => ["--grant", grant])];
+function mapCommand(group: string, grants: string): Word[] {
+  return ["pawl", "access", "map", operand(group), ...(grants.match(/[^\s,]+/g) ?? []).flatMap((grant) => ["--grant", grant])];
 }
 
 async function mapGroup(group: string, grants: string): Promise<Notice> {
@@ -48,7 +48,7 @@ const unmapAction: Action = {
   label: "Remove",
   permission: "access:admin",
   warning: "Its members lose these grants immediately.",
-  command: (group) => ["pawl", "access", "unmap", group],
+  command: (group) => ["pawl", "access", "unmap", operand(group)],
   call: async (group) => {
     await change(`Removing ${group}`, "DELETE", groupPath(group));
     return { text: `${group} no longer has any grants.` };

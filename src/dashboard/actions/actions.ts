@@ -2,7 +2,7 @@
 // (D2) An irreversible action makes the user type the target's name. An action that needs input asks for it.
 //      One that affects several jobs, or runs a paused job, asks for confirmation. All others run immediately.
 
-import { typeable } from "../../base/values.ts";
+import { operand, typeable, type Word } from "../../base/values.ts";
 import { change, fetchApi } from "../app/api.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import { managedText, type ManagedResult } from "../jobs/drift-notice.ts";
@@ -72,7 +72,7 @@ export type Action = {
   readonly canBeFinal?: boolean;
   /** What the dialog calls the target, if that is a run. */
   readonly target?: string;
-  readonly command: (id: string, values?: DialogValues) => readonly string[];
+  readonly command: (id: string, values?: DialogValues) => readonly Word[];
   readonly call: (id: string, values?: DialogValues) => Promise<ActionResult>;
   /** Shows a failure of `call` on the page, instead of in the dialog. */
   readonly showFailure?: (failure: unknown) => Promise<void>;
@@ -95,7 +95,7 @@ function wakeAction(label: string, done: string, only?: WaitKind, about?: string
     label,
     permission: "jobs:trigger",
     ...(about !== undefined && { title: label.replace(/ now$/, ""), asks: [], about }),
-    command: (id) => ["pawl", "job", "wake", id],
+    command: (id) => ["pawl", "job", "wake", operand(id)],
     call: async (id) => {
       await change(`Waking ${nameOf(id)}`, "POST", to(["jobs", id, "wake"], { status: only }));
       return { text: `${nameOf(id)} ${done}.` };
@@ -120,7 +120,7 @@ export const jobActions = {
     label: "Run now",
     permission: "jobs:trigger",
     key: "r",
-    command: (id) => ["pawl", "job", "trigger", id],
+    command: (id) => ["pawl", "job", "trigger", operand(id)],
     call: async (id) => {
       const { execution_id: started } = await change<{ execution_id: string }>(`Running ${nameOf(id)}`, "POST", `${jobPath(id)}/trigger`);
       return startedRun(id, started);
@@ -131,7 +131,7 @@ export const jobActions = {
     label: "Pause",
     permission: "jobs:write",
     key: "p",
-    command: (id) => ["pawl", "job", "pause", id],
+    command: (id) => ["pawl", "job", "pause", operand(id)],
     call: async (id) => {
       const done = await change<ManagedResult>(`Pausing ${nameOf(id)}`, "POST", `${jobPath(id)}/pause`);
       return { text: `${nameOf(id)} is paused. It gets no new run until you resume it.${managedText(done)}` };
@@ -142,7 +142,7 @@ export const jobActions = {
     label: "Resume",
     permission: "jobs:write",
     key: "p",
-    command: (id) => ["pawl", "job", "resume", id],
+    command: (id) => ["pawl", "job", "resume", operand(id)],
     call: async (id) => {
       const done = await change<ManagedResult>(`Resuming ${nameOf(id)}`, "POST", `${jobPath(id)}/resume`);
       return { text: `${nameOf(id)} was resumed and will run when it is due.${managedText(done)}` };
@@ -156,7 +156,7 @@ export const jobActions = {
       "The job won't run again, and its queued and sleeping runs are cancelled. " +
       "Runs in progress can finish, but a workflow begins no further step.",
     predict: (ids, values) => predictDeletion(ids, isFinal(values)),
-    command: (id, values?: DialogValues) => ["pawl", "job", "rm", id, ...(isFinal(values) ? ["--final"] : [])],
+    command: (id, values?: DialogValues) => ["pawl", "job", "rm", operand(id), ...(isFinal(values) ? ["--final"] : [])],
     call: async (id, values?: DialogValues) => {
       if (isFinal(values)) return cancelPermanently(id);
       const done = await change<ManagedResult>(`Deleting ${nameOf(id)}`, "DELETE", jobPath(id));
@@ -213,7 +213,7 @@ export function cancelOnlyRun(run: Execution, nowMs: number): Action {
     ...plain,
     canBeFinal: true,
     predict: async (ids, values) => `${await executionActions.cancel.predict(ids)} ${keyText(isFinal(values))}`,
-    command: (id, values) => (isFinal(values) ? ["pawl", "job", "rm", run.job_id, "--final", "--running"] : plain.command(id)),
+    command: (id, values) => (isFinal(values) ? ["pawl", "job", "rm", operand(run.job_id), "--final", "--running"] : plain.command(id)),
     call: (id, values) => (isFinal(values) ? cancelPermanently(run.job_id, "cancel") : plain.call(id)),
   };
 }
@@ -243,7 +243,7 @@ export const memberActions = {
     label: "Make leader",
     permission: "cluster:operate",
     isOfAll: true,
-    command: (id) => ["pawl", "cluster", "transfer", id],
+    command: (id) => ["pawl", "cluster", "transfer", operand(id)],
     call: async (id) => {
       await change(`Transferring leadership to ${id}`, "POST", "/cluster/transfer", { to: id });
       return { text: `${id} is the leader, or will be shortly.` };
@@ -254,7 +254,7 @@ export const memberActions = {
     label: "Promote to voter",
     permission: "cluster:admin",
     isOfAll: true,
-    command: (id) => ["pawl", "cluster", "promote", id],
+    command: (id) => ["pawl", "cluster", "promote", operand(id)],
     call: async (id) => {
       await change(`Promoting ${id}`, "POST", `/cluster/members/${encodeURIComponent(id)}/promote`);
       return { text: `${id} is now a voter.` };
@@ -265,9 +265,8 @@ export const memberActions = {
     label: "Remove",
     permission: "cluster:admin",
     isOfAll: true,
-    warning:
-      "The node will no longer be a member, and can't rejoin this cluster with its current data. Drain it first, or its runs repeat.",
-    command: (id) => ["pawl", "cluster", "remove", id],
+    warning: "Once its runs have ended, the node will no longer be a member, and can't rejoin this cluster with its current data.",
+    command: (id) => ["pawl", "cluster", "remove", operand(id)],
     call: async (id) => {
       await change(`Removing ${id}`, "DELETE", `/cluster/members/${encodeURIComponent(id)}`);
       return { text: `${id} was removed, or will be shortly.` };
@@ -298,7 +297,7 @@ export const queueActions = {
     permission: "queues:write",
     asks: reasonFields,
     about: "No runs start in this queue until you resume it. Runs in progress continue, and new ones wait.",
-    command: (name, values) => ["pawl", "queue", "pause", name, ...reasonIn(values).option],
+    command: (name, values) => ["pawl", "queue", "pause", operand(name), ...reasonIn(values).option],
     call: async (name, values) => {
       await change(`Pausing ${name}`, "POST", `${queuePath(name)}/pause`, reasonIn(values).body);
       return { text: `${name} is paused. Its runs will wait.` };
@@ -308,7 +307,7 @@ export const queueActions = {
     name: "resume-queue",
     label: "Resume",
     permission: "queues:write",
-    command: (name) => ["pawl", "queue", "resume", name],
+    command: (name) => ["pawl", "queue", "resume", operand(name)],
     call: async (name) => {
       const reply = (await change(`Resuming ${name}`, "POST", `${queuePath(name)}/resume`)) as { still_paused_by?: string };
       return {
@@ -322,7 +321,7 @@ export const queueActions = {
     permission: "queues:write",
     asks: [],
     about: "This removes the limits that the queue's namespace has set. Its application can set them again.",
-    command: (name) => ["pawl", "queue", "rm", name, "--as-owner"],
+    command: (name) => ["pawl", "queue", "rm", operand(name), "--as-owner"],
     call: async (name) => {
       await change(`Resetting ${name}`, "DELETE", `${queuePath(name)}?namespace=${ownerOf(name)}`);
       return { text: `The owner's limits on ${name} were removed.` };
@@ -345,7 +344,7 @@ export function updateQueueAction(queue: Queue, isOperator = true): Action {
       { name: "burst", label: "Burst", value: burst, hint: "none", note: "Extra starts allowed at once after an idle period" },
       { name: "fair", label: "Fair: concurrency keys take turns, however long their backlogs", value: fair, isCheckbox: true },
     ],
-    command: (name, values = {}) => ["pawl", "queue", "set", name, ...queueOptions(current, values)],
+    command: (name, values = {}) => ["pawl", "queue", "set", operand(name), ...queueOptions(current, values)],
     call: async (name, values = {}) => {
       const changes = queueChange(current, { weight, ...values });
       if (Object.keys(changes).length === 0) return { text: `No changes to ${name}.` };
@@ -365,7 +364,7 @@ export const nodeActions = {
     isOfAll: true,
     asks: reasonFields,
     about: "The node gets no new runs and hands over leadership. Runs in progress continue. Stop the node once they have finished.",
-    command: (id, values) => ["pawl", "node", "drain", id, ...reasonIn(values).option],
+    command: (id, values) => ["pawl", "node", "drain", operand(id), ...reasonIn(values).option],
     call: async (id, values) => {
       await change(`Draining ${id}`, "POST", `${nodePath(id)}/drain`, reasonIn(values).body);
       return { text: `${id} gets no new runs.` };
@@ -376,7 +375,7 @@ export const nodeActions = {
     label: "Resume",
     permission: "cluster:operate",
     isOfAll: true,
-    command: (id) => ["pawl", "node", "resume", id],
+    command: (id) => ["pawl", "node", "resume", operand(id)],
     call: async (id) => {
       await change(`Resuming ${id}`, "POST", `${nodePath(id)}/resume`);
       return { text: `${id} is accepting runs again.` };
@@ -420,7 +419,7 @@ export const alertActions = {
     name: "test-alert",
     label: "Test",
     permission: "jobs:trigger",
-    command: (id) => ["pawl", "alert", "test", id],
+    command: (id) => ["pawl", "alert", "test", operand(id)],
     call: async (id) => {
       const { execution_id: started } = await change<{ execution_id: string }>(`Testing ${id}`, "POST", `${alertPath(id)}/test`);
       return { text: `${id} is sending a test message.`, link: { text: "Did it arrive?", address: to(["executions", started]) } };
@@ -430,7 +429,7 @@ export const alertActions = {
     name: "mute-alert",
     label: "Mute for an hour",
     permission: "settings:write",
-    command: (id) => ["pawl", "alert", "mute", id, "1h"],
+    command: (id) => ["pawl", "alert", "mute", operand(id), operand("1h")],
     call: async (id) => {
       await change(`Muting ${id}`, "POST", `${alertPath(id)}/mute`, { for: "PT1H" });
       return { text: `${id} is muted for an hour. Events during that time are dropped.` };
@@ -440,7 +439,7 @@ export const alertActions = {
     name: "unmute-alert",
     label: "Unmute",
     permission: "settings:write",
-    command: (id) => ["pawl", "alert", "unmute", id],
+    command: (id) => ["pawl", "alert", "unmute", operand(id)],
     call: async (id) => {
       await change(`Unmuting ${id}`, "POST", `${alertPath(id)}/mute`, { for: null });
       return { text: `${id} is no longer muted.` };

@@ -10,10 +10,10 @@ import { needsTyping } from "./confirmation-level.ts";
 import { actionWords, bulkCommand, bulkRequest, describeSelection, type BulkVerb, type Selection } from "./bulk-operations.ts";
 import type { OperationPreview } from "../../client/index.ts";
 import { useParts } from "../app/use-list.ts";
-import { PausedQuestion, Targets } from "./bulk-targets.tsx";
+import { Targets } from "./bulk-targets.tsx";
 import { count } from "../../descriptions/humanize.ts";
 import { FormDialog } from "../ui/form-dialog.tsx";
-import { deletionText, repeatWarning, sumOfEffects } from "../../descriptions/consequences.ts";
+import { deletionText, sumOfEffects } from "../../descriptions/consequences.ts";
 
 const PARTS_MAX = 10_000;
 const LITERAL_SEARCH = "Deleting matches the search as one text, and not in types, keys or errors, so the list may show jobs that stay.";
@@ -24,29 +24,19 @@ type BulkDialogProps = BulkRequest & {
   readonly after: () => void;
 };
 
-type Preview = Omit<OperationPreview, "cursor"> & {
-  readonly select: Selection;
-  readonly effects: string;
-  readonly error: string | undefined;
-};
+type Preview = Omit<OperationPreview, "cursor"> & { readonly effects: string; readonly error: string | undefined };
 
-function usePreview(action: BulkVerb, select: Selection, isWanted: boolean, final?: true): Preview {
+function usePreview(action: BulkVerb, select: Selection, final?: true): Preview {
   // A key of its own, because a count from an earlier dialog must never be confirmed.
   const [key] = useState(() => `preview ${Math.random()}`);
   const { body = [], error } = useParts<OperationPreview>(
-    isWanted ? `${key} ${final}` : undefined,
+    `${key} ${final}`,
     async ({ cursor, signal }) =>
       (await fetchApi<OperationPreview>("/operations/preview", { method: "POST", body: { action, select, final, cursor }, signal })).body,
     PARTS_MAX,
   );
   const counts = body.at(-1) ?? { total: 0, refused: 0, paused: 0, managed: 0, complete: false };
-  return {
-    ...counts,
-    sample: body.flatMap(({ sample }) => sample),
-    effects: deletionText(sumOfEffects(body), final === true),
-    select,
-    error,
-  };
+  return { ...counts, sample: body.flatMap(({ sample }) => sample), effects: deletionText(sumOfEffects(body), final === true), error };
 }
 
 /** `ask` opens the dialog. */
@@ -66,19 +56,14 @@ export function BulkButton({ ask, ...request }: BulkRequest & { readonly ask: (r
 
 export function BulkDialog({ what, action, select, close, after }: BulkDialogProps) {
   const { label, about, warning } = action;
-  const [withPaused, include] = useState(false);
   const [isFinal, setFinal] = useState(false);
-  const all = usePreview(what, select, true, isFinal || undefined);
-  // This applies even if none is paused, because someone may pause a job after the count.
-  const skipsPaused = what === "trigger" && !withPaused && all.paused < all.total;
-  const unpaused = usePreview(what, { ...select, paused: false }, skipsPaused);
-  const chosen = skipsPaused ? unpaused : all;
+  const chosen = usePreview(what, select, isFinal || undefined);
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<string>();
   const [does, doing] = actionWords(what, select.status);
   const number = chosen.total;
-  const isCounted = all.complete && chosen.complete;
+  const isCounted = chosen.complete;
   const isTyped = needsTyping(action.name, number);
   const isConfirmed = !isTyped || typed.replace(/[,.\s]/g, "") === String(number);
   const isReady = isCounted && number > 0 && isConfirmed && !isBusy;
@@ -87,7 +72,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
     setRefusal(undefined);
     try {
       const words = `${doing} ${describeSelection(select)}`;
-      await change(words, "POST", "/operations", bulkRequest(what, chosen.select, isFinal));
+      await change(words, "POST", "/operations", bulkRequest(what, select, isFinal));
       notice.value = { text: `${words}. This continues even if you leave the page.` };
       close();
       after();
@@ -99,25 +84,23 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
   return (
     <FormDialog
       title={`${does} ${describeSelection(select)}?`}
-      error={refusal ?? all.error ?? chosen.error}
-      command={bulkCommand(what, chosen.select, isFinal)}
+      error={refusal ?? chosen.error}
+      command={bulkCommand(what, select, isFinal)}
       label={isBusy ? "Starting…" : label}
       isReady={isReady}
       submit={begin}
       close={close}
     >
       {(about ?? warning) === undefined ? null : <p>{about ?? `${warning} This can't be undone.`}</p>}
-      {chosen.repeated ? <p class="warned">{repeatWarning(chosen.repeated)}</p> : null}
       {action.canBeFinal ? <FinalChoice isFinal={isFinal} set={setFinal} /> : null}
       <p role="status">
-        <b>{isCounted ? countedText(what, number, all.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
+        <b>{isCounted ? countedText(what, number, chosen.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
       </p>
       <Targets ids={chosen.sample} total={number} />
       {isCounted && number > 0 && chosen.effects !== "" ? <p class="why calm">{chosen.effects}</p> : null}
-      {what === "trigger" && all.complete ? <PausedQuestion {...all} isIncluded={withPaused} include={include} /> : null}
       {what === "cancel" && select.search !== undefined ? <p>{LITERAL_SEARCH}</p> : null}
-      {all.managed === 0 || what === "trigger" ? null : (
-        <p>The next pawl apply may undo this for {count(all.managed, "job")} that it manages.</p>
+      {chosen.managed === 0 || what === "trigger" ? null : (
+        <p>The next pawl apply may undo this for {count(chosen.managed, "job")} that it manages.</p>
       )}
       {!isTyped ? null : (
         <label class="field">
@@ -149,7 +132,7 @@ const NONE: Readonly<Record<BulkVerb, string>> = {
   resume: "There is nothing to resume: none of these jobs is paused.",
   cancel: "There is nothing to delete.",
   wake: "There is nothing to hurry: none of these jobs is waiting for a time.",
-  trigger: "There is nothing to run: none of these jobs is scheduled.",
+  trigger: "There is nothing to run: a filter runs only recurring jobs, and paused ones only if you filter by Paused.",
 };
 
 function countedText(what: BulkVerb, done: number, refused: number): string {

@@ -6,6 +6,7 @@ import { count } from "../../descriptions/humanize.ts";
 import type { Shape } from "../../protocol/derive.ts";
 import type { newOperation } from "../../api/schemas.ts";
 import { nameOf } from "../app/job-names.ts";
+import { withWordsQuoted } from "../../protocol/exact-search.ts";
 
 /** An empty string means the filter is unset. */
 export type Filters = {
@@ -55,8 +56,13 @@ export function forDeletion({ match, ...others }: Selection): Selection {
 }
 
 export function bulkRequest(action: BulkVerb, select: Selection, final = false): object {
-  const isAll = Object.keys(select).every((name) => name === "paused");
-  return { action, select, ...(isAll && { all: true }), ...(final && { final }) };
+  const isAll = Object.keys(select).length === 0;
+  return {
+    action,
+    select: { ...select, ...(select.match && { match: withWordsQuoted(select.match) }) },
+    ...(isAll && { all: true }),
+    ...(final && { final }),
+  };
 }
 
 export function bulkCommand(action: BulkVerb, select: Selection, final = false): string {
@@ -74,11 +80,21 @@ export function bulkCommand(action: BulkVerb, select: Selection, final = false):
     start_time: start,
   } = select;
   const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
-  const others = Object.entries({ prefix, search, match, namespace, status, queue, type, "last-status": last, owner, "next-run": start });
+  const others = Object.entries({
+    prefix,
+    search,
+    match: match && withWordsQuoted(match),
+    namespace,
+    status,
+    queue,
+    type,
+    "last-status": last,
+    owner,
+    "next-run": start,
+  });
   const options = [...pairs, ...others.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))];
   if (select.counted_as !== undefined) options.push("--counted-as", select.counted_as);
   if (options.length === 0) options.push("--all");
-  if (select.paused === false) options.push("--skip-paused");
   if (final) options.push("--final");
   return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...options]);
 }
@@ -105,7 +121,7 @@ export function describeSelection(select: Operation["select"]): string {
     ...(prefix === undefined ? [] : [`whose ID starts with ${prefix}`]),
     ...(search === undefined ? [] : [`that contain "${search}"`]),
     ...(status === undefined ? [] : [`that are ${status}`]),
-    ...(paused === undefined ? [] : [paused ? "that are paused" : "that aren't paused"]),
+    ...(paused === true ? ["that are paused"] : []),
     ...(last === undefined ? [] : [`whose last result is ${last}`]),
     ...(owner === undefined ? [] : [`owned by ${owner}`]),
     ...(start === undefined ? [] : [`next due${from ? ` from ${from}` : ""}${to ? ` until ${to}` : ""}`]),

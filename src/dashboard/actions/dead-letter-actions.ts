@@ -1,5 +1,6 @@
 // The actions on dead letters: running them again, and setting them aside.
 
+import { operand } from "../../base/values.ts";
 import { change, fetchApi } from "../app/api.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
@@ -33,7 +34,7 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
     ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) }),
     ...(caution && only.redrive_warning?.includes(STEP_NEEDS_ROOM) && { asks: [ENLARGE] }),
     ...(seen.size > 1 && questionsForMany(seen, steps)),
-    command: (id, values) => ["pawl", "dead-letter", "redrive", id, ...flags, ...(isEnlarged(values) ? ["--large-values"] : [])],
+    command: (id, values) => ["pawl", "dead-letter", "redrive", operand(id), ...flags, ...(isEnlarged(values) ? ["--large-values"] : [])],
     call: async (id, values) => {
       const path = `${deadLetterPath(id)}/redrive`;
       const body = { ...redriveParams(id, seen), steps, retry: names, force: undone ? true : undefined, large_values: isEnlarged(values) };
@@ -81,7 +82,7 @@ export function giveUpActions(seen: SeenFailures): readonly Action[] {
       asks: [],
       about: "This gives up on the failed run, which can't be resumed afterward.",
       predict: (ids) => predictDeletion(ids, true, ids.length > 1 ? seen : undefined),
-      command: (id) => ["pawl", "job", "rm", id, "--final"],
+      command: (id) => ["pawl", "job", "rm", operand(id), "--final"],
       call: async (id) => {
         // Somebody may have resumed it while the dialog was open.
         const [letter] = (await fetchApi<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`)).body;
@@ -104,7 +105,7 @@ export function deadLetterActions(seen: SeenFailures): { readonly redrive: Actio
         { name: "reason", label: "Reason", hint: "the supplier sent the prices again", note: "Shown on the failed run", isNeeded: true },
       ],
       about: asideText([...seen.values()]),
-      command: (id, values) => ["pawl", "dead-letter", "aside", id, "--reason", values?.["reason"]?.trim() || "..."],
+      command: (id, values) => ["pawl", "dead-letter", "aside", operand(id), "--reason", values?.["reason"]?.trim() || "..."],
       call: async (id, values) => {
         const query = new URLSearchParams({ ...reasonIn(values).body, ...setAsideParams(id, seen) }).toString();
         await change(`Setting ${nameOf(id)} aside`, "DELETE", `${deadLetterPath(id)}${query === "" ? "" : `?${query}`}`);

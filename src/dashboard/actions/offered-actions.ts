@@ -4,7 +4,7 @@
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
-import { overlapText, repeatTexts } from "../../descriptions/consequences.ts";
+import { repeatTexts } from "../../descriptions/consequences.ts";
 import { deadLetterActions, giveUpActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 
@@ -28,10 +28,9 @@ export function waitOf(job: OfferingJob): WaitKind | undefined {
 export function triggerAction(job: OfferingJob, earlier?: ListedJob["inputs"]): Action {
   const repeats = job.trigger_repeats;
   const withInputs = earlier && runWith(job, earlier);
-  const about = [repeats && repeatTexts[repeats], overlapText(job)].filter(Boolean).join(" ");
-  if (about === "") return withInputs ?? jobActions.trigger;
+  if (repeats === undefined) return withInputs ?? jobActions.trigger;
   const label = isOneOff(job) ? "Add a run" : jobActions.trigger.label;
-  return { ...(withInputs ?? { ...jobActions.trigger, label, title: "Add a run of", asks: [] }), about };
+  return { ...(withInputs ?? { ...jobActions.trigger, label, title: "Add a run of", asks: [] }), about: repeatTexts[repeats] };
 }
 
 /** These name the failed run, so the server refuses them if the job has run since. A run can't resume once its payload has changed. */

@@ -1,5 +1,6 @@
 // Actions on a single run: running a job with custom inputs, skipping a run, and undoing a skip.
 
+import { operand } from "../../base/values.ts";
 import { startedRun, jobPath, type Action } from "./actions.ts";
 import { change } from "../app/api.ts";
 import type { DialogValues } from "../cluster/queues.ts";
@@ -28,7 +29,7 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
     permission: "jobs:trigger",
     about: "These values apply to this run only.",
     asks: Object.entries(offered).map(([name, value]) => ({ name, label: name, value })),
-    command: (id, typed) => ["pawl", "job", "trigger", id, ...setOptions(valuesIn(typed))],
+    command: (id, typed) => ["pawl", "job", "trigger", operand(id), ...setOptions(valuesIn(typed))],
     call: async (id, typed) => {
       const body = { inputs: Object.fromEntries(valuesIn(typed)) };
       const { execution_id: started } = await change<{ execution_id: string }>(
@@ -52,7 +53,14 @@ export function skipRun(at?: string): Action {
     permission: "jobs:write",
     about: "The run is recorded as skipped. You can undo this until it is due.",
     asks: [{ name: "reason", label: "Reason", hint: "disk swap", note: "Shown with the job and kept in its history" }],
-    command: (id, typed) => ["pawl", "job", "skip", id, ...atOption(at), ...(reasonIn(typed) === "" ? [] : ["--reason", reasonIn(typed)])],
+    command: (id, typed) => [
+      "pawl",
+      "job",
+      "skip",
+      operand(id),
+      ...atOption(at),
+      ...(reasonIn(typed) === "" ? [] : ["--reason", reasonIn(typed)]),
+    ],
     call: async (id, typed) => {
       await change(`Skipping a run of ${nameOf(id)}`, "POST", `${jobPath(id)}/skip`, { at, reason: reasonIn(typed) });
       return { text: `${nameOf(id)} will skip that run.` };
@@ -66,7 +74,7 @@ export function undoSkip(at?: string): Action {
     name: `undo-skip ${at ?? "next"}`,
     label: "Undo skip",
     permission: "jobs:write",
-    command: (id) => ["pawl", "job", "skip", id, "--undo", ...atOption(at)],
+    command: (id) => ["pawl", "job", "skip", operand(id), "--undo", ...atOption(at)],
     call: async (id) => {
       await change(
         `Undoing a skip of ${nameOf(id)}`,

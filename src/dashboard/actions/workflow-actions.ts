@@ -6,6 +6,7 @@ import type { Execution } from "../app/types.ts";
 import type { Action } from "./actions.ts";
 import { nameOf } from "../app/job-names.ts";
 import { signalText } from "../../descriptions/consequences.ts";
+import { operand } from "../../base/values.ts";
 
 /** Whether a plain wake would be refused, because it could end a deadline. */
 export function needsNamedWake({ waits = [] }: Execution): boolean {
@@ -38,9 +39,7 @@ function signalAction(awaited: readonly string[]): Action {
       "pawl",
       "execution",
       "signal",
-      id,
-      topic || "TOPIC",
-      ...(value.trim() ? [value] : []),
+      ...[id, topic || "TOPIC", ...(value.trim() ? [value] : [])].map(operand),
     ],
     call: async (id, { topic = only, value = "" } = {}) => {
       await change(`Signalling ${id}`, "POST", to(["executions", id, "signal"]), { topic, value: valueOf(value) });

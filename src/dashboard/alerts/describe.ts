@@ -1,6 +1,6 @@
 // Describes an alert's recipient, events and status, and builds the definition and command for a new alert.
 
-import { isObject, typeable } from "../../base/values.ts";
+import { isObject, operand, typeable } from "../../base/values.ts";
 import { urlSecretOf } from "../../definition/secret-addresses.ts";
 import { alertForms, type AlertForm } from "../../protocol/alert-channels.ts";
 import { alertChannels, type AlertKind } from "./channels.ts";
@@ -86,7 +86,16 @@ export function defaultAlertName(kind: AlertKind, taken: readonly string[]): str
   return names.find((name) => !taken.includes(name)) ?? "";
 }
 
-export function alertDefinition({ kind, target, on, after, pattern, type = "", skipsChildren, id }: NewAlert): AlertForm & { readonly alert: object } {
+export function alertDefinition({
+  kind,
+  target,
+  on,
+  after,
+  pattern,
+  type = "",
+  skipsChildren,
+  id,
+}: NewAlert): AlertForm & { readonly alert: object } {
   if (target.trim() === "") throw new Error(`${alertChannels[kind].asks} is required`);
   if (on.length === 0) throw new Error("Choose at least one event");
   const isOverdue = on.includes("overdue");
@@ -113,5 +122,5 @@ export function alertCommand({ kind, target, on, after, pattern, type = "", skip
     ...(skipsChildren ? ["--skip-children"] : []),
     ...[`--${kind}`, target.trim() || alertChannels[kind].hint],
   ];
-  return typeable(["pawl", "alert", "add", ...(id.trim() === "" ? [] : [id.trim()]), ...options]);
+  return typeable(["pawl", "alert", "add", ...(id.trim() === "" ? [] : [operand(id.trim())]), ...options]);
 }

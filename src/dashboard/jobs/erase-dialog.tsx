@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import type { Erased } from "../../protocol/erasures.ts";
 import { disabledReason, notice } from "../actions/run-action.ts";
 import { change, errorMessage, fetchApi } from "../app/api.ts";
@@ -50,7 +50,7 @@ function EraseDialog({ job, again, close }: EraseProps & { readonly close: () =>
     <FormDialog
       title={`Erase the data of ${nameOf(job)}?`}
       error={error}
-      command={typeable(["pawl", "job", "erase", job.job_id, ...(isThorough ? ["--thorough"] : [])])}
+      command={typeable(["pawl", "job", "erase", operand(job.job_id), ...(isThorough ? ["--thorough"] : [])])}
       label={preview === undefined ? "Erase" : `Erase ${count(preview.erased.length, "job")}`}
       isReady={!isBusy && preview !== undefined}
       submit={submit}

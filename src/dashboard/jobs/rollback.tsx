@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import { change, Problem, errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
 import { disabledReason, notice } from "../actions/run-action.ts";
@@ -87,7 +87,7 @@ export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
     <FormDialog
       title={`Roll ${nameOf(job)} back to revision ${to}?`}
       error={refusal ?? error}
-      command={typeable(["pawl", "job", "rollback", id, "--to", String(to)])}
+      command={typeable(["pawl", "job", "rollback", operand(id), "--to", String(to)])}
       label="Roll back"
       isReady={!isBusy && body !== undefined && body.changes.length > 0}
       submit={submit}

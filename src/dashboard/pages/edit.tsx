@@ -1,7 +1,7 @@
 // The pages for creating and editing a job. If the job has changed since it was loaded, saving fails and both versions are shown.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { orElse } from "../../base/values.ts";
+import { operand, orElse, type Word } from "../../base/values.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import { Problem, fetchApi, change, errorMessage } from "../app/api.ts";
 import { disabledReason, notice, start as startAction } from "../actions/run-action.ts";
@@ -160,7 +160,7 @@ async function updateAction(id: string, changes: Fields, etag: string | undefine
     label: "Add a run",
     title: "Add a run of",
     ...(warning && { asks: [], about: `${warning}.` }),
-    command: () => ["pawl", "job", "update", id, "--file", "-"],
+    command: () => ["pawl", "job", "update", operand(id), "--file", "-"],
     call: async () => {
       await change(`Updating ${nameOf(id)}`, "PUT", jobPath(id), changes, etag === undefined ? {} : { "if-match": etag });
       return { text: `${nameOf(id)} was updated.` };
@@ -227,7 +227,7 @@ export function Edit() {
         space={base?.namespace}
         isCommand={runsPrograms(textIn(fields, "job_type")) && COMMAND_FIELDS.some((name) => Object.hasOwn(changes, name))}
       />
-      {isChanged ? <CliCommand words={["pawl", "job", "update", id]} body={changes} /> : null}
+      {isChanged ? <CliCommand words={["pawl", "job", "update", operand(id)]} body={changes} /> : null}
     </>
   );
 }
@@ -290,7 +290,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
   );
 }
 
-function CliCommand({ words, body }: { readonly words: readonly string[]; readonly body: Fields }) {
+function CliCommand({ words, body }: { readonly words: readonly Word[]; readonly body: Fields }) {
   // Catch errors, because hand-edited JSON can have any shape and an exception here would crash the whole form.
   const text = orElse(() => definitionCommand(words, body), undefined);
   if (text === undefined) return null;

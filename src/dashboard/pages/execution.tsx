@@ -1,7 +1,7 @@
 // The page for one run: its outcome, steps, attempts and live output. A one-off job's current run is shown on the job's page instead.
 
 import { useEffect } from "preact/hooks";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import { cancelRun, executionActions, wakeRun } from "../actions/actions.ts";
 import { deadLetterActions, giveUpActions } from "../actions/dead-letter-actions.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
@@ -82,7 +82,7 @@ export function Execution() {
           typeable(["pawl", "execution", "logs", ...(isLive ? ["--follow"] : []), id]),
           ...(isLive || !canTrigger(job)
             ? []
-            : [typeable(["pawl", "job", "trigger", run.job_id, ...setOptions(Object.entries(run.inputs ?? {}))])]),
+            : [typeable(["pawl", "job", "trigger", operand(run.job_id), ...setOptions(Object.entries(run.inputs ?? {}))])]),
         ]}
       />
     </>

@@ -276,7 +276,7 @@ function Commands({ filters: { job_type: type = "", child, ...others } }: { read
     <details class="commands">
       <summary>CLI commands</summary>
       <Command text={typeable(["pawl", "dead-letter", "ls", ...options])} />
-      <Command text={typeable(["pawl", "dead-letter", "redrive", "--all", "--skip-paused", ...options])} />
+      <Command text={typeable(["pawl", "dead-letter", "redrive", "--all", ...options])} />
     </details>
   );
 }

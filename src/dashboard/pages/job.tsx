@@ -1,7 +1,7 @@
 // The page for one job: its status, upcoming and recent runs, dependencies, timeline and definition. A one-off job has another layout.
 
 import { useEffect, useState } from "preact/hooks";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import type { Action } from "../actions/actions.ts";
 import { actionsOf, isOneOff } from "../actions/offered-actions.ts";
 import { useQuery, type QueryResult } from "../app/use-query.ts";
@@ -59,7 +59,7 @@ export function Job() {
   };
   if (isOneOff(job)) return <OneOffJob job={job} history={history} recent={recent} revisions={revisions} graph={graph} again={again} />;
   const actions = actionsOf({ ...job, recent }, letter.body).filter(({ name }) => name !== "put-aside");
-  const others = [typeable(["pawl", "job", "get", id]), typeable(["pawl", "job", "history", id])];
+  const others = [typeable(["pawl", "job", "get", operand(id)]), typeable(["pawl", "job", "history", operand(id)])];
   const hasRun = history.body?.some(({ attempt }) => attempt > 0) === true || job.start_time !== null;
   return (
     <>

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { hookedJobId } from "../../base/abilities.ts";
-import { typeable } from "../../base/values.ts";
+import { operand, typeable } from "../../base/values.ts";
 import { cancelOnlyRun, cancelRun, type Action } from "../actions/actions.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { actionsOf, isWorthResuming, redrivesOf } from "../actions/offered-actions.ts";
@@ -208,5 +208,5 @@ function Details({ job, run, expiresAt }: JobAndRun & { readonly expiresAt: stri
 function commandsFor(id: string, run: Execution | undefined): readonly string[] {
   const runId = run?.execution_id;
   const ofRun = run && runId ? [["get"], isOpen(run) ? ["logs", "--follow"] : ["logs"]] : [];
-  return [typeable(["pawl", "job", "get", id]), ...ofRun.map((words) => typeable(["pawl", "execution", ...words, runId ?? ""]))];
+  return [typeable(["pawl", "job", "get", operand(id)]), ...ofRun.map((words) => typeable(["pawl", "execution", ...words, runId ?? ""]))];
 }

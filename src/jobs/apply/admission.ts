@@ -28,6 +28,7 @@ export type Obstacle = "job" | "key" | "key_rate" | "queue" | "rate" | "queue_pa
 
 /** Must match `origin` in executions.ts. */
 const SCHEDULED = 0;
+const BACKFILL = 3;
 
 /** How many starts have been proposed but not yet applied, for the queue, the concurrency key, and that key with the same rate. */
 type PendingStarts = { readonly queue: number; readonly key: number; readonly rate?: number };
@@ -173,7 +174,8 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
   const job = state.live.job[slot] as number;
   if (isOnHold(state, job) || awaitsReplaced(state, job)) return true;
   if (spec.everyNode && runsOfParent(state, job, spec) >= ownMax(spec)) return true;
-  if (isStrict) return (state.jobs.running[job] as number) + sleepersAhead(state, slot, spec) >= ownMax(spec);
+  const waitsForAll = isStrict || (spec.overlap === "skip" && supports(state, "strictSkip") && state.live.originOf(slot) !== BACKFILL);
+  if (waitsForAll) return (state.jobs.running[job] as number) + sleepersAhead(state, slot, spec) >= ownMax(spec);
   return (
     spec.overlap === "skip" &&
     (state.jobs.liveCount[job] as number) > 1 &&
@@ -191,13 +193,18 @@ export function sleepersAhead({ live, steps }: State, slot: number, { overlap }:
   return live.suspendedOfJob.get(live.job[slot] as number);
 }
 
-/** Whether this scheduled run would overlap another scheduled run of the job. Overlapping a triggered run is allowed. */
+/**
+ * Whether this run would overlap another of the job. A backfill's runs may overlap each other, up to its own limit. Before `strictSkip`,
+ * only scheduled runs kept apart.
+ */
 function wouldOverlap(state: State, job: number, slot: number): boolean {
   const { live, jobs } = state;
-  if (live.originOf(slot) !== SCHEDULED) return false;
+  const isStrictSkip = supports(state, "strictSkip");
+  const keepsApart = (run: number): boolean => (isStrictSkip ? live.originOf(run) !== BACKFILL : live.originOf(run) === SCHEDULED);
+  if (!isStrictSkip && !keepsApart(slot)) return false;
   for (let other = jobs.liveHead[job] as number; other !== 0; other = live.nextOfJob[other] as number) {
     const isUnderWay = state.occupies(other) || (live.isSuspended(other) && !live.isSuspended(slot));
-    if (other !== slot && live.originOf(other) === SCHEDULED && isUnderWay) return true;
+    if (other !== slot && keepsApart(other) && isUnderWay) return true;
   }
   return false;
 }

@@ -134,7 +134,6 @@ export function startExecution(state: State, slot: number, node: NodeRow): void 
   const shared = state.classOf(job);
   countRunning(state, job, shared, 1);
   state.keys.started(job, shared, state);
-  state.keys.noteNextDue(job, shared, state.jobs.dueAtMs[job] as number);
   shared.queue.started(state.clockMs);
   shared.own?.started(state.clockMs);
   event(state, eventCode["execution.started"], slot, node.number);

@@ -4,7 +4,7 @@
 import { DAY_MS, roughDuration } from "../../base/duration.ts";
 import { shortageOf } from "../../base/freespace.ts";
 import { formatInstant } from "../../base/time.ts";
-import { formatCount, joinWithAnd, shellQuote } from "../../base/values.ts";
+import { formatCount, joinWithAnd, pawlCommand, shellQuote } from "../../base/values.ts";
 import { resetCommand } from "../../definition/managers.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
@@ -132,7 +132,6 @@ export const conditions = {
       })),
   },
   slots_full: { class: "note", command: "pawl queue ls", find: fullSlots },
-  schedule_too_fast: { class: "note", command: "pawl job ls", find: tooFastSchedules },
   erasure_waiting: { class: "note", command: "pawl job erasures", find: (facts) => lateErasure(facts, false) },
   retention_behind: {
     class: "note",
@@ -145,7 +144,9 @@ export const conditions = {
   member_drained: {
     class: "note",
     command: "pawl node ls",
-    find: eachMember(({ id, isDrained }) => (isDrained === true ? [{ text: `${id} is drained`, command: `pawl node resume ${id}` }] : [])),
+    find: eachMember(({ id, isDrained }) =>
+      isDrained === true ? [{ text: `${id} is drained`, command: pawlCommand`node resume ${id}` }] : [],
+    ),
   },
   token_lapses: { class: "note", command: "pawl token ls", find: (facts) => expiringTokens(facts, false) },
   schedules_outdated: { class: "note", command: "pawl schedule reset --help", find: outdatedSchedules },
@@ -354,7 +355,7 @@ function runsWithoutNode({ withoutNode = [] }: HealthFacts): Match[] {
     return {
       isPlanned,
       text: `no node can take ${counted(count, "due run")} in ${namespace}${why ? ` (${why})` : ""}${advice}`,
-      ...(example && { command: `pawl job why ${shellQuote(example.jobId)}` }),
+      ...(example && { command: pawlCommand`job why ${example.jobId}` }),
       privacy: { namespace, permission: "jobs:read", redacted, ...(need && { named: `${redacted}, waiting for ${need} in ${namespace}` }) },
     };
   });
@@ -366,7 +367,7 @@ function stuckRuns({ stuck = [] }: HealthFacts): Match[] {
     const which = `of the type ${jobType} in ${namespace}`;
     return {
       text: `${counted(count, "due run")} ${which} can't start${example ? ` (${example.jobId}: ${example.reason})` : ""}`,
-      ...(example && { command: `pawl job why ${shellQuote(example.jobId)}` }),
+      ...(example && { command: pawlCommand`job why ${example.jobId}` }),
       privacy: { namespace, permission: "jobs:read", redacted, named: `${redacted}, ${which}` },
     };
   });
@@ -386,16 +387,8 @@ function fullSlots({ slotHolders = [] }: HealthFacts): Match[] {
 function failingJobs({ failingJobs: failing = [] }: HealthFacts): Match[] {
   return failing.map(({ namespace, count, jobId }) => ({
     text: `${jobId} ${count === 1 ? "keeps" : `and ${counted(count - 1, "other job")} keep`} failing in ${namespace}`,
-    command: `pawl job why ${shellQuote(jobId)}`,
+    command: pawlCommand`job why ${jobId}`,
     privacy: { namespace, permission: "jobs:read", redacted: "a job keeps failing while newer runs replace the failed ones" },
-  }));
-}
-
-function tooFastSchedules({ fastSchedules = [] }: HealthFacts): Match[] {
-  return fastSchedules.map(({ namespace, jobId, rate }) => ({
-    text: `the schedule of ${jobId} in ${namespace} is faster than its rate of ${rate}, so its runs can't all start on time`,
-    command: `pawl job why ${shellQuote(jobId)}`,
-    privacy: { namespace, permission: "jobs:read", redacted: "a job's schedule is faster than its rate" },
   }));
 }
 
@@ -404,7 +397,7 @@ function longHolds({ holds = [], nowMs }: HealthFacts): Match[] {
     .filter(({ sinceMs }) => nowMs - sinceMs >= healthLimits.longHoldMs)
     .map(({ namespace, jobId }) => ({
       text: `${jobId} in ${namespace} is still waiting for its remaining outbox rows; check the sender, or resume the job`,
-      command: `pawl job why ${shellQuote(jobId)}`,
+      command: pawlCommand`job why ${jobId}`,
       privacy: { namespace, permission: "jobs:read", redacted: "a job is still waiting for its remaining outbox rows" },
     }));
 }
@@ -422,7 +415,7 @@ function outdatedSchedules({ outdatedSets = [], nowMs }: HealthFacts): Match[] {
 function pausedQueues({ inPausedQueues = [] }: HealthFacts): Match[] {
   return inPausedQueues.map(({ namespace, queue, count }) => ({
     text: `the queue ${queue} is paused (${counted(count, "run")} due in ${namespace})`,
-    command: `pawl queue resume ${shellQuote(queue)}`,
+    command: pawlCommand`queue resume ${queue}`,
     privacy: { namespace, permission: "cluster:read", redacted: "runs are due in a paused queue" },
   }));
 }

@@ -96,8 +96,6 @@ export type HealthFacts = {
   /** Why workflows have lately been unable to create a child. */
   readonly deniedCalls?: readonly { readonly namespace: string; readonly text: string }[];
   readonly mixedRates?: readonly { readonly namespace: string; readonly jobType: string; readonly rate: string }[];
-  /** For each namespace, a job whose schedule is faster than its rate. */
-  readonly fastSchedules?: readonly { readonly namespace: string; readonly jobId: string; readonly rate: string }[];
   /** The longest hold in each namespace. */
   readonly holds?: readonly { readonly namespace: string; readonly jobId: string; readonly sinceMs: number }[];
   readonly outdatedSets?: readonly OutdatedSet[];

@@ -29,8 +29,8 @@ export class MissingNodes {
   add(job: number, count: number): void {
     const { state, byNeeds } = this;
     if (!state.jobs.pool.has(job)) return;
-    const { jobType, placement, everyNode, hasLargeValues } = state.classOf(job).spec;
-    const needs = `${state.spaceOf(job).name} ${jobType} ${everyNode} ${hasLargeValues} ${placement.mode} ${placement.tags.join()}`;
+    const { jobType, placement, everyNode, hasLargeValues, isUntrusted } = state.classOf(job).spec;
+    const needs = [state.spaceOf(job).name, jobType, everyNode, hasLargeValues, isUntrusted, placement.mode, placement.tags].join(" ");
     const group = byNeeds.get(needs) ?? this.groupOf(job);
     byNeeds.set(needs, group);
     group.count += count;

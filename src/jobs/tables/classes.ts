@@ -19,10 +19,7 @@ export type ShardClass = {
   readonly key: KeyId | undefined;
   readonly rate: KeyRate | undefined;
   readonly space: Space;
-  /**
-   * Whether manually triggered runs also obey the job's concurrency limit, ownMax(). Users who set an explicit limit expect it to cover all
-   * runs.
-   */
+  /** Whether the job's concurrency limit, ownMax(), covers every run in every state version, even a backfill's. */
   readonly isStrict: boolean;
   readonly runs: ClassRunStats;
 };
@@ -43,6 +40,11 @@ export function timeRun({ runs }: ShardClass, ranMs: number): void {
 /** The pause of the class's queue, by an operator or by its owner. */
 export function pauseOf({ queue, own }: ShardClass): StoredHalt | undefined {
   return queue.halt ?? own?.halt;
+}
+
+/** Whether it matters to a job that another of its runs is running. */
+export function isBounded({ spec: { overlap }, isStrict }: ShardClass): boolean {
+  return overlap !== "allow" || isStrict;
 }
 
 /** Whether the queue's owner has limited or paused it. */

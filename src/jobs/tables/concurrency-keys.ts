@@ -2,7 +2,6 @@
 // attempts, a rate to remember, or a turn in a fair queue that still matters. The leader says when to forget those (planner/key-upkeep.ts).
 
 import { limits } from "../../limits.ts";
-import { healthLimits } from "../../limits/health.ts";
 import { nextFreeAtMs, opensAtMs, type RateRules } from "../../definition/rate.ts";
 import type { KeyRate, ShardClass } from "./classes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
@@ -47,8 +46,6 @@ export class ConcurrencyKeys {
   freedCount = 0;
   /** For each namespace, the last start whose key was also limited by another rate. For the health check; not state. */
   readonly mixedRates = new WeakMap<Space, { readonly jobType: string; readonly rate: string; readonly atMs: number }>();
-  /** For each namespace, the last few jobs that were due again before their rate opened. For the health check; not state. */
-  readonly heldSchedules = new WeakMap<Space, Set<number>>();
   private readonly freed: KeyId[] = [];
   private readonly ofJob: KeyColumn;
   private readonly pages: PagedColumns;
@@ -140,18 +137,6 @@ export class ConcurrencyKeys {
     if (!queue.isFair) return;
     this.lastTurnMs = turnAfter(this.lastTurnMs, clockMs);
     this.turns.set(key ?? queue.id, queue.turnScope(lane), this.lastTurnMs, max);
-  }
-
-  /** Call this after `started`, with the job's next due time, or 0. */
-  noteNextDue(job: number, shared: ShardClass, dueAtMs: number): void {
-    const key = shared.rate === undefined || dueAtMs === 0 ? undefined : this.of(job, shared);
-    if (key === undefined || this.opensAtMs(key, shared) <= dueAtMs) return;
-    const held = this.heldSchedules.get(shared.space) ?? new Set<number>();
-    this.heldSchedules.set(shared.space, held);
-    held.delete(job);
-    held.add(job);
-    const [oldest = 0] = held;
-    if (held.size > healthLimits.heldSchedulesMax) held.delete(oldest);
   }
 
   /** Times from a clock that was wrong would hold runs back (H13). */

@@ -2,7 +2,7 @@
 // updated, the attempt moves to the new queue and key, but keeps the node resources that it reserved when it started.
 
 import type { ClassSpec } from "../../definition/spec.ts";
-import type { ShardClass } from "./classes.ts";
+import { isBounded, type ShardClass } from "./classes.ts";
 import type { ConcurrencyKeys } from "./concurrency-keys.ts";
 import type { JobTable } from "./jobtable.ts";
 import type { KeyId } from "./key-ids.ts";
@@ -18,7 +18,7 @@ export function countRunning({ jobs, keys }: Tables, job: number, shared: ShardC
   if (shared.own !== undefined) shared.own.running += by;
   const key = keys.of(job, shared);
   if (key !== undefined) keys.count(key, by);
-  if (shared.isStrict) jobs.running[job] = (jobs.running[job] as number) + by;
+  if (isBounded(shared)) jobs.running[job] = (jobs.running[job] as number) + by;
 }
 
 export function moveRunning({ jobs, keys }: Tables, job: number, running: number, [from, fromKey]: Policies, [to, toKey]: Policies): void {
@@ -30,7 +30,7 @@ export function moveRunning({ jobs, keys }: Tables, job: number, running: number
   if (to.own !== undefined) to.own.running += running;
   if (fromKey !== undefined) keys.count(fromKey, -running);
   if (toKey !== undefined) keys.count(toKey, running);
-  jobs.running[job] = to.isStrict ? running : 0;
+  jobs.running[job] = isBounded(to) ? running : 0;
 }
 
 /** Like `countRunning`, for a node's slots and resources. Pass the execution's pinned spec. */

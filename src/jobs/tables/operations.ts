@@ -44,8 +44,9 @@ export type Selection = {
   /** These two require state version 5. `error` is a part of a dead letter's error. */
   readonly countedAs?: CountedStatus | undefined;
   readonly error?: string | undefined;
-  /** These three are only for a cancel, and require state version 5. False leaves out alerts, or recurring jobs. */
+  /** Only a leader of 0.7.0 reads it. No filter selects an alert. */
   readonly alerts?: boolean | undefined;
+  /** These two are only for a cancel, and require state version 5. False leaves out recurring jobs. */
   readonly recurring?: boolean | undefined;
   /** True adds the deleted jobs whose attempts are still running, and stops those. */
   readonly deleted?: boolean | undefined;

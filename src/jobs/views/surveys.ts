@@ -11,7 +11,7 @@ export type SurveyQuestion = Continued &
     | { readonly kind: "job_counts"; readonly filter: JobFilter }
     | { readonly kind: "execution_counts"; readonly filter: ExecutionFilter }
     | { readonly kind: "suggestions"; readonly field: "label" | "owner"; readonly filter: JobFilter; readonly limit: number }
-    | ({ readonly kind: "operation_preview"; readonly action: OperationAction; readonly isLiteral?: boolean } & Pick<
+    | ({ readonly kind: "operation_preview"; readonly action: OperationAction } & Pick<
         OperationFields,
         "select" | "steps" | "force" | "hasLargeValues" | "dependants" | "final"
       >)

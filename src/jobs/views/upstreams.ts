@@ -1,5 +1,6 @@
 // Views of a job's upstream dependencies. Job ids come from the definition, which lists them in the same order as the edges.
 
+import { advice } from "../../base/values.ts";
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { isOver } from "../apply/dependencies.ts";
@@ -47,7 +48,7 @@ export function waitsForUpstream(state: State, job: number): WaitingFor | undefi
   const awaited = awaitedRunOf(state, job);
   const run = awaited === undefined ? "" : ` (for run ${awaited.executionId}${awaited.jobId === undefined ? "" : ` of ${awaited.jobId}`})`;
   const hasFailed = jobs.has(edge.upstream, jobFlags.dead) && (awaited === undefined || jobs.liveCount[edge.upstream] === 0);
-  const hint = hasFailed ? `: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
+  const hint = hasFailed ? `: ${advice`dead-letter redrive ${jobId}`} runs it again` : "";
   return { reason: "upstream", text: `waits for ${jobId}${hasFailed ? ", which failed" : ""}${run}${hint}` };
 }
 

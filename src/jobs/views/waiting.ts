@@ -215,7 +215,8 @@ function explainNoNode(state: State, { needsSteps, abilities = 0, ...spec }: Run
     return `waits for a worker that ${isForSize ? "supports large_values" : lack}: ${names} ${older.length === 1 ? "doesn't" : "don't"}`;
   }
   const sharing = spec.isUntrusted === true ? eligibleNodes(state, { ...spec, isUntrusted: false }).slice(0, NODES_NAMED) : [];
-  if (sharing.length > 0) return `an admin didn't write its command, and there is no shell.user on ${sharing.map(({ id }) => id).join(", ")}`;
+  if (sharing.length > 0)
+    return `an admin didn't write its command, and there is no shell.user on ${sharing.map(({ id }) => id).join(", ")}`;
   const { placement, resources, jobType } = spec;
   const all = state.nodes.rows.filter(({ session }) => session !== 0);
   if (all.length === 0) return "no node is up";

@@ -3,7 +3,7 @@
 
 import { localTime, localTimeText, withTimes } from "../../base/local-time.ts";
 import { formatInstant } from "../../base/time.ts";
-import { formatCount } from "../../base/values.ts";
+import { formatCount, pawlCommand } from "../../base/values.ts";
 import { withChildNames } from "../../definition/job-names.ts";
 import { parentText } from "../../descriptions/parents.ts";
 import { limits } from "../../limits.ts";
@@ -103,7 +103,7 @@ function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, styl
   ];
   const foot = [
     `Full output: ${logsCommand(executionId)}`,
-    ...(named?.isDeadLetter ? [style.escape(`What you can do: pawl dead-letter show ${decidedId}`)] : []),
+    ...(named?.isDeadLetter ? [style.escape(`What you can do: ${pawlCommand`dead-letter show ${decidedId ?? ""}`}`)] : []),
     ...(url === undefined ? (named ? [NO_LINK] : []) : [`Dashboard: ${style.link(url)}`]),
   ];
   const around = (middle: readonly string[]): string => [...head, ...middle, ...foot].join("\n");

@@ -8,7 +8,11 @@ import type { Vault } from "./vault.ts";
 import { Mask, MaskedOutput } from "./mask.ts";
 import type { SecretOf } from "./references.ts";
 
-export type EncryptedSecrets = { readonly namespace: string; readonly sealed: Readonly<Record<string, string>>; readonly urlSecret?: string | undefined };
+export type EncryptedSecrets = {
+  readonly namespace: string;
+  readonly sealed: Readonly<Record<string, string>>;
+  readonly urlSecret?: string | undefined;
+};
 
 export class OpenedSecrets {
   readonly output: MaskedOutput;

@@ -1214,13 +1214,13 @@ class ClusterRoutes:
         call = Call("POST", "/api/v1/cluster/members", body=json_body(body), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def remove(self, member_id: str, *, force: Optional[bool] = None, revoke: Optional[bool] = None,
+    def remove(self, member_id: str, *, force: Optional[bool] = None, revoke: Optional[bool] = None, grace: Optional[str] = None,
             idempotency_key: Optional[str] = None) -> types.Cluster:
         """DELETE /api/v1/cluster/members/{member_id}
 
-        Removes a member
+        Drains a member, waits for its runs, and removes it
         """
-        call = Call("DELETE", f"/api/v1/cluster/members/{segment(member_id)}", query={"force": force, "revoke": revoke},
+        call = Call("DELETE", f"/api/v1/cluster/members/{segment(member_id)}", query={"force": force, "revoke": revoke, "grace": grace},
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 

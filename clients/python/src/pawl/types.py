@@ -83,29 +83,29 @@ class Alert(_AlertRequired, _AlertOptional):
     pass
 
 
-_HttpPayloadHeadersValue2Required = TypedDict("_HttpPayloadHeadersValue2Required", {
+_HttpPayloadUrl2Required = TypedDict("_HttpPayloadUrl2Required", {
     "$secret": str,
 })
 
 
-class _HttpPayloadHeadersValue2Optional(TypedDict, total=False):
+class _HttpPayloadUrl2Optional(TypedDict, total=False):
     prefix: str
 
 
-class HttpPayloadHeadersValue2(_HttpPayloadHeadersValue2Required, _HttpPayloadHeadersValue2Optional):
+class HttpPayloadUrl2(_HttpPayloadUrl2Required, _HttpPayloadUrl2Optional):
     pass
 
 
 class _HttpPayloadRequired(TypedDict):
-    url: str
+    url: Union[str, HttpPayloadUrl2]
 
 
 class _HttpPayloadOptional(TypedDict, total=False):
     method: str
-    headers: dict[str, Union[str, HttpPayloadHeadersValue2]]
+    headers: dict[str, Union[str, HttpPayloadUrl2]]
     body: Any
     expected_status: Union[int, list[int]]
-    sign: Union[HttpPayloadHeadersValue2, list[HttpPayloadHeadersValue2]]
+    sign: Union[HttpPayloadUrl2, list[HttpPayloadUrl2]]
 
 
 class HttpPayload(_HttpPayloadRequired, _HttpPayloadOptional):
@@ -115,7 +115,7 @@ class HttpPayload(_HttpPayloadRequired, _HttpPayloadOptional):
 class ShellPayload(TypedDict, total=False):
     argv: list[str]
     command: str
-    env: dict[str, Union[str, HttpPayloadHeadersValue2]]
+    env: dict[str, Union[str, HttpPayloadUrl2]]
     cwd: str
     stdin: str
 
@@ -143,11 +143,11 @@ class _ContainerPayloadOptional(TypedDict, total=False):
     cwd: str
     user: str
     template: str
-    env: dict[str, Union[str, HttpPayloadHeadersValue2]]
+    env: dict[str, Union[str, HttpPayloadUrl2]]
     mounts: list[ContainerPayloadMountsItem]
     memory_mb: int
     cpu: float
-    registry: HttpPayloadHeadersValue2
+    registry: HttpPayloadUrl2
 
 
 class ContainerPayload(_ContainerPayloadRequired, _ContainerPayloadOptional):
@@ -2667,7 +2667,7 @@ class OperationsStartSelect(TypedDict, total=False):
     queue: str
     job_type: str
     paused: bool
-    alerts: bool
+    alerts: Literal[False]
     recurring: bool
     deleted: bool
 
@@ -2682,7 +2682,6 @@ class _OperationsPreviewResponseRequired(TypedDict):
 
 
 class _OperationsPreviewResponseOptional(TypedDict, total=False):
-    repeated: int
     cancel_effects: JobCancelEffects
     cursor: str
 

@@ -110,13 +110,14 @@ export class JobSelector {
     return !isReused || this.walk.of(job).uid <= index;
   }
 
-  /** Whether a cancel leaves the job alone, or has nothing left to do to it. */
+  /** A paused alert would drop events, and a triggered one-off job would run twice. A cancel may have nothing left to do. */
   private isSpared(job: number): boolean {
     const { state } = this;
-    const { alerts, recurring } = this.operation.select;
+    const { action, select } = this.operation;
     if (state.jobs.has(job, jobFlags.deleted))
       return !stopsDeleted(state, this.operation, job) || unstoppedAttempts(state, job).length === 0;
-    return (alerts === false && state.alerts.rows.has(job)) || (recurring === false && mayRecur(state, job));
+    if (state.alerts.rows.has(job)) return true;
+    return action === "trigger" ? !mayRecur(state, job) : select.recurring === false && mayRecur(state, job);
   }
 
   /** Whether the job is a copy of a selected every-node job. Such copies are changed and counted together with their parent. */
@@ -166,9 +167,7 @@ export class JobSelector {
   }
 
   mayChange(job: number): boolean {
-    const { state, rights } = this;
-    if (state.alerts.rows.has(job) && !mayChangeAlert(rights, specOf(definitionOf(state, job)))) return false;
-    return this.mayIn(state.spaceOf(job).name);
+    return this.mayIn(this.state.spaceOf(job).name);
   }
 
   private mayIn(namespace: string): boolean {

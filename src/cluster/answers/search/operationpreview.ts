@@ -21,7 +21,6 @@ import type { Read } from "../slices.ts";
 import type { ColdPages } from "../stores.ts";
 import { JobSelector } from "./jobselector.ts";
 import { triggerRefusal } from "../../../jobs/apply/restarts.ts";
-import { triggerRepeats } from "../../../jobs/repeats.ts";
 import type { System } from "../../../system.ts";
 import type { CancelEffects } from "../../../definition/actions.ts";
 import { addDeletion, addFinalEnd } from "../../../jobs/families/cancel-effects.ts";
@@ -36,7 +35,7 @@ type PreviewQuery = Extract<Query, { kind: "operation_preview" }>;
 type Preview = {
   readonly query: PreviewQuery;
   readonly rights: Rights;
-  readonly counts: Record<"total" | "refused" | "paused" | "managed", number> & { repeated?: number };
+  readonly counts: Record<"total" | "refused" | "paused" | "managed", number>;
   readonly effects: CancelEffects;
   readonly selector: () => JobSelector;
   /** Adds a job to the sample and to the managed jobs, where it belongs there. */
@@ -51,8 +50,7 @@ export async function previewOperation(sources: PreviewSources, read: Read, quer
   const { kind, action, select, dependants, final, reader = 0 } = query;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
   const operation = { action, select, dependants, final, byWords: selectsByWords(query), index: state.appliedIndex };
-  if (query.isLiteral === true) operation.byWords = undefined;
-  const counts = { total: 0, refused: 0, paused: 0, managed: 0, ...(action === "trigger" && { repeated: 0 }) };
+  const counts = { total: 0, refused: 0, paused: 0, managed: 0 };
   const effects: CancelEffects = {};
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
@@ -98,7 +96,6 @@ function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: 
       if (isKept || !selector().mayChange(job)) return void counts.refused++;
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
-      if (counts.repeated !== undefined && triggerRepeats(state, job) !== undefined) counts.repeated++;
       // A descendant's effects are counted with the ancestor that takes it along.
       const isCovered = action === "cancel" && state.ties.has(job, "parent") && selector().deletedAncestors(job).length > 0;
       const isCostly = isCovered || (action === "cancel" && addDeletion(state, job, preview.effects));
