@@ -13,7 +13,9 @@ import type { WorkerDoor } from "../worker/remote/backend.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { RefusedJob } from "../jobs/reply.ts";
-import type { Answered, Change, ChangeOrigin, ChangeReply, Consistency, MembershipRequest, Query, Usage } from "../jobs/views.ts";
+import type {
+  Answered, Change, ChangeOrigin, ChangeReply, Consistency, MembershipRequest, MemberView, Query, Usage,
+} from "../jobs/views.ts";
 
 export type OutputPart = {
   readonly attempt: number;
@@ -57,6 +59,8 @@ export interface Backend {
   /** Both settle when it is done, or is on its way as the answer to the query "cluster" shows; else with a PawlError like `change`. */
   readonly cluster: {
     change(request: MembershipRequest): Promise<void>;
+    /** Throws what a removal would be refused with, and changes nothing. */
+    checkRemoval(members: readonly MemberView[], id: string, force: boolean): void;
     /** To whoever is furthest when `to` is undefined. */
     transfer(to: string | undefined): Promise<void>;
     /** Puts another key in the place of the cluster's; then, when nothing needs them any more, forgets those before it. */

@@ -9,14 +9,14 @@ export function shellQuote(word: string): string {
 }
 
 /** A word of a command line. An operand is a name that somebody chose, so it may look like an option. */
-export type Word = string | { readonly operand: string };
+export type CommandWord = string | { readonly operand: string };
 
-export function operand(name: string): Word {
+export function operand(name: string): CommandWord {
   return { operand: name };
 }
 
 /** Joins words into a command line that can be pasted into a shell. If an operand begins with a dash, all operands follow `--`. */
-export function typeable(words: readonly Word[]): string {
+export function typeable(words: readonly CommandWord[]): string {
   const operands = words.flatMap((word) => (typeof word === "string" ? [] : word.operand));
   if (!operands.some((name) => name.startsWith("-"))) {
     return words.map((word) => shellQuote(typeof word === "string" ? word : word.operand)).join(" ");
@@ -27,8 +27,8 @@ export function typeable(words: readonly Word[]): string {
 }
 
 /** Writes a `pawl` command as a template. An inserted text is an operand, unless it follows an option. A list is inserted as it is. */
-export function pawlCommand(texts: TemplateStringsArray, ...values: readonly (string | readonly Word[])[]): string {
-  const words: Word[] = ["pawl"];
+export function pawlCommand(texts: TemplateStringsArray, ...values: readonly (string | readonly CommandWord[])[]): string {
+  const words: CommandWord[] = ["pawl"];
   for (const [at, text] of texts.entries()) {
     words.push(...(text.match(/\S+/g) ?? []));
     const value = values[at] ?? [];
@@ -39,7 +39,7 @@ export function pawlCommand(texts: TemplateStringsArray, ...values: readonly (st
 }
 
 /** Like `pawlCommand`, in backticks for use in a sentence. */
-export function advice(texts: TemplateStringsArray, ...values: readonly (string | readonly Word[])[]): string {
+export function advice(texts: TemplateStringsArray, ...values: readonly (string | readonly CommandWord[])[]): string {
   return `\`${pawlCommand(texts, ...values)}\``;
 }
 

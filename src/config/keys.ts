@@ -256,7 +256,8 @@ export const keys = {
   ),
   retentionDays: key(
     "history.retention_days", "integer", `an integer from 1 to ${limits.historyRetentionMaxDays}`, "30",
-    "days to keep finished runs and finished jobs; the longest that any member sets applies; default 30", between(1, limits.historyRetentionMaxDays),
+    "days to keep finished runs and finished jobs; the longest that any member sets applies; default 30",
+    between(1, limits.historyRetentionMaxDays),
   ),
   logKeepMib: key(
     "storage.log_keep_mib", "integer", `an integer from 1 to ${limits.logKeepMaxMib}`, "64",

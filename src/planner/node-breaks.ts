@@ -4,8 +4,10 @@
 import { dropsOldRuns } from "../definition/misfire.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { hasResources, mayRun } from "../jobs/apply/admission.ts";
+import { readyNodeOf } from "../jobs/everynode.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
+import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import type { Pools } from "./pools.ts";
 import { needsKey } from "./shares.ts";
@@ -46,6 +48,8 @@ export class NodeBreaks {
     const absences = this.absencesOf(spec) ?? this.add(spec);
     const dueMs = jobs.dueAtMs[job] as number;
     absences.beganAtMs ??= dueMs < (this.firstPlanAtMs ?? 0) ? dueMs : this.nowMs;
+    // Such a time only gets a record, which needs no node.
+    if (isUnsure(this.state, job) || this.state.skips.ofNext(job, dueMs) !== undefined) return false;
     // These jobs run however late they are, so they get their run at once.
     return !jobs.has(job, jobFlags.follows) && (!jobs.has(job, jobFlags.oneShot) || dropsOldRuns(spec.misfire));
   }
@@ -100,4 +104,10 @@ export class NodeBreaks {
     this.names.set(spec, name);
     return name;
   }
+}
+
+/** A copy stays due while its own node is away (H26). */
+export function waitsForNode(state: State, copy: number, isUsable: (session: number) => boolean): boolean {
+  const node = readyNodeOf(state, copy);
+  return node === undefined || !isUsable(node.session);
 }

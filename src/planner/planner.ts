@@ -37,7 +37,7 @@ import { KeyOrder } from "./key-order.ts";
 import { Lines } from "./lines.ts";
 import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
 import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
-import { NodeBreaks } from "./node-breaks.ts";
+import { NodeBreaks, waitsForNode } from "./node-breaks.ts";
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
@@ -49,7 +49,7 @@ import { SkipAwareWriter } from "./skips.ts";
 import { takeSlot } from "./spare-slots.ts";
 import { Suspects } from "./suspects.ts";
 import { Targets } from "./targets.ts";
-import { readyNodeOf, servedOnNodeSince } from "../jobs/everynode.ts";
+import { servedOnNodeSince } from "../jobs/everynode.ts";
 
 export type { DueLists, Planned };
 
@@ -313,17 +313,13 @@ export class Planner {
       return 0;
     }
     if ((this.state.memory.dueAtMs[item] as number) > nowMs || this.lines.lacksRoom(line) || (from.share.isFair && this.isReading)) {
-      lines.shares.closeFlow(from);
-      return 0;
+      return this.closeFlow(from);
     }
     this.sinceMs = lines.waitingSinceMs(item);
     // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
     if (lines.fallsBack(line)) return 0;
     const slot = this.state.liveOfItem(item);
-    if (slot === 0 && this.nodeBreaks.holdsBack(item)) {
-      lines.shares.closeFlow(from);
-      return 0;
-    }
+    if (slot === 0 && this.nodeBreaks.holdsBack(item)) return this.closeFlow(from);
     if (this.targets.consider(line, item, this.writer)) {
       this.note(item, this.state.memory.dueAtMs[item] as number);
       lines.shift(line);
@@ -430,6 +426,11 @@ export class Planner {
     return session;
   }
 
+  private closeFlow(flow: Flow): 0 {
+    this.lines.shares.closeFlow(flow);
+    return 0;
+  }
+
   private park(line: RunLine): 0 {
     this.lines.park(line);
     return 0;
@@ -451,7 +452,7 @@ export class Planner {
       this.note(job, dueMs);
       return 1;
     }
-    if (spec.everyNode && this.waitsForNode(job)) return this.park(line);
+    if (spec.everyNode && waitsForNode(state, job, this.usable)) return this.park(line);
     const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared, job));
     const isCaughtUp = dueMs <= judgedAtMs;
     if (this.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
@@ -543,12 +544,6 @@ export class Planner {
     const { spec } = shared;
     const sinceMs = servedSince(this.state, shared, this.lookedAfterSinceMs(spec.misfire.withinMs));
     return spec.everyNode ? servedOnNodeSince(this.state, job, sinceMs) : Math.max(sinceMs, this.nodeBreaks.servedSinceMs(spec));
-  }
-
-  /** A copy stays due while its node is away, and its misfire policy decides when the node is back (H26). */
-  private waitsForNode(copy: number): boolean {
-    const node = readyNodeOf(this.state, copy);
-    return node === undefined || !this.usable(node.session);
   }
 
   private isProposed(item: number): boolean {

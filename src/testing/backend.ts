@@ -49,7 +49,7 @@ export function simulatedBackend({ cluster, executors, workerTypes, vault, isOve
       const core = { queries: cluster.queries, replica: cluster, wheel: cluster.wheel };
       return { answer: await answerFor(query, core, leader, () => version), appliedIndex: cluster.state.appliedIndex, ageMs: 0 };
     },
-    cluster: { change: refuse, transfer: refuse, renewKey: refuse },
+    cluster: { change: refuse, checkRemoval: () => undefined, transfer: refuse, renewKey: refuse },
     backup: refuse,
     heartbeat: async (node, executionId, token) => cluster.heard(node, executionId, token),
     logs: async (executionId): Promise<readonly OutputPart[]> => {

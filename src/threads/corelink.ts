@@ -49,6 +49,7 @@ import type { LiveReport } from "../jobs/results.ts";
 import { withChild } from "../api/workers/children.ts";
 import { NodeTime } from "../cluster/time/shared-time.ts";
 import { BusyTime } from "./busy-time.ts";
+import { checkRemoval } from "../cluster/members/members.ts";
 
 type Waiting<T> = { readonly resolve: (value: T) => void; readonly reject: (error: PawlError) => void };
 /** What is used of the worker thread. */
@@ -272,6 +273,7 @@ export class CoreLink {
       query: (query, consistency, signal) => this.query(query, consistency, signal),
       cluster: {
         change: (request) => this.changeCluster({ kind: "membership", id: ++this.lastId, request }),
+        checkRemoval,
         transfer: (to) => this.changeCluster({ kind: "transfer", id: ++this.lastId, to }),
         renewKey: (step) => this.changeCluster({ kind: "renew_key", id: ++this.lastId, step }),
       },

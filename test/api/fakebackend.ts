@@ -316,6 +316,7 @@ export class FakeBackend implements Backend {
   readonly transfers: (string | undefined)[] = [];
   readonly renewals: string[] = [];
   readonly cluster = {
+    checkRemoval: (): void => undefined,
     change: async (request: MembershipRequest): Promise<void> => {
       this.membership.push(request);
       if (this.failure !== undefined) throw this.failure;

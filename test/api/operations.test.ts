@@ -54,7 +54,7 @@ test("invalid requests, and those that would hit all jobs by mistake, are reject
   const own = await face();
   const table: readonly (readonly [object, number, string])[] = [
     [{ action: "pause", select: {} }, 422, "select"],
-    [{ action: "cancel", select: { labels: {} } }, 422, "select"],
+    [{ action: "cancel", select: { labels: {} } }, 422, "select.labels"],
     [{ action: "redrive", select: { last_status: "failed" } }, 422, "select.last_status"],
     [{ action: "trigger", select: { paused: false } }, 422, "select"],
     [{ action: "pause", select: { queue: "a", paused: false } }, 422, "select.paused"],

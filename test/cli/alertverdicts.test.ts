@@ -6,7 +6,10 @@ import { test } from "node:test";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 test("an alert that won't do what its author expects is added with a warning", async (t) => {
-  const fake = await fakeServer(t, { "POST /api/v1/jobs": { status: 201, body: { status: "submitted", job_id: "a" } } });
+  const fake = await fakeServer(t, {
+    "GET /api/v1/cluster": { body: { state_version: 7 } },
+    "POST /api/v1/jobs": { status: 201, body: { status: "submitted", job_id: "a" } },
+  });
   const key = "k".repeat(32);
   const cases: readonly (readonly [flags: string[], warning: RegExp])[] = [
     [["--teams", "https://acme.webhook.office.com/webhookb2/x"], /Office 365 connector, which Microsoft has retired/],

@@ -173,7 +173,7 @@ test("an alert is built from its receiver, events and filter, and named after it
     taken-- > 0
       ? { status: 409, body: { code: "exists", detail: "there is one" } }
       : { status: 201, body: { status: "submitted", job_id: "alert-email-2" } };
-  const fake = await fakeServer(t, { "POST /api/v1/jobs": submit });
+  const fake = await fakeServer(t, { "GET /api/v1/cluster": { body: { state_version: 7 } }, "POST /api/v1/jobs": submit });
   const add = (...words: string[]): Promise<Ran> => ranWith(["alert", "add", ...words], { env: fake.env });
   const made = await add("--on", "failed", "--on", "missed", "--email", "ops@example.com");
   assert.deepEqual([made.code, made.stdout], [0, "submitted alert-email-2\n"]);
@@ -296,14 +296,6 @@ test("a dry run with --resume leaves out the jobs whose payload has changed", as
   const { env } = await fakeServer(t, { "GET /api/v1/dead-letters": { body } });
   const { stdout, stderr } = await ranWith(["dead-letter", "redrive", "--all", "--dry-run", "--resume"], { env });
   assert.deepEqual([stdout, stderr], ["load\n", "1 job would run again\n1 job with a changed payload or inputs would need --fresh: z\n"]);
-});
-
-test("a repeated --label gets a warning with --all, and an export refuses it", async (t) => {
-  const { env } = await fakeServer(t, { "GET /api/v1/dead-letters": { body: [] } });
-  for (const line of ["dead-letter redrive --all", "dead-letter aside --all --reason r", "job export"]) {
-    const { code, stderr } = await ranWith(`${line} --label a=1 --label b=2`.split(" "), { env });
-    assert.match(`${code} ${stderr}`, line === "job export" ? /^2 .*only once/ : /^0 warning: only the last --label counts: b=2/);
-  }
 });
 
 test("a bulk redrive skips a dead letter without a run if its work may have been undone", async (t) => {

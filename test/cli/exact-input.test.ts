@@ -30,6 +30,20 @@ function pasted(command: string): string[] {
     .split("\n");
 }
 
+async function pasteAdvice(client: Client, pawl: Pawl): Promise<void> {
+  const { stderr } = await pawl("dead-letter", "show", "--", "--all");
+  const [, aside = ""] = /`(pawl dead-letter aside [^`]*)`/.exec(stderr) ?? [];
+  assert.equal((await pawl(...pasted(aside))).code, 0);
+  assert.equal((await client.deadLetters.errors()).matching, 2);
+  assert.equal((await pawl(...pasted(pawlCommand`job update ${"--all"} --owner ${"-x"}`))).code, 0);
+  assert.equal((await client.jobs.get("--all")).owner, "-x");
+}
+
+/** The jobs that a dry run names. */
+async function sampleOf(pawl: Pawl, words: readonly string[]): Promise<string> {
+  return (await pawl(...words, "--dry-run")).stderr.split("\n")[0] ?? "";
+}
+
 test("a name in a printed command stays a name", () => {
   assert.equal(pawlCommand`job rm ${"a b"} --final`, "pawl job rm 'a b' --final");
   assert.equal(advice`execution signal ${"x-1"} ${"--topic"} --id ${"-7"}`, "`pawl execution signal --id -7 -- x-1 --topic`");
@@ -40,7 +54,7 @@ test("filters and advice on a real node", async (t) => {
   const add = (id: string, fields: Partial<NewJob>): Promise<unknown> => client.jobs.submit({ job_id: id, ...yearly, ...fields } as NewJob);
   const fail = (id: string, labels: Record<string, string>): Promise<unknown> =>
     add(id, { labels, payload: { fail: true }, retry: { max_attempts: 1 } }).then(() => client.jobs.trigger(id));
-  const selected = async (...words: string[]): Promise<string> => (await pawl(...words, "--dry-run")).stderr.split("\n")[0] ?? "";
+  const selected = (...words: string[]): Promise<string> => sampleOf(pawl, words);
   await fail("--all", { env: "shop", kind: "mail" });
   await fail("hr-mail", { env: "hr", kind: "mail" });
   await fail("paused-mail", { env: "shop", kind: "mail" });
@@ -53,7 +67,7 @@ test("filters and advice on a real node", async (t) => {
       for (const flag of ["--namespace", "--label", "--search"]) assert.match((await pawl(...words, flag, "")).stderr, /is empty/, command);
       assert.match((await pawl(...words, "--namespace", "a", "--namespace=b")).stderr, /--namespace: give it only once/, command);
     }
-    assert.match((await pawl("job", "add", "--type", "noop", "--cron", "@daily", "--cron", "@hourly")).stderr, /only once/);
+    assert.match((await pawl("job", "add", "--type", "noop", "--timeout", "1m", "--timeout", "2m")).stderr, /only once/);
     for (const select of [{ labels: {} }, { namespace: null }, { alerts: true }]) {
       await assert.rejects(client.operations.begin({ action: "pause", select: { job_type: "noop", ...select } as object }), /select\./);
     }
@@ -67,6 +81,14 @@ test("filters and advice on a real node", async (t) => {
       assert.equal(await selected("job", action, ...labels, "--status", "paused"), "paused-mail");
     }
   });
+
+  await t.test("pasted advice changes the one job", () => pasteAdvice(client, pawl));
+});
+
+test("selections on a real node", async (t) => {
+  const { client, pawl } = await start(t);
+  const add = (id: string, fields: Partial<NewJob>): Promise<unknown> => client.jobs.submit({ job_id: id, ...yearly, ...fields } as NewJob);
+  const selected = (...words: string[]): Promise<string> => sampleOf(pawl, words);
 
   await t.test("no filter takes an alert, and a trigger takes no one-off job", async () => {
     const labels = { g: "x" };
@@ -86,15 +108,6 @@ test("filters and advice on a real node", async (t) => {
     assert.equal(await selected("job", "pause", "--search", '"team a"'), "a");
     assert.equal(await selected("job", "pause", "--search", "team b"), "b");
     assert.equal(await selected("job", "pause", "--search", '"team" "a"'), "a, b");
-  });
-
-  await t.test("pasted advice changes the one job", async () => {
-    const { stderr } = await pawl("dead-letter", "show", "--", "--all");
-    const [, aside = ""] = /`(pawl dead-letter aside [^`]*)`/.exec(stderr) ?? [];
-    assert.equal((await pawl(...pasted(aside))).code, 0);
-    assert.equal((await client.deadLetters.errors()).matching, 2);
-    assert.equal((await pawl(...pasted(pawlCommand`job update ${"--all"} --owner ${"-x"}`))).code, 0);
-    assert.equal((await client.jobs.get("--all")).owner, "-x");
   });
 
   await t.test("an export leaves out a one-off job that has begun", async () => {

@@ -19,8 +19,8 @@ test("an export counts what it leaves behind, on standard error", async (t) => {
     "GET /api/v1/dead-letters/errors": () => ({ body: { matching: 1 } }),
   });
   const { code, stdout, stderr } = await ranWith(["job", "export"], { env });
-  assert.deepEqual([code, stdout.trim().split("\n").length], [0, 6]);
-  for (const count of ["2 jobs that have begun", "3 one-off jobs", "1 running job ", "2 finished jobs", "1 dead letter\n"])
+  assert.deepEqual([code, stdout.trim().split("\n").length], [0, 4]);
+  for (const count of ["3 one-off jobs that have begun", "parents of 3 one-off jobs", "2 finished jobs", "1 dead letter\n"])
     assert.ok(stderr.includes(count), `${count} in ${stderr}`);
 });
 

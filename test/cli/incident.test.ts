@@ -75,7 +75,7 @@ test("the manual's commands recover from an outage and a bad deployment, and rep
   assert.doesNotMatch((await pawl("job types")).stdout, /~/);
   assert.match((await pawl("job trigger default:order:1001")).stderr, /redrive it/);
   assert.match((await pawl("job why default:order:1001")).stdout, /pawl dead-letter show/);
-  assert.equal((await pawl("job trigger --prefix default:order --dry-run")).stdout, "0 jobs would be triggered, refused 1\n");
+  assert.equal((await pawl("job trigger --prefix default:order --dry-run")).stdout, "0 jobs would be triggered\n");
   await refuses("job redrive default:order:1001", "needs_steps", /--resume/);
   await refuses("job trigger default:order:1002", "needs_restart", /use --restart/);
   await refuses("job redrive default:order:1002", "nothing_to_redrive", /has nothing to redrive/);

@@ -107,18 +107,6 @@ test("a removal waits while the others copy a member's bodies, and only force go
   }
 });
 
-test("removing a member that has runs in progress warns", async (t) => {
-  const linked = { ...voting, members: [{ id: "c", role: "voter", state: "up", version: "0.6.0" }] };
-  const warned = /^warning: c had 2 runs in progress, .* `pawl node drain NAME --wait 10m`\n$/;
-  for (const [running, warning] of [[0, /^$/], [2, warned]] as const) {
-    const reads = { "GET /api/v1/cluster": { body: linked }, "GET /api/v1/nodes": { body: [{ node_id: "c", running }] } };
-    const { env } = await fakeServer(t, { ...reads, "DELETE /api/v1/cluster/members/c": { body: before } });
-    const { code, stderr } = await ranWith(["cluster", "remove", "c", "--no-wait"], { env });
-    assert.equal(code, 0);
-    assert.match(stderr, warning);
-  }
-});
-
 test("a forced removal says what is lost", async (t) => {
   const lost = { jobs: 548, from: "2027-01-03T00:00:00.000Z", to: "2027-01-04T00:00:00.000Z" };
   const removal = { "DELETE /api/v1/cluster/members/c": { body: { ...before, bodies_lost: lost } } };

@@ -177,7 +177,7 @@ test("job list filters map to an operation's request, command and description, w
   assert.equal(selectionOf({ ...none, label: "team" }, 0), undefined);
   assert.deepEqual(selectionOf({ ...none, status: "paused" }, 0), { counted_as: "paused" });
   assert.deepEqual(bulkRequest("pause", {}), { action: "pause", select: {}, all: true });
-  assert.deepEqual(bulkRequest("trigger", { paused: false }), { action: "trigger", select: { paused: false }, all: true });
+  assert.deepEqual(bulkRequest("trigger", { match: "a b" }), { action: "trigger", select: { match: '"a" "b"' } });
   assert.deepEqual(bulkRequest("pause", { queue: "a" }), { action: "pause", select: { queue: "a" } });
 });
 

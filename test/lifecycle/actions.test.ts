@@ -109,6 +109,9 @@ async function check(t: TestContext, row: Row, interfaces: readonly InterfaceOf[
   await using shop = await Shop.open(t, [...customers, "other"]);
   await inTurn(interfaces, async (open, at) => {
     const { list, act } = open(shop, row, { customer: `c${at}`, region: "eu" });
+    // A filter triggers only recurring jobs.
+    const oneOffs = row.request.action === "trigger" ? await list() : [];
+    await inTurn(oneOffs, async (id) => void (await shop.pawl.client.jobs.update(id, { schedule: { cron: "0 6 1 1 *" } })));
     const [ids, before] = [(await list()).toSorted(), await shop.snapshot()];
     const about = `${JSON.stringify(row.request)} in interface ${at}`;
     assert.ok(ids.length > 0 && ids.every((id) => id.includes(`c${at}-eu`)), `${about} lists ${ids.join()}`);

@@ -81,35 +81,31 @@ test("advice repeats the filter that was typed, or names no command", async (t) 
   await using shop = await Shop.open(t, ["c0"]);
   const advice = async (line: string): Promise<string | undefined> => /`pawl (.*?)(?: \.\.\.)?`/.exec((await shop.type(line)).stderr)?.[1];
   const typed = "job rm --status failed --type order --label customer=c0 --label region=eu";
-  assert.equal(await advice(typed), "dead-letter aside --type order --select customer=c0,region=eu --reason");
+  assert.equal(await advice(typed), "dead-letter aside --type order --label customer=c0 --label region=eu --reason");
   assert.equal(await advice("job rm --status failed"), "dead-letter aside --all --reason");
   assert.equal(await advice(`${typed} --owner ann`), undefined);
   assert.equal(await advice("job rm --status unknown --type order"), undefined);
   assert.equal(await advice("job redrive --type order --retry ship"), "dead-letter redrive --type order");
 });
 
-test("a list that uses only its last label names the spelling that requires all", async (t) => {
+test("a list requires all of its labels, however they are spelled", async (t) => {
   await using shop = await Shop.open(t, ["c0", "c1"]);
   for (const list of ["job ls --type order", "dead-letter ls", "execution ls --type order"]) {
-    const last = await shop.type(`${list} --count --label customer=c0 --select region=eu`);
-    assert.match(last.stderr, /only the last --label counts: region=eu\. To require all of them, use --select customer=c0,region=eu/);
-    const both = await shop.type(`${list} --count --select customer=c0,region=eu`);
-    assert.deepEqual([Number(last.stdout), both.stderr], [2 * Number(both.stdout), ""], list);
-    assert.match((await shop.type(`${list} --label customer=c0,region=eu`)).stderr, /counts as one label/);
+    const countOf = async (flags: string): Promise<number> => Number((await shop.type(`${list} --count ${flags}`)).stdout);
+    const half = (await countOf("--select region=eu")) / 2;
+    assert.deepEqual(
+      [await countOf("--label customer=c0 --select region=eu"), await countOf("--select customer=c0,region=eu")],
+      [half, half],
+    );
   }
   await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { a: "1,b=2\\", c: "3" } });
   const count = async (labels: string): Promise<number> => (await shop.pawl.client.counts.jobs({ labels })).total;
   assert.deepEqual([await count("a=1\\,b=2\\\\,c"), await count("a=1,b=2")], [1, 0]);
   await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { dn: "cn=a,ou=b" } });
-  const { stdout, stderr } = await shop.type("job ls --count --select dn=cn=a,ou=b");
-  assert.deepEqual([stdout, /counts as one label/.test(stderr)], ["1\n", true]);
-  const unsplittable = await shop.type("job ls --count --select url=/x?ids=1,2&p=3");
-  assert.deepEqual([unsplittable.code, unsplittable.stdout], [0, "0\n"]);
+  assert.equal((await shop.type("job ls --count --label dn=cn=a,ou=b")).stdout, "1\n");
   const long = `a=${"x".repeat(200)},b=${"y".repeat(200)}`;
   await shop.pawl.enqueue(shop.mail, undefined, { in: "1d", labels: { a: "x".repeat(200), b: "y".repeat(200) } });
   assert.equal((await shop.type(`job ls --count --select ${long}`)).stdout, "1\n");
-  const advice = /use (--select \S+)/.exec((await shop.type("job ls --count --label region --label customer=c0")).stderr)?.[1];
-  assert.equal((await shop.type(`job ls --count ${advice}`)).code, 0);
   await assert.rejects(count("a=1,"), { code: "invalid", field: "labels" });
 });
 

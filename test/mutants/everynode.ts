@@ -24,12 +24,10 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26b", "a copy takes a time from its earlier schedule", plays,
     editCopy("if (isAsSeen(each) && everyNode.copies", "if (everyNode.copies")),
   mutant("H9e", "runs pile up while no node can run them", "test/planner/node-breaks.test.ts", {
-    file: "src/planner/planner.ts",
-    find: "if (slot === 0 && this.nodeBreaks.holdsBack(item)) {",
-    put: "if (slot === 0 && this.nodeBreaks.holdsBack(item) && nowMs < 0) {",
+    file: "src/planner/planner.ts", find: "slot === 0 && this.nodeBreaks.holdsBack(item)", put: "false",
   }),
   mutant("H26c", "runs pile up for a node that is down", plays, {
-    file: "src/planner/planner.ts", find: "spec.everyNode && this.waitsForNode(job)", put: "false",
+    file: "src/planner/planner.ts", find: "spec.everyNode && waitsForNode(state, job, this.usable)", put: "false",
   }),
   mutant("H26c", "a node that is back runs all that it missed", plays, editCopy("{ backAtMs: clockMs }", "{ backAtMs: 0 }")),
   mutant("H26d", "a copy is deleted although its node is back", plays, editCopy("!== each.session) continue;", "< 0) continue;")),

@@ -58,6 +58,6 @@ export const oneRun: readonly Mutant[] = [
     file: "src/jobs/apply/applyonerun.ts", find: "!Object.hasOwn(declared, name)", put: "!(name in declared)",
   }),
   mutant("H27f", "a command gets new inputs without shell:write", inputs, {
-    file: "src/planner/authorization.ts", find: " || isOtherInputs(spec.inputs, inputs)", put: "",
+    file: "src/planner/command-trust.ts", find: " || isOtherInputs(spec.inputs, inputs)", put: "",
   }),
 ];

@@ -12,7 +12,7 @@ const apply = "src/jobs/apply/target-waits.ts";
 // oxfmt-ignore
 export const targets: readonly Mutant[] = [
   mutant("H58a", "an alert waits behind the jobs that find no slot", spareTests, {
-    file: "src/planner/shares.ts", find: ", needs.mayUseSpareSlot]", put: "]",
+    file: "src/planner/shares.ts", find: ", needs.mayUseSpareSlot,", put: ",",
   }),
   mutant("H58a", "a claim keeps an alert from a spare slot", spareTests, {
     file: "src/planner/claims.ts", find: "spareSlots(node, line.needs) > 0 &&", put: "false &&",

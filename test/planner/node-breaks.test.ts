@@ -7,6 +7,7 @@ import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { firstDue, ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
+import { makeExecution, origin } from "../../src/jobs/apply/executions.ts";
 
 const everyFive = { kind: "every", everyMs: 5 * SECOND, anchorMs: NOON } as const;
 const onWeb = { overlap: "allow", placement: { tags: ["web"], mode: "all" } } as const;
@@ -117,3 +118,18 @@ for (const [version, atOnce] of [
     assert.deepEqual([play.running("report").length, play.runs("report").length], version === 7 ? [0, 0] : [1, 2]);
   });
 }
+
+test("a backfill waits for a triggered run, and then keeps its own limit", () => {
+  const play = new Play();
+  const { machine, leader } = play;
+  play.add("report", { ...everyFive, everyMs: 3_600 * SECOND }, { overlap: "skip" });
+  play.change({ kind: "trigger", jobId: "report" });
+  for (const hours of [1, 2, 3]) makeExecution(machine.state, machine.job("report"), NOON - hours * 3_600 * SECOND, origin.backfill);
+  play.pass(1);
+  assert.equal(play.running("report").length, 1);
+  const results = machine.resultsOf(play.running("report"), "completed");
+  leader.apply(leader.plan(results), results);
+  play.pass(3);
+  play.change({ kind: "trigger", jobId: "report" });
+  assert.deepEqual([play.running("report").length, play.runs("report").length], [3, 4]);
+});

@@ -317,7 +317,7 @@ test("H1f: a run waiting when its job changes still runs, after the current one"
     const replies = machine.entry([{ kind: "plan", items: settle as Uint8Array }, command]);
     assert.equal(replies[1]?.kind === "done" && replies[1].status, "paused");
     leader.settle();
-    assert.equal(state.jobs.running[machine.job("a")], overlap === "queue" ? 1 : 0);
+    assert.equal(state.jobs.running[machine.job("a")], 1);
     assert.equal(machine.restarted().state.jobs.running[machine.job("a")], state.jobs.running[machine.job("a")], "also after a restart");
     leader.pass(SECOND);
     play.complete("a");

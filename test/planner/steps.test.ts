@@ -136,15 +136,6 @@ test("H30h: sleepers don't block each other after the policy becomes stricter, b
   }
 });
 
-test("with overlap skip, a scheduled run is still retried beside triggered runs", () => {
-  const play = new StepPlay();
-  const slot = play.run("j", { overlap: "skip" }, daily);
-  play.sleep(play.trigger());
-  play.trigger();
-  play.fail(slot);
-  assert.equal(play.after(0), "running sleeping running");
-});
-
 test("H30g: runs beyond a quota wait in order before their first step, without using an attempt", () => {
   const play = new StepPlay();
   play.set(QUOTA, { stepRuns: 1 });

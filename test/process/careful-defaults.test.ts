@@ -144,7 +144,8 @@ test("a removal waits for the member's runs, and stops those that outlast its gr
   const ledger = (): string => (existsSync(join(folder, "ledger")) ? readFileSync(join(folder, "ledger"), "utf8") : "");
   const stateOf = async (id: string): Promise<unknown> => (await client.nodes.list()).find(({ node_id: node }) => node === id)?.state;
   const begin = async (node: string): Promise<void> => {
-    const command = `trap 'echo stop ${node} >> ledger; exit' TERM; echo start ${node} >> ledger; until [ -e ${node}.go ]; do sleep 0.1; done`;
+    const work = `echo start ${node} >> ledger; until [ -e ${node}.go ]; do sleep 0.1; done`;
+    const command = `trap 'echo stop ${node} >> ledger; exit' TERM; ${work}`;
     const payload = { command, cwd: folder };
     await client.jobs.submit({
       job_id: node,

@@ -79,7 +79,7 @@ test("secret references are allowed only in supported fields", () => {
   // Handler payloads aren't checked, because only the handler interprets them.
   checkReferences("greet", { data: it });
   const table: readonly (readonly [string, unknown, string])[] = [
-    ["http", { url: it }, "payload.url"],
+    ["http", { method: it }, "payload.method"],
     ["http", { body: { a: [1, it] } }, "payload.body.a.1"],
     ["http", { env: { A: it } }, "payload.env.A"],
     ["shell", { argv: ["x", it] }, "payload.argv.1"],

@@ -4,16 +4,15 @@
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { PawlError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import { planRequest } from "../../cluster/members/members.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
-import type { ChangeOrigin, MemberView, NodeView } from "../../jobs/views.ts";
+import type { ChangeOrigin, NodeView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
 import type { RemovalLoss } from "./forced-removal.ts";
 
-export type Removal = { readonly id: string; readonly force: boolean; readonly graceMs: number; readonly origin: ChangeOrigin };
+export type RemovalRequest = { readonly id: string; readonly force: boolean; readonly graceMs: number; readonly origin: ChangeOrigin };
 
 const REASON = "it is being removed";
 /** Draining the leader starts an election, and a wait of an hour may see others. */
@@ -31,7 +30,7 @@ export class RemovalDrains {
   }
 
   /** Calls `remove` once the member's runs have ended, or the grace is over. A later call can shorten the grace. */
-  before(removal: Removal, remove: () => Promise<RemovalLoss>): Promise<RemovalLoss> {
+  before(removal: RemovalRequest, remove: () => Promise<RemovalLoss>): Promise<RemovalLoss> {
     const { id, graceMs } = removal;
     const wait = this.waits.get(id) ?? { graceMs, done: this.drained(removal, remove).finally(() => this.waits.delete(id)) };
     wait.graceMs = Math.min(wait.graceMs, graceMs);
@@ -48,11 +47,11 @@ export class RemovalDrains {
     this.closing.abort();
   }
 
-  private async drained({ id, force, origin }: Removal, remove: () => Promise<RemovalLoss>): Promise<RemovalLoss> {
+  private async drained({ id, force, origin }: RemovalRequest, remove: () => Promise<RemovalLoss>): Promise<RemovalLoss> {
     const { members } = (await read(this.backend, "itself", { kind: "cluster" }, "stale")).answer.cluster;
     const node = members.some((member) => member.id === id && member.healthy) ? await this.node(id) : undefined;
     if (node === undefined || node.state === "down") return remove();
-    checkRemovable(members, id, force);
+    this.backend.cluster.checkRemoval(members, id, force);
     const nowMs = this.system.wallMs();
     if (node.halt === undefined) await this.setDrain(id, { reason: REASON, by: origin.principal, atMs: nowMs }, origin);
     // A retry on another member counts from the same moment.
@@ -82,12 +81,4 @@ export class RemovalDrains {
   private async setDrain(id: string, value: object | undefined, origin: ChangeOrigin): Promise<void> {
     await this.backend.change({ kind: "set", name: settingNames.nodeHalt(id), value, what: "drain" }, { ...origin, key: undefined });
   }
-}
-
-/** Throws the refusal that the leader would give after the wait. */
-function checkRemovable(members: readonly MemberView[], id: string, force: boolean): void {
-  const idsOf = (isLearner: boolean): string[] => members.filter(({ role }) => (role === "learner") === isLearner).map((each) => each.id);
-  const membership = { voters: [idsOf(false)], learners: idsOf(true), places: new Map() };
-  const isHealthy = (other: string): boolean => members.some((each) => each.id === other && each.healthy);
-  planRequest(membership, { kind: "remove", id, force }, { isHealthy, isCaughtUp: isHealthy, deadMs: () => 0 });
 }

@@ -111,7 +111,7 @@ async function expireDays(backend: Backend, request: Request<unknown>): Promise<
   needAdmin(request);
   const { today, lag } = (await read(backend, "itself", { kind: "space" })).answer.space;
   const { health } = (await read(backend, "itself", { kind: "cluster", withHealth: true })).answer.cluster;
-  const doubt = health?.findings.find(({ code }) => code === "time_ahead");
+  const doubt = health?.findings.find(({ code, subject }) => code === "time_ahead" || subject === "history.retention_days");
   if (doubt !== undefined) throw new PawlError("conflict", `${doubt.text}; fix that first, or too much could expire`);
   const [{ throughDay, overdueDays: days }, isDryRun] = [lag, request.body.dry_run === true];
   if (!isDryRun && days > 0) await free(backend, request, { what: "days", throughDay });

@@ -96,9 +96,10 @@ async function remove(id: string, options: RemoveOptions, context: Context): Pro
 }
 
 /** The wait for a member's runs outlasts a request. A repeated request joins it. */
-async function removeBusy(id: string, request: Parameters<Client["cluster"]["remove"]>[1], client: Client, { io }: Context): Promise<Cluster> {
+async function removeBusy(id: string, request: object, client: Client, { io }: Context): Promise<Cluster> {
   const untilMs = io.system.monotonicMs() + limits.removalGraceMs + limits.memberWaitMs;
-  const notice = io.system.after(limits.memberPollMs * 8, () => io.stderr.write(`waiting for the runs on ${id}; --grace shortens this\n`));
+  // A refusal comes sooner.
+  const notice = io.system.after(8 * limits.memberPollMs, () => io.stderr.write(`waiting for the runs on ${id}; --grace shortens this\n`));
   try {
     for (;;) {
       const cluster = await client.cluster.remove(id, request).catch((error: unknown) => {

@@ -264,7 +264,7 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
 }
 
 /** Fills in options from environment variables. Flags take precedence. */
-function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
+function withEnv(flags: Flags, { env }: Context["io"]): Flags {
   const executors = ["plugins", "httpAllowAddresses", "containerSocket", "containerMounts", "containerCapabilities", "shellUser"] as const;
   const names = ["name", "slots", "tags", "cpu", "memory", "namespaces", "grace", "lostAfter", "exitWhenIdle", ...executors] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;

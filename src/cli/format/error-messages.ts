@@ -1,7 +1,7 @@
 // Rewords server errors in terms of the CLI's flags and commands. The code, field, outcome and any quoted text are unchanged.
 
 import type { Command } from "commander";
-import { operand, typeable, type Word } from "../../base/values.ts";
+import { operand, typeable, type CommandWord } from "../../base/values.ts";
 import { PawlError, type ErrorCode, type ErrorReason } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
 import { reasonOf, type CodedError } from "../../protocol/error-reasons.ts";
@@ -42,7 +42,7 @@ const byCode: Readonly<Record<string, Reword>> = {
   no_quorum: (message) => message.replace(/,[^,]*\?consistency=stale/, ""),
 } satisfies Partial<Record<ErrorCode, Reword>>;
 
-function line(...words: readonly Word[]): string {
+function line(...words: readonly CommandWord[]): string {
   return `\`${typeable(["pawl", ...words])}\``;
 }
 

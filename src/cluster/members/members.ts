@@ -7,7 +7,7 @@
 // (B4) A member's addresses follow it to where it is reached; who votes does not change by that.
 
 import { PawlError } from "../../base/errors.ts";
-import type { MembershipRequest } from "../../jobs/views.ts";
+import type { MembershipRequest, MemberView } from "../../jobs/views.ts";
 import type { Membership } from "../../raft/types.ts";
 
 /** Where a member is found, and what it is there for. */
@@ -245,4 +245,12 @@ export function planMoves(
 function isSameApi(a: string, b: string): boolean {
   const bare = (api: string): string => api.replace(/^https?:\/\//, "").replace(/\/$/, "");
   return bare(a) === bare(b);
+}
+
+/** Throws the refusal that a leader with this view of the members would give. */
+export function checkRemoval(members: readonly MemberView[], id: string, force: boolean): void {
+  const idsOf = (isLearner: boolean): string[] => members.filter(({ role }) => (role === "learner") === isLearner).map((each) => each.id);
+  const membership = { voters: [idsOf(false)], learners: idsOf(true), places: new Map() };
+  const isHealthy = (other: string): boolean => members.some((each) => each.id === other && each.healthy);
+  planRequest(membership, { kind: "remove", id, force }, { isHealthy, isCaughtUp: isHealthy, deadMs: () => 0 });
 }

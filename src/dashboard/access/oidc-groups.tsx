@@ -1,7 +1,7 @@
 // The OIDC groups section of the People page: each group's grants, and a form to map another group.
 
 import { useState } from "preact/hooks";
-import { operand, typeable, type Word } from "../../base/values.ts";
+import { operand, typeable, type CommandWord } from "../../base/values.ts";
 import type { Action } from "../actions/actions.ts";
 import { grantOf, explainGrants } from "./grants.ts";
 import { change } from "../app/api.ts";
@@ -20,7 +20,7 @@ import { DialogButton } from "../ui/form-dialog.tsx";
 
 const groupPath = (group: string): string => `/groups/${encodeURIComponent(group)}`;
 
-function mapCommand(group: string, grants: string): Word[] {
+function mapCommand(group: string, grants: string): CommandWord[] {
   return ["pawl", "access", "map", operand(group), ...(grants.match(/[^\s,]+/g) ?? []).flatMap((grant) => ["--grant", grant])];
 }
 

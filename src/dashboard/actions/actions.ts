@@ -2,7 +2,7 @@
 // (D2) An irreversible action makes the user type the target's name. An action that needs input asks for it.
 //      One that affects several jobs, or runs a paused job, asks for confirmation. All others run immediately.
 
-import { operand, typeable, type Word } from "../../base/values.ts";
+import { operand, typeable, type CommandWord } from "../../base/values.ts";
 import { change, fetchApi } from "../app/api.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import { managedText, type ManagedResult } from "../jobs/drift-notice.ts";
@@ -72,7 +72,7 @@ export type Action = {
   readonly canBeFinal?: boolean;
   /** What the dialog calls the target, if that is a run. */
   readonly target?: string;
-  readonly command: (id: string, values?: DialogValues) => readonly Word[];
+  readonly command: (id: string, values?: DialogValues) => readonly CommandWord[];
   readonly call: (id: string, values?: DialogValues) => Promise<ActionResult>;
   /** Shows a failure of `call` on the page, instead of in the dialog. */
   readonly showFailure?: (failure: unknown) => Promise<void>;

@@ -1,6 +1,6 @@
 // Formats a definition or change as a `pawl job add` or `pawl job update` command, using JSON if flags can't express it.
 
-import { isObject, typeable, type Word } from "../../base/values.ts";
+import { isObject, typeable, type CommandWord } from "../../base/values.ts";
 import { allFields, groupNames, leavesOf } from "../../definition/table.ts";
 import { shellScriptOf, containerArgs, type Fields } from "./draft.ts";
 
@@ -34,7 +34,7 @@ const NESTED = ["schedule", "payload", ...groupNames];
 const SWITCHES = ["schedule.after_end", "schedule.at_boot"];
 
 /** `words` is the start of the command, like ["pawl", "job", "add"]. */
-export function definitionCommand(words: readonly Word[], fields: Fields): string {
+export function definitionCommand(words: readonly CommandWord[], fields: Fields): string {
   const options = toFlags(fields);
   if (options !== undefined) return typeable([...words, ...options]);
   return `${typeable(["printf", "%s", JSON.stringify(fields)])} | ${typeable([...words, "--file", "-"])}`;

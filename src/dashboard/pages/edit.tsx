@@ -1,7 +1,7 @@
 // The pages for creating and editing a job. If the job has changed since it was loaded, saving fails and both versions are shown.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { operand, orElse, type Word } from "../../base/values.ts";
+import { operand, orElse, type CommandWord } from "../../base/values.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import { Problem, fetchApi, change, errorMessage } from "../app/api.ts";
 import { disabledReason, notice, start as startAction } from "../actions/run-action.ts";
@@ -290,7 +290,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
   );
 }
 
-function CliCommand({ words, body }: { readonly words: readonly Word[]; readonly body: Fields }) {
+function CliCommand({ words, body }: { readonly words: readonly CommandWord[]; readonly body: Fields }) {
   // Catch errors, because hand-edited JSON can have any shape and an exception here would crash the whole form.
   const text = orElse(() => definitionCommand(words, body), undefined);
   if (text === undefined) return null;

@@ -46,7 +46,7 @@ test("a misspelled variable gets a warning, and those of Kubernetes and of other
     const others = ["SERVICE_HOST", "PORT", "PORT_80_TCP", "API_PORT", "WORKER_PORT", "WORKER_NAME", "JOB_ID", "SEVERITY", "URL"];
     assert.doesNotMatch(await stderrOf(line, name, suggestion, ...others), /warning/);
   }
-  assert.match(await stderrOf("worker --slots x", "WORKER_SHELL"), /PAWL_WORKER_SHELL="x" counts as false/);
+  assert.match(await stderrOf("worker --slots x", "WORKER_SHELL"), /PAWL_WORKER_SHELL: expected true or false/);
 });
 
 test("a field of the wrong shape isn't also reported as missing", () => {
