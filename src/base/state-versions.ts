@@ -115,6 +115,8 @@ export const introducedIn = {
   untrustedCommands: 8,
   /** With the overlap policy `skip`, runs of every kind wait for each other. */
   strictSkip: 8,
+  /** A job's due times wait through a change while no node can run it. */
+  changesWithoutNode: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

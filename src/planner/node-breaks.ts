@@ -1,16 +1,13 @@
 // While no node can run a job, that job is in a break (H9): it gets no runs, and its misfire policy decides once a node is back.
 // This goes by the sessions in the state, and not by which nodes the leader has heard from, so an election is no break.
 
-import { dropsOldRuns } from "../definition/misfire.ts";
 import type { ClassSpec } from "../definition/spec.ts";
-import { hasResources, mayRun } from "../jobs/apply/admission.ts";
+import { hasNoNode, needsOfNode, pausesWithoutNode } from "../jobs/breaks.ts";
 import { readyNodeOf } from "../jobs/everynode.ts";
 import type { State } from "../jobs/state.ts";
-import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import type { Pools } from "./pools.ts";
-import { needsKey } from "./shares.ts";
 
 /** `endMs` is when the last long absence ended. A short one counts only for jobs whose `misfire.within` is shorter still. */
 type Absences = { beganAtMs: number | undefined; endMs: number; short: { readonly endMs: number; readonly lengthMs: number } | undefined };
@@ -48,10 +45,8 @@ export class NodeBreaks {
     const absences = this.absencesOf(spec) ?? this.add(spec);
     const dueMs = jobs.dueAtMs[job] as number;
     absences.beganAtMs ??= dueMs < (this.firstPlanAtMs ?? 0) ? dueMs : this.nowMs;
-    // Such a time only gets a record, which needs no node.
-    if (isUnsure(this.state, job) || this.state.skips.ofNext(job, dueMs) !== undefined) return false;
-    // These jobs run however late they are, so they get their run at once.
-    return !jobs.has(job, jobFlags.follows) && (!jobs.has(job, jobFlags.oneShot) || dropsOldRuns(spec.misfire));
+    const getsOnlyRecord = isUnsure(this.state, job) || this.state.skips.ofNext(job, dueMs) !== undefined;
+    return !getsOnlyRecord && pausesWithoutNode(this.state, job);
   }
 
   /** When the job's last break ended, or 0 if it had none. During a break, this is Infinity. */
@@ -66,11 +61,7 @@ export class NodeBreaks {
 
   private isAway(spec: ClassSpec): boolean {
     if (this.pools.suited(spec).length > 0) return false;
-    const isAway =
-      this.away.get(spec) ??
-      !this.state.nodes.rows.some((node) => {
-        return node.session !== 0 && node.slots > 0 && mayRun(node, spec) && hasResources({ ...node, cpuMilli: 0, memoryMib: 0 }, spec);
-      });
+    const isAway = this.away.get(spec) ?? hasNoNode(this.state, spec);
     this.away.set(spec, isAway);
     return isAway;
   }
@@ -100,7 +91,7 @@ export class NodeBreaks {
   }
 
   private nameOf(spec: ClassSpec): string {
-    const name = this.names.get(spec) ?? needsKey(spec);
+    const name = this.names.get(spec) ?? needsOfNode(spec);
     this.names.set(spec, name);
     return name;
   }

@@ -164,7 +164,7 @@ function strideOf(priority: number): number {
   return 1 / (PRIORITY_WEIGHTS[priority] as number);
 }
 
-export function needsKey(needs: LineNeeds): string {
+function needsKey(needs: LineNeeds): string {
   const { jobType, namespace, placement, resources, needsSteps = false, needsRoom = false, abilities = 0 } = needs;
   const { tags, mode } = placement;
   const size = [resources?.cpuMilli, resources?.memoryMib, needs.hasLargeValues];

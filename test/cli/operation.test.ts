@@ -33,20 +33,16 @@ test("jobs are selected by filter, and the summary lists any that were rejected"
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "cancel", select: {}, all: true, dry_run: true, running: "cancel" });
 });
 
-test("a bulk trigger or redrive says that it includes paused jobs, and a dry run names some jobs", async (t) => {
+test("a dry run names some jobs", async (t) => {
   const ended = { body: { ...begun, status: "done", done: 4 } };
   const operations = { "POST /api/v1/operations": ended, "GET /api/v1/operations/7": ended };
   const body = { total: 3, refused: 1, paused: 2, managed: 0, sample: ["a", "b"], complete: true };
   const current = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { body } });
   const busy = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { status: 429, body: { code: "overloaded" } } });
   for (const [{ env }, line, expected] of [
-    [current, "trigger --all", /^this includes 2 paused jobs; --skip-paused /],
-    [current, "redrive --all", /^this includes 2 paused jobs; --skip-paused /],
-    [current, "trigger --all --skip-paused", /^$/],
-    [current, "trigger --status paused", /^$/],
-    [current, "trigger --all --json", /^$/],
+    [current, "trigger --all", /^$/],
     [current, "rm --all --dry-run --dependants", /^a, b and 1 more\nany other jobs that run after these/],
-    [busy, "trigger --all --dry-run", /^this includes paused jobs, if any match\n$/],
+    [busy, "trigger --all --dry-run", /^$/],
   ] as const) {
     const { code, stderr } = await ranWith(["job", ...line.split(" ")], { env });
     assert.equal(code, 0, line);

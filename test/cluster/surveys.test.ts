@@ -215,8 +215,7 @@ test("a preview describes the jobs that the operation then changes", async () =>
     const changed = before.filter((job) => !after.has(stateOf(job)));
     const [operation] = state.operations.rows.values();
     const paused = changed.filter((job) => job.spec.paused).length;
-    const repeated = action === "trigger" && { repeated: changed.filter((job) => job.spec.schedule.kind === "at").length };
-    assert.deepEqual(summed(parts), { total: operation?.done, refused: operation?.refused, paused, managed: 0, ...repeated });
+    assert.deepEqual(summed(parts), { total: operation?.done, refused: operation?.refused, paused, managed: 0 });
     for (const jobId of parts.flatMap(({ sample }) => sample)) assert.ok(idsOf(changed).includes(jobId), jobId);
   });
   await fc.assert(property, { numRuns });
@@ -363,7 +362,7 @@ test("the client and the CLI follow scans that take several requests", async (t)
   assert.deepEqual(await client.counts.jobs({ search: "report" }), counts);
   assert.deepEqual(await client.suggestions({ field: "label", limit: 1 }), { values: ["customer=oslo"], more: true, complete: true });
   const { total, paused, sample } = await client.operations.preview({ action: "redrive", select: { namespace: "b" } });
-  assert.deepEqual([total, paused, sample.length, sample[0]], [21, 1, 10, "Report-0"]);
+  assert.deepEqual([total, paused, sample.length, sample[0]], [20, 0, 10, "Report-0"]);
   for (const [line, expected] of [
     ["job ls --count --label customer=oslo", /^20\n$/],
     ["job ls --sort -name --prefix R --limit 2", /\nReport-9 .*\nReport-8 /],
@@ -371,8 +370,7 @@ test("the client and the CLI follow scans that take several requests", async (t)
     ["dead-letter ls --label customer=rome-1", /^JOB.*\nReport-20 .* \(paused\).*\n$/],
     ["dead-letter ls --error-like other", /^none\n$/],
     ["dead-letter ls --type http", /^none\n$/],
-    ["dead-letter redrive --all --dry-run", /21 jobs would run again\nthis includes 1 paused job;/],
-    ["dead-letter redrive --all --dry-run --skip-paused", /20 jobs would run again\n$/],
+    ["dead-letter redrive --all --dry-run", /20 jobs would run again\n$/],
   ] as const) {
     const { stdout, stderr } = await ranWith(line.split(" "), { env: { PAWL_SERVER: server, PAWL_TOKEN: TOKEN } });
     assert.match(stdout + stderr, expected, line);

@@ -194,7 +194,7 @@ export function passTo(model: Model, toMs: number, isDeaf = false): void {
 
 /** Whether scheduled times pass without getting a run, as in an outage. */
 export function isInBreak(model: Model): boolean {
-  return model.isQueuePaused || model.isClusterPaused || (model.kind === "copy" && !model.hasWorker);
+  return model.isQueuePaused || model.isClusterPaused || (hasSchedule(model) && !model.hasWorker);
 }
 
 function becomeDue(model: Model, job: Job): void {
@@ -227,7 +227,7 @@ function mustWait(model: Model, run: Run): boolean {
   const others = model.runs.filter((other) => other !== run && other.generation === run.generation);
   if (others.some((other) => other.lastBecause === "replaced")) return true;
   const ahead = others.filter((other) => isExecuting(other) || (isUnderWay(other) && !isUnderWay(run)));
-  return hasUpstream(model) ? ahead.length > 0 : hasSchedule(model) && !run.isExtra && ahead.some((other) => !other.isExtra);
+  return !isOneOff(model) && ahead.length > 0;
 }
 
 function startRuns(model: Model): void {

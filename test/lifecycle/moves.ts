@@ -160,6 +160,11 @@ function inBulk(apply: Move["apply"]): Move {
   return { when: ({ kind }) => kind !== "copy", apply: (model) => `changed ${apply(model) === "refused" ? 0 : 1}` };
 }
 
+/** A filter starts no paused job. */
+function unlessPaused(apply: Move["apply"]): Move["apply"] {
+  return (model) => (model.job?.isPaused === true ? "refused" : apply(model));
+}
+
 /** Only these kinds come back under their id in the way that they were first created. */
 const isWritable = (model: Model): boolean => ["one-off", "recurring"].includes(model.kind) || !isGone(model);
 
@@ -268,8 +273,8 @@ export const moves = {
   "redrive afresh": { when: ({ job }) => job?.deadLetter?.hasSteps === true, apply: (model) => redrive(model, "fresh") },
   "set aside": { apply: setAside },
   "cancel all": inBulk(onUnfinished(cancel).apply),
-  "wake all": inBulk(endBackoffs),
-  "redrive all": inBulk(redrive),
+  "wake all": inBulk(unlessPaused(endBackoffs)),
+  "redrive all": inBulk(unlessPaused(redrive)),
   "set aside all": inBulk(setAside),
   erase: {
     when: (model) => model.kind === "one-off" && model.runs.length === ownRuns(model).length && model.hooks.length === 0,

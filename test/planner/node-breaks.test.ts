@@ -84,7 +84,8 @@ test("a new leader, and a change of the job, know of the absence too", () => {
   for (const jobId of ["poll", "moved"]) play.add(jobId, everyFive, onWeb);
   play.pass(91);
   play.change({ kind: "update", jobId: "moved", patch: { class: { placement: { tags: [], mode: "all" } } } });
-  assert.deepEqual(play.runs("moved"), [90]);
+  play.change({ kind: "update", jobId: "poll", patch: { owner: "ann" } });
+  assert.deepEqual([play.runs("moved"), play.runs("poll")], [[90], []]);
   play.leader.elect();
   play.pass(1);
   play.webReturns();

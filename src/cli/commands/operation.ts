@@ -33,6 +33,7 @@ import { howToHold } from "../format/queue-hints.ts";
 export type BulkFlags = GlobalOptions &
   SelectionFlags & {
     readonly all?: boolean;
+    readonly skipPaused?: boolean;
     readonly dryRun?: boolean;
     readonly rate?: string;
     readonly running?: boolean;
@@ -65,7 +66,7 @@ export function addBulkFlags(command: Command): Command {
   const names = BULK_FILTERS.filter((name) => !(LEFT_OUT[command.name()] ?? ["error"]).includes(name));
   addSelection(command, names);
   if (command.name() === "rm") command.addOption(filterOption("search", "jobs", "that contain this as one text; check with --dry-run"));
-  if (startsRuns(command.name())) command.option("--skip-paused", "no effect: only --status paused selects paused jobs");
+  if (startsRuns(command.name())) command.option("--skip-paused", "leave out paused jobs, as every filter but --status paused does");
   return command
     .option("--all", "all jobs")
     .option("--dry-run", "only show which jobs are selected, and change nothing")
@@ -76,17 +77,17 @@ export function addBulkFlags(command: Command): Command {
 export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
   const isSelected = options.all === true || selectsJobs(options);
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
-  const given = { "a filter": isSelected || options.error, "--rate": options.rate };
+  const given = { "a filter": isSelected || options.error, "--rate": options.rate, "--skip-paused": options.skipPaused };
   const [extra] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
   if (jobId !== undefined && extra !== undefined) throw new PawlError("invalid", `give either job names or ${extra}, not both`);
   return jobId === undefined;
 }
 
 export async function changeMany(action: BulkAction, options: BulkFlags & StepFlags, context: Context): Promise<void> {
-  const { all, dryRun, rate, running, dependants, final } = options;
+  const { all, dryRun, rate, running, dependants, final, skipPaused } = options;
   const request: NewOperation = {
     action,
-    select: selectionOf(options, BULK_FILTERS),
+    select: { ...selectionOf(options, BULK_FILTERS), ...(skipPaused && { paused: false }) },
     ...(all && { all }),
     ...(dryRun && { dry_run: true }),
     ...(rate !== undefined && { rate: numberOf(rate, "--rate") }),
