@@ -393,6 +393,8 @@ export const limits = {
   outputAttemptsMax: 8,
   /** From the TERM to the KILL of a command. */
   killGraceMs: 5_000,
+  /** How many runs of one job can have background processes on a node, and of how many ended commands a worker can send output. */
+  backgroundRunsMax: 1_000,
   /** An attempt that does not end after its abort is reported without its end. A command is dead by then. */
   abortMaxMs: 7_000,
   /** Between two looks at the memory of commands that may use only so much, and how long one may take. */

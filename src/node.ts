@@ -48,6 +48,7 @@ import type { Hold } from "./storage/disk/hold.ts";
 import type { System } from "./system.ts";
 import type { Investigate } from "./worker/alerts/context.ts";
 import { openExecutors } from "./worker/executor-host.ts";
+import type { Executor } from "./worker/executor.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import { openOutputFiles } from "./worker/output/files.ts";
 import { OutputStore } from "./worker/outputs.ts";
@@ -126,7 +127,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const outputs = new OutputStore(undefined, undefined, files, system);
   const executors = await executorsOf(config, options, logger);
   const vault = new Vault();
-  const core = { ...(await coreOptions(config, claim, offeredTypes(executors))), certificateEnd: certificates.end, isOfNodeAlone };
+  const core = { ...(await coreOptions(config, claim, executors)), certificateEnd: certificates.end, isOfNodeAlone };
   const link = new CoreLink(begun(options.core ?? startThread("core"), core), system, logger);
   const investigate = investigator(link.outputSources(config.node.id), config.alerts, system);
   const runner = new Runner({
@@ -221,7 +222,8 @@ function noteDamage(error: unknown, dataDir: string, system: System, logger: Log
   }
 }
 
-async function coreOptions(config: Config, claim: Claim, types: readonly string[]): Promise<CoreOptions> {
+async function coreOptions(config: Config, claim: Claim, executors: ReadonlyMap<string, Executor>): Promise<CoreOptions> {
+  const [types, shellUser] = [offeredTypes(executors), executors.get("shell")?.shellUser];
   const diskScale = await freeSpaceOf(config.node.dataDir).then(scaleOf, () => 1);
   // By default, the log and LevelDB's buffers fit on a small disk too. The size of the log's files follows from `logMemoryBytes`.
   const logMaxMib = diskScale < 1 ? Math.ceil(diskScale * limits.logKeepDefaultMib) : Infinity;
@@ -248,7 +250,7 @@ async function coreOptions(config: Config, claim: Claim, types: readonly string[
     settings: config.listing,
     slots: config.worker.slots,
     tags: config.worker.tags,
-    offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId() },
+    offer: { cpuMilli: 1_000 * config.worker.cpu, memoryMib: config.worker.memoryMb, types, bootId: bootId(), shellUser },
     jobRoom: config.storage.jobCapacity,
     writeBufferMaxBytes: (logMaxMib * MIB) / 2,
     logKeepBytes: fitted(keys.logKeepMib, config.storage.logKeepMib),

@@ -311,7 +311,8 @@ class RemoteWorker implements RunningWorker {
       lostAfterMs: this.options.lostAfterMs ?? limits.workerLostMinMs,
     };
     const remembered = this.membersFile?.read() ?? [];
-    const workerData: ThreadOptions = { servers, remembered, token, tokenFile, ca, about, pool: this.executors.get("container")?.pool };
+    const [pool, shellUser] = [this.executors.get("container")?.pool, this.executors.get("shell")?.shellUser];
+    const workerData: ThreadOptions = { servers, remembered, token, tokenFile, ca, about, pool, shellUser };
     const thread = startThread("worker/remote/thread", workerData);
     thread.on("message", (message: FromThread) => this.take(message));
     thread.on("error", (error) => {

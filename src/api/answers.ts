@@ -393,6 +393,7 @@ export const nodes = Type.Array(
     tags: Type.Array(text), types: orNull(Type.Array(text)), version: orNull(text), draining: halt,
     withdrawn_types: Type.Optional(Type.Array(text, { description: "Job types that it can't run now, because their engine is down" })),
     pool: Type.Optional(Type.String({ description: "Kubernetes workers of one pool take over each other's pods" })),
+    shell_user: Type.Optional(Type.String({ description: "The user that it runs commands as" })),
     offered: orNull(amounts), reserved: amounts,
   }),
 );

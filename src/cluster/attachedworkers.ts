@@ -5,6 +5,7 @@
 // (G4) In each event loop turn, the workers' messages go to the leader as one batch. The replies are batched too.
 // (G5) Attempts that a worker ran for another cluster are ignored, since their tokens mean nothing here.
 
+import { supports } from "../base/state-versions.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { HistoryRow } from "../jobs/history.ts";
 import type { State } from "../jobs/state.ts";
@@ -197,7 +198,8 @@ export class AttachedWorkers {
     else if (message.kind !== "join") this.say(hello.node, message);
     else {
       const { cluster: _, ...about } = hello;
-      this.say(hello.node, { ...about, kind: "attach", connection, newest, known: message.known, held: message.held });
+      const offer = supports(this.behind()?.replica.state ?? 0, "shellUsers") ? about.offer : { ...about.offer, shellUser: undefined };
+      this.say(hello.node, { ...about, offer, kind: "attach", connection, newest, known: message.known, held: message.held });
     }
     return true;
   }

@@ -49,7 +49,13 @@ type Deadline = "met" | "missed";
 
 export type RunOutcome =
   /** `result`: what it gives back, as JSON. `warning`: one line that marks the run. */
-  | { readonly ok: true; readonly result?: string; readonly warning?: string; readonly deadline?: Deadline }
+  | {
+      readonly ok: true;
+      readonly result?: string;
+      readonly warning?: string;
+      readonly deadline?: Deadline;
+      readonly endedBeforeStop?: true;
+    }
   /** `waitMs`: the next attempt, if there is one, comes no sooner. `isGivenBack`: nothing was done, and it does not count as a try. */
   | {
       readonly ok: false;
@@ -64,4 +70,6 @@ export type RunOutcome =
       /** The request of a job with `wait_for_target` was never sent. */
       readonly isUnsent?: true;
       readonly deadline?: Deadline;
+      /** The command had exited before its attempt was aborted, so this outcome stands. */
+      readonly endedBeforeStop?: true;
     };

@@ -36,6 +36,8 @@ export type WorkerOffer = {
   readonly pool?: string | undefined;
   /** The job types that the worker normally accepts but can't run right now. */
   readonly withdrawn?: readonly string[] | undefined;
+  /** As whom it runs commands. Since state version 8. */
+  readonly shellUser?: string | undefined;
   readonly cpuMilli: number;
   readonly memoryMib: number;
 };

@@ -98,6 +98,10 @@ export interface Executor {
   restingCount?(): number;
   /** What an attempt took of this node, for as long as that is remembered. */
   usageOf?(executionId: string, attempt: number): Usage | undefined;
+  /** As whom its commands run. Only for the `shell` type. */
+  readonly shellUser?: string;
+  /** Stops what finished runs have left running, within limits.killGraceMs. Undefined if there is nothing to wait for. */
+  stopBackground?(): Promise<unknown> | undefined;
   /** Ends at once whatever still runs, at the end of the process. */
   close?(): void;
 }

@@ -35,6 +35,7 @@ export type RunnerAttempt = {
 };
 
 export function verdictOn({ verdict, pod }: RunnerAttempt, outcome: RunOutcome): RunnerAttempt["verdict"] {
+  if (outcome.endedBeforeStop === true) return undefined;
   if (verdict === "cancelled" || verdict === "given_back") return verdict;
   // Its time ran out while it was still connecting.
   if (!outcome.ok && outcome.isUnsent === true) return undefined;

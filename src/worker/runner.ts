@@ -220,6 +220,8 @@ export class Runner {
   async giveBack(): Promise<void> {
     this.refusing = true;
     for (const attempt of this.attempts.values()) this.abort(attempt, "given_back", NODE_IS_LEAVING);
+    // So that they share the grace; `close` waits for them.
+    void this.stopBackground();
     if (this.running > 0) await this.untilNothingRuns(limits.killGraceMs);
     this.waitedMs = limits.killGraceMs;
     for (const attempt of this.attempts.values()) if (isOverrunning(attempt)) this.finish(attempt, failedWith("timed out"));
@@ -239,8 +241,14 @@ export class Runner {
     }
     this.attempts.clear();
     this.idle?.();
+    const background = this.stopBackground();
     if (this.running > 0) await this.untilNothingRuns(limits.killGraceMs - this.waitedMs);
+    if (background !== undefined) await background;
     for (const executor of this.options.executors.values()) executor.close?.();
+  }
+
+  private stopBackground(): Promise<unknown> | undefined {
+    return this.options.executors.get("shell")?.stopBackground?.();
   }
 
   /** After close(): whether a plugin or handler has ignored its abort. */

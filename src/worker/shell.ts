@@ -2,8 +2,9 @@
 // process left behind is the business of journal.ts; how much of the output is kept, of outputs.ts.
 // (S1) The command starts only when its session is in the journal. Until then a small gate holds its place; when this process dies
 //      first, the gate sees the end of its pipe and exits, and the command never runs (H6h).
-// (S2) Nothing that a command started outlives its attempt: TERM to all of it at the abort, KILL after limits.killGraceMs, and KILL for
-//      what is left when its first process ends. Only then does the attempt end.
+// (S2) Nothing that a command started outlives an abort: TERM to all of it, KILL after limits.killGraceMs, and KILL for what is left
+//      when its first process ends. Only then does the attempt end. What a command leaves when it exits by itself is the business of
+//      shell/background.ts. That exit fixes the outcome, except that a success gets a warning if leftovers are then killed.
 // (S3) The same holds at an orderly end of this process, even if nobody closes the executor.
 
 import { spawn } from "node:child_process";
@@ -11,6 +12,7 @@ import type { ChildProcess } from "node:child_process";
 import fs from "node:fs";
 import type { Readable } from "node:stream";
 import { notStartedError } from "../base/notstarted.ts";
+import { KEEP_BACKGROUND } from "../definition/background.ts";
 import type { System } from "../system.ts";
 import type { Executor, RunContext, RunOutcome } from "./executor.ts";
 import type { Journal } from "./journal.ts";
@@ -22,11 +24,12 @@ import type { ProcessTable } from "./shell/processes.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { failedWith } from "./executor.ts";
+import { Background } from "./shell/background.ts";
 import { cpuMsOf, removeCgroup } from "./shell/cgroups.ts";
 import { CheckpointFile } from "./shell/checkpoint-file.ts";
 import { commandOf, parseCommand, refusePlaces } from "./shell/command.ts";
 import { Endings, signal, terminate } from "./shell/kill.ts";
-import { cronEnvironment, environmentOf } from "./shell/environment.ts";
+import { cronEnvironment, environmentOf, processUser } from "./shell/environment.ts";
 import type { Environment } from "./shell/environment.ts";
 import { enterCgroup, launcherFor } from "./shell/launcher.ts";
 import type { Account } from "../base/children.ts";
@@ -51,7 +54,10 @@ export type ShellOptions = {
 
 /** One that this process has started. */
 type SessionRun = Endable & { readonly session: number; readonly jobId: string };
+type Stream = Readable | ChildProcess["stdio"][number] | undefined;
 type Started = { readonly child: ChildProcess; readonly outputs: readonly Readable[] };
+
+const KILLED_LEFTOVERS = `its background processes were killed; to let them run, set ${KEEP_BACKGROUND}=1 in payload.env`;
 
 export function shellExecutor(options: ShellOptions): Executor {
   const commands = new Commands(options);
@@ -63,6 +69,8 @@ export function shellExecutor(options: ShellOptions): Executor {
     },
     run: (context) => commands.run(commandOf(context, options.account?.home), context),
     usageOf: (executionId, attempt) => commands.usages.of(executionId, attempt),
+    shellUser: options.account?.name ?? processUser().username,
+    stopBackground: () => commands.background.endAll(),
     close: () => commands.close(),
   };
 }
@@ -75,6 +83,7 @@ function handedBack(error: unknown, attempt: number): RunOutcome | undefined {
 
 class Commands {
   readonly usages = new Usages();
+  readonly background: Background;
   private readonly options: ShellOptions;
   private readonly environment: Environment;
   private readonly families: Families;
@@ -89,11 +98,15 @@ class Commands {
     this.environment = cronEnvironment(options.account);
     this.families = new Families(options.table, options.system);
     this.endings = new Endings(this.families, options.system);
+    this.background = new Background(this.families, this.endings, options.system);
     this.memory = new MemoryWatch(options.system);
   }
 
   async run(command: ShellCommand, context: RunContext): Promise<RunOutcome> {
     try {
+      const earlier = this.background.endGrace(context.jobId);
+      if (earlier !== undefined) await earlier;
+      if (earlier !== undefined && context.signal.aborted) return failedWith(messageOf(context.signal.reason));
       return await this.runToEnd(command, context);
     } finally {
       const { pipes } = this.options;
@@ -103,6 +116,7 @@ class Commands {
 
   private async runToEnd(command: ShellCommand, context: RunContext): Promise<RunOutcome> {
     const { pipes, system, account } = this.options;
+    const deadlineMs = system.monotonicMs() + context.timeoutMs;
     const cgroup = this.options.cgroups?.make();
     const saved = new CheckpointFile(pipes.checkpointFile(context.tokenCounter), context, system, account);
     const started = this.start(command, context, cgroup, saved);
@@ -117,20 +131,50 @@ class Commands {
     const run = { session, startedAt: this.options.table.startOf(session), jobId, executionId, token, cgroup };
     this.add(run);
     const outcome = await this.outcomeWithin(run, started.child, context);
-    const hasEnded = await this.endings.end(run);
+    const wasStopped = context.signal.aborted;
+    const streams = [...started.outputs, ...started.child.stdio];
+    const hasLeftovers = !wasStopped && (await this.endings.remains(run));
+    const isKept = hasLeftovers && command.env[KEEP_BACKGROUND] === "1";
+    const left = hasLeftovers && !isKept ? await this.background.killAfterGrace(run, context) : undefined;
+    if (isKept) void this.keepBackground(run, deadlineMs, streams, context);
+    else this.release(run, wasStopped ? await this.endings.end(run) : left?.hasEnded !== false, context);
+    saved.end(!outcome.ok);
+    await (isKept ? this.readWhatIsThere() : this.readToEnd(streams));
+    const own = context.keepsResult === true
+      ? keepingWarning(outcome, takeResult(pipes.resultFile(context.tokenCounter), outcome, context, account?.uid))
+      : outcome;
+    const warned = left?.wasKilled === true ? keepingWarning({ ok: true, warning: KILLED_LEFTOVERS }, own) : own;
+    return context.signal.aborted && !wasStopped ? { ...warned, endedBeforeStop: true } : warned;
+  }
+
+  /** Their output still goes to the run, which has ended. */
+  private async keepBackground(run: SessionRun, deadlineMs: number, streams: readonly Stream[], context: RunContext): Promise<void> {
+    const { jobId, executionId, logger, output } = context;
+    const { wasKilled, hasEnded } = await this.background.keep(run, deadlineMs);
+    if (wasKilled) {
+      logger.warn({ jobId, executionId }, "stopped the background processes of a finished run");
+      output.write("log", "warn Pawl stopped this run's background processes\n");
+    }
+    try {
+      this.release(run, hasEnded, context);
+    } catch (error) {
+      logger.warn({ jobId, executionId }, `cannot clean up after background processes: ${messageOf(error)}`);
+    }
+    await this.readToEnd(streams);
+  }
+
+  private release(run: SessionRun, hasEnded: boolean, context: RunContext): void {
+    const { jobId, executionId } = run;
     if (!hasEnded) context.logger.warn({ jobId, executionId }, "one of a command's processes was killed but hasn't exited");
     this.noteUsage(run, context);
     this.remove(run, hasEnded);
-    saved.end(!outcome.ok);
-    await this.readToEnd([...started.outputs, ...started.child.stdio]);
-    if (context.keepsResult !== true) return outcome;
-    return keepingWarning(outcome, takeResult(pipes.resultFile(context.tokenCounter), outcome, context, account?.uid));
   }
 
   /** Kills at once whatever runs (S3). Touches no disk: one that hangs may be the reason. */
   close(): void {
     this.isClosed = true;
     this.endings.endAtOnce([...this.running]);
+    void this.background.endAll();
     if (this.running.size === 0) this.options.cgroups?.close();
   }
 
@@ -151,7 +195,8 @@ class Commands {
     if (!this.running.delete(run)) return;
     if (this.running.size === 0) process.off("exit", this.atExit);
     this.families.remove(run);
-    if (hasEnded) this.options.journal.remove(run.session);
+    // A later command can have got the same number, if background processes left their session.
+    if (hasEnded && ![...this.running].some(({ session }) => session === run.session)) this.options.journal.remove(run.session);
     if (run.cgroup !== undefined) removeCgroup(run.cgroup);
     if (this.isClosed && this.running.size === 0) this.options.cgroups?.close();
   }
@@ -250,8 +295,14 @@ class Commands {
     };
   }
 
+  /** What a command wrote is in its pipes when it exits, so one whole turn of the event loop reads it. */
+  private readWhatIsThere(): Promise<void> {
+    const { system } = this.options;
+    return new Promise((resolve) => system.soon(() => system.soon(resolve)));
+  }
+
   /** What is held open by a process that nobody could find is not waited for beyond the grace. */
-  private async readToEnd(streams: readonly (Readable | ChildProcess["stdio"][number] | undefined)[]): Promise<void> {
+  private async readToEnd(streams: readonly Stream[]): Promise<void> {
     const open = streams.filter((stream) => stream && !stream.closed);
     const grace = this.options.system.after(limits.killGraceMs, () => open.forEach((stream) => stream?.destroy()));
     await Promise.all(open.map((stream) => new Promise((resolve) => stream?.once("close", resolve))));

@@ -41,7 +41,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   net: ["base", "raft", ...everywhere],
   handler: ["base", "definition", "jobs", ...everywhere],
   kubernetes: ["base", "definition", ...everywhere],
-  worker: ["base", "definition", "jobs", "kubernetes", "handler", "descriptions", "config/admin-token.ts", ...everywhere],
+  worker: ["base", "definition", "schedule", "jobs", "kubernetes", "handler", "descriptions", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: [
     "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "migrations", "storage", "net", "dispatch", "worker",

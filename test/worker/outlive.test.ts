@@ -9,6 +9,7 @@ import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
+import type { SpecSettings } from "../../src/definition/spec.ts";
 import { limits } from "../../src/limits.ts";
 import { shellExecutor } from "../../src/worker/shell.ts";
 import { Cgroups } from "../../src/worker/shell/cgroups.ts";
@@ -34,6 +35,12 @@ const escapes = [
 ];
 /** A command that clears its environment and leaves its session, so that only a cgroup can track it. */
 const unmarked = `(env -i PATH="$PATH" setsid ${STAY} &)`;
+
+/** The job's next run is waiting already, so leftovers are killed at once. */
+const withoutGrace = {
+  scheduledAtMs: 0,
+  settings: { schedule: { kind: "every", everyMs: 1_000, anchorMs: 0 }, class: { overlap: "queue" } } as SpecSettings,
+};
 
 const system = new ProcessSystem();
 const cgroups = Cgroups.tried();
@@ -70,7 +77,7 @@ for (const { name, groups, command, count } of ways) {
 
   const startCommand = async (shell: ReturnType<typeof shellIn>) => {
     const { pids, take } = collectPids(count);
-    const { context, controller } = commandContext({ command });
+    const { context, controller } = commandContext({ command }, withoutGrace);
     const stopped = Promise.resolve(shell.run({ ...context, output: { write: (_, data) => take(data) } }));
     const early = stopped.then((outcome) => assert.fail(JSON.stringify(outcome)));
     return { pids: await Promise.race([pids, early]), controller, stopped };
@@ -100,7 +107,10 @@ for (const { name, groups, command, count } of ways) {
     const shell = shellIn(own, system, groups);
     const mark = `600.${process.pid}${name.length}`;
     const quick = `setsid sleep ${mark} & (setsid sh -c '(exec sleep ${mark}) &' >/dev/null 2>&1 &)`;
-    const contexts = Array.from({ length: 10 }, (_, n) => commandContext({ command: quick }, { executionId: `${ownId}${n}` }).context);
+    const contexts = Array.from(
+      { length: 10 },
+      (_, n) => commandContext({ command: quick }, { ...withoutGrace, jobId: `job${n}`, executionId: `${ownId}${n}` }).context,
+    );
     const runs = contexts.map((context) => shell.run(context));
     assert.deepEqual([(await Promise.all(runs)).filter(({ ok }) => !ok), processesNaming(mark)], [[], []]);
   });

@@ -162,12 +162,6 @@ test("a command that ignores TERM is killed after the grace (S3)", async () => {
   assert.deepEqual(await stopped, { ok: false, error: "killed by SIGKILL" });
 });
 
-test("what a command leaves in the background ends with it (S3)", async () => {
-  const { line, stopped } = started({ command: "trap '' TERM; sleep 600 & echo $!" });
-  assert.deepEqual(await stopped, { ok: true });
-  assert.equal(isAlive(Number(await line)), false);
-});
-
 test("closing kills at once whatever runs", async () => {
   const { line, stopped } = started({ command: "trap '' TERM; echo ready; while :; do sleep 600; done" });
   await line;

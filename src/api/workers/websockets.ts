@@ -5,6 +5,7 @@
 // (S4) Heartbeats are forwarded in batches, a few times a second. Other messages go at the end of the event loop turn.
 // (S5) A worker behind a proxy isn't given the members' addresses. If a firewall hides them, trying each would outlast the worker's lease.
 
+import { unescape } from "node:querystring";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer, type WebSocket } from "ws";
@@ -15,7 +16,7 @@ import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
-import { OFFER_HEADER, siftForOlder, STATE_VERSION_HEADER } from "../../worker/remote/older-workers.ts";
+import { OFFER_HEADER, SHELL_USER_HEADER, siftForOlder, STATE_VERSION_HEADER } from "../../worker/remote/older-workers.ts";
 import { requests, welcomeFlags } from "../../worker/remote/requests.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
@@ -40,13 +41,19 @@ const CONNECTIONS = 2 ** 48 - 1;
 const code = { leaving: 1001, refused: 1008 } as const;
 
 type Server = { on(event: "upgrade", listener: (request: IncomingMessage, socket: Duplex, head: Buffer) => void): unknown };
-type Attempt = { readonly token: number; readonly sinks: Map<number, OutputSink> };
+type Attempt = { readonly token: number; readonly sinks: Map<number, OutputSink>; readonly isCommand?: boolean };
+
+function sequenceOf(executionId: string): number {
+  return parseExecutionId(executionId.split("-")[0] ?? "", executionId) ?? 0;
+}
 
 class WorkerConnection {
   readonly id: number;
   readonly socket: WebSocket;
   /** The attempts that this worker may report on, by execution sequence number (S2). */
   readonly attempts = new Map<number, Attempt>();
+  /** Its latest commands that have ended, oldest first. Their background processes can still write output. */
+  readonly endedCommands = new Map<number, Attempt>();
   isAttached = false;
   /** The highest state version that its build understands. */
   stateVersion = 0;
@@ -56,6 +63,7 @@ class WorkerConnection {
   /** Whether to tell the worker when the members change. */
   followsMembers = false;
   offer: unknown;
+  shellUser: string | undefined;
   worker = "";
   bootId: string | undefined;
   heardAtMs: number;
@@ -141,6 +149,8 @@ export class WorkerSockets {
     conn.by = by;
     conn.isProxied = FORWARDED_FOR in headers;
     conn.offer = jsonOrText(String(headers[OFFER_HEADER] ?? "{}"));
+    const shellUser = String(headers[SHELL_USER_HEADER] ?? "");
+    if (/^[\w.%-]{1,128}$/.test(shellUser)) conn.shellUser = unescape(shellUser);
     const bootId = String(headers["pawl-boot-id"] ?? "");
     if (BOOT_ID_FORM.test(bootId)) conn.bootId = bootId;
     this.lines.set(conn.id, conn);
@@ -184,7 +194,7 @@ export class WorkerSockets {
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
       const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, steps: true, largeValues: true } as const;
-      return this.tell({ kind: "hello", connection, hello: { ...hello, offer } });
+      return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...offer, shellUser: conn.shellUser } } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
@@ -202,11 +212,11 @@ export class WorkerSockets {
 
   /** Returns undefined if the execution wasn't assigned to this worker (S2). */
   private attemptOf({ attempts }: WorkerConnection, execution: string | number): Attempt | undefined {
-    return attempts.get(typeof execution === "number" ? execution : (parseExecutionId(execution.split("-")[0] ?? "", execution) ?? 0));
+    return attempts.get(typeof execution === "number" ? execution : sequenceOf(execution));
   }
 
   private write(conn: WorkerConnection, { executionId, attempt, stream, data, keepMs }: Extract<WorkerFrame, { kind: "output" }>): void {
-    const assigned = this.attemptOf(conn, executionId);
+    const assigned = this.attemptOf(conn, executionId) ?? conn.endedCommands.get(sequenceOf(executionId));
     if (assigned === undefined) return;
     const sink = assigned.sinks.get(attempt) ?? this.door.output(executionId, attempt, keepMs);
     assigned.sinks.set(attempt, sink);
@@ -251,15 +261,21 @@ export class WorkerSockets {
     if (givenBack !== undefined) this.tell({ kind: "results", connection: conn.id, batch: givenBack });
     if (batch.count === 0) return;
     for (let i = 0; i < batch.count; i++) {
-      conn.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map() });
+      const isCommand = batch.typeNames[batch.types[i] as number] === "shell";
+      conn.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map(), isCommand });
     }
     const details = withOpenSecrets(batch.details, (...secret) => this.door.openSecret(...secret));
     const leftMs = Math.max(0, batch.notAfterMs - this.system.monotonicMs());
     this.send(conn, { kind: "start", batch: { ...batch, details, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
   }
 
-  private forget({ attempts }: WorkerConnection, tokens: ReadonlySet<number>): void {
-    for (const [sequence, attempt] of attempts) if (tokens.has(attempt.token)) attempts.delete(sequence);
+  private forget({ attempts, endedCommands }: WorkerConnection, tokens: ReadonlySet<number>): void {
+    for (const [sequence, attempt] of attempts) {
+      if (!tokens.has(attempt.token)) continue;
+      attempts.delete(sequence);
+      if (attempt.isCommand === true) endedCommands.set(sequence, attempt);
+      if (endedCommands.size > limits.backgroundRunsMax) endedCommands.delete(endedCommands.keys().next().value as number);
+    }
   }
 
   private heard(executionId: string, token: number): void {

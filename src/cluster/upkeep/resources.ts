@@ -1,6 +1,7 @@
 // Publishes this node's capacity, which the state machine checks before starting a run. The node rechecks its capacity periodically, so
 // that changes are published and failed writes are retried.
 
+import { supports } from "../../base/state-versions.ts";
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -33,7 +34,8 @@ export function keepOffer(
     if (replica === "ended") return;
     const isReady = replica !== undefined && replica.state.clusterId !== "" && !isOutdated(replica.state);
     if (!isReady) return pollLater();
-    const value = withdrawn.length > 0 ? { ...offer, withdrawn } : offer;
+    const known = supports(replica.state, "shellUsers") ? offer : { ...offer, shellUser: undefined };
+    const value = withdrawn.length > 0 ? { ...known, withdrawn } : known;
     if (replica.state.settings.get(name) === JSON.stringify(value)) return pollLater(limits.settledLookMs);
     // Wait for the node's new session, so that at-boot jobs are matched against the node's current tags.
     if (offer?.bootId !== undefined && replica.state.nodes.incarnationOf(node) !== incarnation) return pollLater();

@@ -10,7 +10,8 @@ import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { StoredHalt } from "./groups.ts";
 
 /** What a node has for jobs that say what they need, and which types it runs: any, while it has not said. */
-export type NodeOffer = ResourcesSpec & Pick<WorkerOffer, "bootId" | "withdrawn"> & { readonly types?: readonly string[] | undefined };
+export type NodeOffer = ResourcesSpec & Pick<WorkerOffer, "bootId" | "withdrawn" | "shellUser"> &
+  { readonly types?: readonly string[] | undefined };
 
 /** Of one that is no member. */
 export type WorkerRow = {

@@ -24,6 +24,7 @@ export type NodeView = {
   readonly types?: readonly string[] | undefined;
   readonly withdrawn?: readonly string[] | undefined;
   readonly pool?: string | undefined;
+  readonly shellUser?: string | undefined;
   readonly version?: string | undefined;
   readonly halt?: StoredHalt | undefined;
   /** The node's total resources (undefined until reported), and how much its running jobs have reserved. */
@@ -61,6 +62,7 @@ export function nodeView(row: NodeRow): NodeView {
     types: offer?.types,
     ...(session !== 0 && offer?.withdrawn && { withdrawn: offer.withdrawn }),
     ...(worker?.offer.pool !== undefined && { pool: worker.offer.pool }),
+    ...(offer?.shellUser !== undefined && { shellUser: offer.shellUser }),
     version: worker?.offer.version,
     halt,
     offer,

@@ -16,7 +16,7 @@ import { limits } from "../../limits.ts";
 import { silenceLimits } from "../../limits/silence.ts";
 import type { System, Timer } from "../../system.ts";
 import { UPGRADE_DROPPED, type AttachRefusal, type WorkerFrame } from "./messages.ts";
-import { OFFER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
+import { OFFER_HEADER, SHELL_USER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
 import { encodeWorkerFrames } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
 import { orElse } from "../../base/values.ts";
@@ -35,6 +35,7 @@ export type MemberConnectionOptions = {
    * header, because members of 0.7.0 would reject them in the hello message.
    */
   readonly offer?: () => Pick<WorkerOffer, "pool" | "withdrawn">;
+  readonly shellUser?: string | undefined;
   /** Lets tests substitute a fake connection. */
   readonly dial?: ((url: URL, options: ClientOptions) => Socket) | undefined;
 };
@@ -128,6 +129,7 @@ export class MemberConnection {
           "pawl-boot-id": this.bootId,
           [STEPS_HEADER]: "1",
           [OFFER_HEADER]: JSON.stringify(this.options.offer?.() ?? {}),
+          [SHELL_USER_HEADER]: encodeURIComponent(this.options.shellUser ?? ""),
         },
         perMessageDeflate: false,
         maxPayload: limits.memberFrameMaxBytes,

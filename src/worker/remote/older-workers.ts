@@ -15,6 +15,8 @@ export const STATE_VERSION_HEADER = "pawl-state-version";
 export const STEPS_HEADER = "pawl-steps";
 /** Carries the worker's `pool` and `withdrawn` job types as JSON. A worker of 0.7.0 with a pool needs it in the response too. */
 export const OFFER_HEADER = "pawl-offer";
+/** Carries the user that the worker runs commands as, percent-encoded. A member of 0.7.0 would refuse it in the offer. */
+export const SHELL_USER_HEADER = "pawl-shell-user";
 
 /** Something that an attempt can need, and that only a worker of the newest state version has. */
 export type WorkerFeature = { readonly name: string; isNeededBy(details: StartDetails, jobType: string): boolean };

@@ -1,7 +1,7 @@
 // Uploads a worker's output to the cluster, which keeps the head and tail of each stream.
 // (O1) While the connection is busy, output waits in a bounded store. A job that writes too fast loses the middle of its output instead of
 //      exhausting memory.
-// (O2) An attempt's output is sent before its result, because the cluster accepts no more output once it has the result.
+// (O2) An attempt's output is sent before its result, because after that the cluster accepts only what commands left running write.
 
 import { parseExecutionId } from "../../base/token.ts";
 import type { System } from "../../system.ts";

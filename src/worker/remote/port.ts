@@ -11,6 +11,7 @@ export type ThreadOptions = {
   readonly tokenFile: string | undefined;
   readonly ca: string | undefined;
   readonly pool?: string | undefined;
+  readonly shellUser?: string | undefined;
   readonly about: Omit<WorkerHello, "birth" | "turn" | "newest" | "held">;
 };
 

@@ -12,7 +12,7 @@ import type { FromThread, ThreadOptions, ToThread } from "./port.ts";
 import { UnackedOutputs } from "./unacked-output.ts";
 import { decodeMemberFrame } from "./wire.ts";
 
-const { servers, remembered, token, tokenFile, ca, pool, about } = workerData as ThreadOptions;
+const { servers, remembered, token, tokenFile, ca, pool, shellUser, about } = workerData as ThreadOptions;
 const post = (message: FromThread): void => parentPort?.postMessage(message);
 const BIRTHS = 2 ** 48 - 1;
 
@@ -24,6 +24,7 @@ const connection = new MemberConnection(
     remembered,
     ca,
     system: realSystem,
+    shellUser,
     offer: () => ({ pool, withdrawn }),
     token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)),
   },

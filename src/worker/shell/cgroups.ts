@@ -57,13 +57,22 @@ export function procsFile(group: string): string {
   return path.join(group, PROCS);
 }
 
-/** Returns "killed" if the cgroup had processes, "ended" if they had all exited, or "unused" if none ever joined. */
+/** Returns "killed" if the cgroup had processes, or else its state. */
 export function killCgroup(group: string): "killed" | "ended" | "unused" {
+  const state = cgroupState(group);
+  if (state !== "populated") return state;
   try {
-    if (!/^populated 0$/m.test(fs.readFileSync(path.join(group, "cgroup.events"), "utf8"))) {
-      fs.writeFileSync(path.join(group, KILL), "1");
-      return "killed";
-    }
+    fs.writeFileSync(path.join(group, KILL), "1");
+    return "killed";
+  } catch {
+    return "unused";
+  }
+}
+
+/** Returns "ended" if the cgroup's processes have all exited, or "unused" if none ever joined. */
+export function cgroupState(group: string): "populated" | "ended" | "unused" {
+  try {
+    if (!/^populated 0$/m.test(fs.readFileSync(path.join(group, "cgroup.events"), "utf8"))) return "populated";
     return /^usage_usec 0$/m.test(fs.readFileSync(path.join(group, "cpu.stat"), "utf8")) ? "unused" : "ended";
   } catch {
     // The cgroup was removed externally, so we can't tell what was in it.

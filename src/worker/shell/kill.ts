@@ -1,4 +1,4 @@
-// Kills every process that a run started, including detached and reparented processes.
+// Finds and kills every process that a run started, including detached and reparented processes.
 // (E1) A run that used a cgroup has ended when the cgroup is empty. Any other run has ended when a complete scan of the process table finds
 //      none of the run's processes.
 // - A process is signalled only right after a scan has shown that it belongs to the run.
@@ -7,12 +7,12 @@
 import { orElse } from "../../base/values.ts";
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";
-import { killCgroup } from "./cgroups.ts";
+import { cgroupState, killCgroup } from "./cgroups.ts";
 import type { Families, Run } from "./process-tree.ts";
 
 export type Endable = Run & { readonly cgroup: string | undefined };
 
-type PendingKill = { readonly untilMs: number; readonly resolve: (hasEnded: boolean) => void };
+type Pending = { readonly untilMs: number; readonly resolve: (answer: boolean) => void };
 
 const PAUSE_FACTOR = 10;
 const PAUSE_MAX_MS = 50;
@@ -22,7 +22,8 @@ const RESCAN_MS = 1;
 export class Endings {
   private readonly families: Families;
   private readonly system: System;
-  private readonly waiting = new Map<Endable, PendingKill>();
+  private readonly waiting = new Map<Endable, Pending>();
+  private readonly asked = new Map<Endable, Pending>();
   private restUntilMs = Number.NEGATIVE_INFINITY;
   private timer: Timer | undefined;
 
@@ -35,6 +36,14 @@ export class Endings {
   end(run: Endable): Promise<boolean> {
     return new Promise((resolve) => {
       this.waiting.set(run, { untilMs: this.system.monotonicMs() + limits.killGraceMs, resolve });
+      this.plan(0);
+    });
+  }
+
+  /** Whether a run still has processes. They are left alone. */
+  remains(run: Endable): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.asked.set(run, { untilMs: this.system.monotonicMs() + limits.killGraceMs, resolve });
       this.plan(0);
     });
   }
@@ -62,6 +71,7 @@ export class Endings {
   private round(): void {
     const beganMs = this.system.monotonicMs();
     const living = new Set(killRuns([...this.waiting.keys()], this.families));
+    this.answer();
     const nowMs = this.system.monotonicMs();
     this.restUntilMs = nowMs + Math.min(PAUSE_MAX_MS, PAUSE_FACTOR * (nowMs - beganMs));
     for (const [run, { untilMs, resolve }] of this.waiting) {
@@ -69,8 +79,25 @@ export class Endings {
       this.waiting.delete(run);
       resolve(!living.has(run) || this.families.of(run).length === 0);
     }
-    if (this.waiting.size > 0) this.plan(RESCAN_MS);
+    if (this.waiting.size + this.asked.size > 0) this.plan(RESCAN_MS);
   }
+
+  /** Answers `remains`, except for runs whose processes the scan may have missed (E1). */
+  private answer(): void {
+    const states = new Map([...this.asked.keys()].map((run) => [run, run.cgroup === undefined ? "unused" : cgroupState(run.cgroup)]));
+    const sought = new Set([...states.keys()].filter((run) => states.get(run) !== "ended"));
+    const isComplete = sought.size === 0 || this.families.look(sought);
+    for (const [run, { untilMs, resolve }] of this.asked) {
+      const isAlive = sought.has(run) && (states.get(run) === "populated" || this.families.of(run).length > 0 || hasHiddenGroup(run));
+      if (sought.has(run) && !isAlive && !isComplete && this.system.monotonicMs() < untilMs) continue;
+      this.asked.delete(run);
+      resolve(isAlive);
+    }
+  }
+}
+
+function hasHiddenGroup({ startedAt, session }: Run): boolean {
+  return startedAt === "" && session !== undefined && signal(-session, 0);
 }
 
 /** Sends SIGTERM to the run's original process group, then to each of its processes outside that group. */
@@ -96,6 +123,6 @@ function killRuns(runs: readonly Endable[], families: Families): readonly Endabl
 }
 
 /** Signals a process, or a group if `pid` is negative. Returns false if it doesn't exist or permission is denied. */
-export function signal(pid: number, name: NodeJS.Signals): boolean {
+export function signal(pid: number, name: NodeJS.Signals | 0): boolean {
   return orElse(() => process.kill(pid, name), false);
 }

@@ -57,8 +57,18 @@ export class Families {
   }
 
   remove(run: Run): void {
-    if (run.session !== undefined) this.bySession.delete(run.session);
+    this.forgetSession(run);
     this.byIds.delete(runKey(run));
+  }
+
+  /** Call this after a scan. Once a run's processes have all left its session, another session can get that number. */
+  forgetEmptySession(run: Run): void {
+    const pids = this.of(run);
+    if (pids.length > 0 && pids.every((pid) => (this.table.read(pid)?.session ?? run.session) !== run.session)) this.forgetSession(run);
+  }
+
+  private forgetSession(run: Run): void {
+    if (run.session !== undefined && this.bySession.get(run.session) === run) this.bySession.delete(run.session);
   }
 
   /** The run's processes that were alive at the last scan. */

@@ -1033,6 +1033,7 @@ class _NodeRequired(TypedDict):
 class _NodeOptional(TypedDict, total=False):
     withdrawn_types: list[str]
     pool: str
+    shell_user: str
 
 
 class Node(_NodeRequired, _NodeOptional):
