@@ -13,7 +13,7 @@ import * as answers from "./answers.ts";
 import type { Requester } from "./access/authentication.ts";
 import { placed, scoped } from "./access/new-jobs.ts";
 import type { Backend } from "./backend.ts";
-import { calendared } from "./job-input/calendar-days.ts";
+import { calendared, refuseEndedCalendar } from "./job-input/calendar-days.ts";
 import { changed, changedJob, notThere } from "./responses/change-result.ts";
 import { withOverlapWarning } from "./responses/trigger-warning.ts";
 import { changeIn, submissionOf } from "./job-input/round-trip.ts";
@@ -180,6 +180,8 @@ async function submit(backend: Backend, system: System, call: Call<NewJobBody, C
   const spec = scoped(asked, asked.namespace, caller);
   try {
     await checkSecrets(backend, caller.rights, spec, spec.payload);
+    // With a mode, an application declares its job at every start, and must still be able to start.
+    if (mode === undefined && spec.schedule.kind === "any") refuseEndedCalendar(await calendared(backend, spec.schedule), nowMs);
   } catch (refusal) {
     // This throws unless the request is a repeat. With a mode, sending the repeat on returns all of the first reply.
     const first = await firstAnswer(backend, origin, refusal);

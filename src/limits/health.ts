@@ -15,6 +15,8 @@ export const healthLimits = {
   /** A token with a lifetime of up to this long was meant to expire. */
   shortLivedMs: 7 * DAY_MS,
   workerTokenNoticeMs: HOUR_MS,
+  /** A calendar in use warns this long before its last holiday. */
+  calendarNoticeMs: 14 * DAY_MS,
   /** A hold that lasts this long may have lost its outbox sender. */
   longHoldMs: 10 * MINUTE_MS,
   /** During a deployment, a newer process soon follows an outdated caller of `setSchedules`. */

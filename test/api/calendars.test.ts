@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { conditions } from "../../src/jobs/health/conditions.ts";
+import type { HealthFacts } from "../../src/jobs/health/facts.ts";
 import { ask, face } from "./harness.ts";
 
 const path = "/api/v1/calendars/de-by";
@@ -53,4 +55,22 @@ test("an invalid calendar is rejected with the field and an example", async () =
   assert.equal(backend.changes.length, 0);
   await ask(api, "PUT", path, { dates: [{ date: "2026-12-25" }] });
   assert.match((await ask(api, "GET", "/api/v1/calendars/de-bx")).json().detail, /did you mean de-by\?/);
+});
+
+test("a new job can't use a calendar that has run out, and health warns before one in use does", async () => {
+  const { api } = await face();
+  const submit = async (dates: readonly object[]): Promise<string> => {
+    await ask(api, "PUT", path, { dates, weekend: ["SUN"] });
+    return (await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule: { cron: "0 9 * * *", calendar: { name: "de-by" } } }))
+      .body;
+  };
+  assert.match(await submit([{ date: "2020-12-25" }]), /de-by has no holidays after 2020-12-25/);
+  assert.match(await submit([{ date: "2020-12-25" }, { date: "2099-01-01" }]), /submitted/);
+  assert.match(await submit([]), /submitted/);
+  const warningsAt = (day: string): number => {
+    const rest = { hasMajority: true, isPaused: false, members: [], undeliveredAlerts: [], withdrawn: [] };
+    const facts: HealthFacts = { ...rest, nowMs: Date.parse(day), calendarEnds: [{ name: "de-by", date: "2026-12-26" }] };
+    return conditions.calendar_ends.find(facts).length;
+  };
+  assert.deepEqual(["2026-12-01", "2026-12-20", "2027-03-01"].map(warningsAt), [0, 1, 1]);
 });

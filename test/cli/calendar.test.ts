@@ -155,3 +155,26 @@ test("an import replaces the holidays and leaves the weekend as it is", async (t
   assert.equal((await ranWith(["calendar", "import", "de", "-", "--weekend", "x"], { env, input })).code, 2);
   assert.equal(asked.length, changes);
 });
+
+test("a file with events that may not be days off is refused until the user chooses", () => {
+  const day = (date: number, name: string, ...more: string[]): string[] => [
+    `DTSTART;VALUE=DATE:2027010${date}`,
+    `SUMMARY:${name}`,
+    ...more,
+  ];
+  const namesIn = (text: string, choice = {}): string =>
+    daysOffIn(text, NOW, undefined, choice)
+      .dates.map(({ name }) => name)
+      .join();
+  const national = file(day(1, "a", "DESCRIPTION:Public holiday"), day(6, "b", "DESCRIPTION:Public holiday in Bavaria"));
+  assert.throws(() => namesIn(national), /may not be days off: it has "Public holiday in Bavaria" \(1\)\. Choose .* --only or --except/);
+  assert.equal(namesIn(national, { only: ["public holiday"] }), "a");
+  assert.equal(namesIn(national, { only: ["*"] }), "a,b");
+  assert.throws(() => namesIn(national, { except: ["Bavaria"] }), /no all-day event has the name, category or description "Bavaria"/);
+  const makeUp = file(day(1, "元旦 假期"), day(2, "元旦 补班"));
+  assert.throws(() => namesIn(makeUp), /"元旦 补班"/);
+  assert.equal(namesIn(makeUp, { except: ["*补班*"] }), "元旦 假期");
+  const kinds = ["Férié", "Férié", "Fête", "Fête"].map((kind, at) => day(at + 1, `day ${at}`, `CATEGORIES:${kind}`));
+  assert.throws(() => namesIn(file(...kinds)), /"Férié" \(2\), "Fête" \(2\)/);
+  assert.equal(namesIn(file(...kinds.slice(0, 2))), "day 0,day 1");
+});

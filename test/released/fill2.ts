@@ -29,7 +29,11 @@ export async function add(filler: Filler, age: Age, jobs: Readonly<Record<string
 }
 
 async function fillSettings(filler: Filler, age: Age): Promise<void> {
-  const dates = [{ date: "2026-12-25", name: "Christmas" }, { date: age === "early" ? "2026-10-26" : "2026-10-27" }];
+  const dates = [
+    { date: "2026-12-25", name: "Christmas" },
+    { date: age === "early" ? "2026-10-26" : "2026-10-27" },
+    { date: "2099-01-01" },
+  ];
   await filler.send("PUT", "/calendars/holidays", { dates, weekend: ["SAT", "SUN"] });
   await filler.send("PUT", `/calendars/${age}`, { dates });
   await filler.send("PUT", `/queues/${age}-limited`, { weight: 7, max_concurrent: 3, rate_limit: { count: 90, per: "PT2M", burst: 4 } });

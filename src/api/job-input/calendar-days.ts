@@ -1,5 +1,7 @@
 // Loads the calendar days needed to compute future due times. A stored schedule holds only its calendar's name.
 
+import { DAY_MS } from "../../base/duration.ts";
+import { PawlError } from "../../base/errors.ts";
 import type { CalendarUse, WhenSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { namedCalendarDays, type CalendarDays } from "../../schedule/holidays.ts";
@@ -40,4 +42,15 @@ export async function withCalendars<T extends WhenSpec>(backend: Backend, schedu
 
 function calendarUse(schedule: WhenSpec): CalendarUse | undefined {
   return schedule.kind === "any" ? schedule.calendar : undefined;
+}
+
+/** A new job would run on every holiday that its calendar no longer lists. A calendar with only weekends never runs out. */
+export function refuseEndedCalendar(schedule: WhenSpec, nowMs: number): void {
+  const use = calendarUse(schedule);
+  const lastDay = Math.max(...(use?.days?.dates ?? []));
+  // The last day may still last in the schedule's time zone.
+  if (use === undefined || lastDay === -Infinity || (lastDay + 2) * DAY_MS > nowMs) return;
+  const problem = `${use.name} has no holidays after ${new Date(lastDay * DAY_MS).toISOString().slice(0, 10)}`;
+  const field = "schedule.calendar";
+  throw new PawlError("unprocessable", `${field}: ${problem}; give the calendar its coming holidays first`, { field });
 }

@@ -1,6 +1,7 @@
 // `pawl calendar`: imports, lists and deletes holiday calendars.
 
 import type { Command } from "commander";
+import { DAY_MS } from "../../base/duration.ts";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { Weekday } from "../../client/index.ts";
@@ -8,6 +9,8 @@ import { limits } from "../../limits.ts";
 import { weekdayNames } from "../../schedule/holidays.ts";
 import { zoneOf } from "../../schedule/zone.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { collect } from "../flags/job-fields.ts";
+import type { EventChoice } from "../import/icalendar/choice.ts";
 import { readWholeText } from "../import/source.ts";
 import { counted, plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";
@@ -17,7 +20,10 @@ Examples:
   pawl calendar import de-by holidays.ics --weekend SAT,SUN
   pawl job add --id report --cron "0 9 * * *" --calendar de-by -- ./report.sh`;
 
-type ImportOptions = GlobalOptions & { readonly weekend?: string; readonly tz?: string };
+/** As many as a year usually has, and some more. */
+const HOLIDAYS_LISTED = 40;
+
+type ImportOptions = GlobalOptions & Pick<EventChoice, "only" | "except"> & { readonly weekend?: string; readonly tz?: string };
 
 export function addCalendar(program: Command, context: Context): void {
   const calendar = program.command("calendar").description("manage holidays on which jobs don't run");
@@ -28,6 +34,8 @@ export function addCalendar(program: Command, context: Context): void {
     .description("replace a calendar's holidays with the all-day events in a file")
     .option("--weekend <days>", "weekly days off, like SAT,SUN, or `none`; unchanged by default")
     .option("--tz <zone>", "the calendar's time zone, if the file writes whole days in UTC and names none")
+    .option("--only <pattern>", "take only events with this name, category or description; * matches any text; repeatable", collect)
+    .option("--except <pattern>", "leave out such events; repeatable", collect)
     .addHelpText("after", examples)
     .action(async (name: string, file: string, options: ImportOptions) => {
       await importDays(context, name, file, options);
@@ -63,7 +71,7 @@ async function importDays(context: Context, name: string, file: string, options:
   const { daysOffIn, withWholeCharacters } = await import("../import/icalendar/icalendar.ts");
   const text = await readWholeText(file, io, withWholeCharacters);
   const nowMs = io.system.wallMs();
-  const { dates, timed, untilYear } = daysOffIn(text, nowMs, options.tz);
+  const { dates, timed, untilYear } = daysOffIn(text, nowMs, options.tz, options);
   const shown = timed.slice(0, limits.importErrorsShown);
   for (const event of shown) io.stderr.write(`${event}: ignored, because it isn't an all-day event\n`);
   if (timed.length > shown.length) io.stderr.write(`and ${timed.length - shown.length} more events were ignored\n`);
@@ -77,6 +85,11 @@ async function importDays(context: Context, name: string, file: string, options:
   const set = await client.calendars.set(name, { dates, weekend });
   if (options.json) return out.json(set);
   out.line(`calendar ${name} has ${counted(set.dates.length, "holiday")}, the last on ${dates.at(-1)?.date}${weekendText(set.weekend)}`);
+  const [today = "", inAYear = ""] = [nowMs, nowMs + 366 * DAY_MS].map((ms) => new Date(ms).toISOString().slice(0, 10));
+  const coming = dates.filter(({ date }) => date >= today && date < inAYear);
+  for (const { date, name: own = "" } of coming.slice(0, HOLIDAYS_LISTED)) out.line(`  ${date} ${plain(own)}`.trimEnd());
+  if (coming.length > HOLIDAYS_LISTED)
+    out.line(`  and ${coming.length - HOLIDAYS_LISTED} more within a year; see \`pawl calendar get ${name}\``);
   if (set.never_due !== undefined) {
     const { count, job_ids: ids } = set.never_due;
     const jobs = `${ids.map(plain).join(", ")}${count > ids.length ? ` and ${count - ids.length} more` : ""}`;

@@ -90,6 +90,7 @@ export const conditions = {
   runs_stuck: { class: "warning", command: "pawl queue ls", find: stuckRuns },
   job_failing: { class: "warning", command: "pawl job ls", find: failingJobs },
   job_on_hold: { class: "warning", command: "pawl job ls", find: longHolds },
+  calendar_ends: { class: "warning", command: "pawl calendar ls", find: endingCalendars },
   call_denied: {
     class: "warning",
     command: "pawl token ls",
@@ -397,6 +398,15 @@ function tooFastSchedules({ fastSchedules = [] }: HealthFacts): Match[] {
     command: `pawl job why ${shellQuote(jobId)}`,
     privacy: { namespace, permission: "jobs:read", redacted: "a job's schedule is faster than its rate" },
   }));
+}
+
+function endingCalendars({ calendarEnds = [], nowMs }: HealthFacts): Match[] {
+  return calendarEnds
+    .filter(({ date }) => Date.parse(date) - nowMs < healthLimits.calendarNoticeMs)
+    .map(({ name, date }) => ({
+      subject: name,
+      text: `the calendar ${name} has no holidays after ${date}, so its jobs run on later ones`,
+    }));
 }
 
 function longHolds({ holds = [], nowMs }: HealthFacts): Match[] {

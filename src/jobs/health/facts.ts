@@ -98,6 +98,8 @@ export type HealthFacts = {
   readonly mixedRates?: readonly { readonly namespace: string; readonly jobType: string; readonly rate: string }[];
   /** For each namespace, a job whose schedule is faster than its rate. */
   readonly fastSchedules?: readonly { readonly namespace: string; readonly jobId: string; readonly rate: string }[];
+  /** The last holiday of each calendar that a job uses. */
+  readonly calendarEnds?: readonly { readonly name: string; readonly date: string }[];
   /** The longest hold in each namespace. */
   readonly holds?: readonly { readonly namespace: string; readonly jobId: string; readonly sinceMs: number }[];
   readonly outdatedSets?: readonly OutdatedSet[];

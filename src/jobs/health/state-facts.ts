@@ -39,6 +39,10 @@ export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajori
       return { namespace, count: jobs.size, jobId: definitionOf(state, job).jobId };
     }),
     holds: longestHolds(state),
+    calendarEnds: [...state.calendars.rows.values()].flatMap(({ name, dates }) => {
+      const date = dates.at(-1)?.date;
+      return date !== undefined && state.calendars.schedulesWith(name).size > 0 ? { name, date } : [];
+    }),
     outdatedSets: outdatedSets(state).flatMap((set) => {
       const [own, row] = [splitScheduleSet(set), findSet(state, set)];
       return own && row?.outdated ? { ...own, ...row.outdated, present: row.release ?? 0 } : [];

@@ -1,4 +1,4 @@
-// Reads days off from an iCalendar file. All-day events become days off, and other events are only listed. The file is rejected if any
+// Reads days off from an iCalendar file. Chosen all-day events become days off, and timed ones are only listed. The file is rejected if any
 // all-day event can't be read in full. Recurring events are expanded `YEARS_AHEAD` years into the future. Days before the start of last
 // year are dropped.
 
@@ -9,6 +9,7 @@ import { parseLocalTime } from "../../../base/time.ts";
 import type { Holiday } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import { localOf } from "../../../schedule/zone.ts";
+import { chosenEvents, type EventChoice } from "./choice.ts";
 import { contentOf, type CalendarEvent, type CalendarProperty } from "./events.ts";
 import { recurringDays } from "./recurrence.ts";
 
@@ -37,7 +38,7 @@ export function withWholeCharacters(bytes: Uint8Array): Uint8Array {
 }
 
 /** `timezone` applies to all-day events that are written in UTC. If it is omitted, the file must name its own zone. */
-export function daysOffIn(text: string, nowMs: number, timezone?: string): FoundDays {
+export function daysOffIn(text: string, nowMs: number, timezone?: string, choice: EventChoice = {}): FoundDays {
   const thisYear = new Date(nowMs).getUTCFullYear();
   const horizon = { from: Date.UTC(thisYear - 1, 0, 1) / DAY_MS, to: Date.UTC(thisYear + YEARS_AHEAD, 11, 31) / DAY_MS };
   const { events, zones } = contentOf(text);
@@ -47,16 +48,19 @@ export function daysOffIn(text: string, nowMs: number, timezone?: string): Found
     (event) => valueIn(event, "UID"),
   );
   const names = new Map<number, Set<string>>();
-  const timed: string[] = [];
+  const live = events.filter((event) => valueIn(event, "STATUS").toUpperCase() !== "CANCELLED");
+  const wholes = new Map(live.map((event) => [event, wholeDaysOf(event, zone)]));
+  const timed = live.filter((event) => wholes.get(event) === undefined).map(({ label }) => label);
+  const chosen = new Set(
+    chosenEvents(
+      live.filter((event) => wholes.get(event) !== undefined),
+      choice,
+    ),
+  );
   let untilYear: number | undefined;
-  for (const event of events) {
-    if (valueIn(event, "STATUS").toUpperCase() === "CANCELLED") continue;
+  for (const [event, whole] of wholes) {
+    if (whole === undefined || !chosen.has(event)) continue;
     const name = valueIn(event, "SUMMARY");
-    const whole = wholeDaysOf(event, zone);
-    if (whole === undefined) {
-      timed.push(event.label);
-      continue;
-    }
     const replaced = all(event, "RECURRENCE-ID").length > 0 ? [] : (exceptions.get(valueIn(event, "UID")) ?? []);
     const { firsts, isCut } = firstDaysOf(event, replaced, whole, horizon, zone);
     if (isCut) untilYear = thisYear + YEARS_AHEAD;
