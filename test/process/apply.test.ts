@@ -181,6 +181,12 @@ async function crontab(project: Project): Promise<void> {
   assert.match((await project.pawl("apply", file, "--tz", "UTC", "--yes")).stdout, /^web1: never applied[^]*Applied 1 change/);
   project.write("web1.cron", "0 4 1 1 * /bin/true backup\n");
   assert.match((await project.pawl("apply", "--tz", "UTC", "--yes", "--prune", file)).stdout, /"0 3 1 1 \*" -> "0 4 1 1 \*"/);
+  await project.pawl("apply", file, "--tz", "America/Santiago", "--yes");
+  assert.equal((await project.pawl("apply", file, "--check")).code, 0, "the job keeps its zone");
+  project.write("web1.cron", "0 4 1 1 * /bin/true backup --all\n");
+  assert.match((await project.pawl("apply", file, "--yes")).stderr, /would then run twice; nothing was changed\. Add --prune/);
+  assert.match((await project.pawl("apply", file, "--yes", "--prune=1")).stdout, /Applied 2 changes/);
+  for await (const { schedule } of project.client.jobs.list({ prefix: "true-" })) assert.equal(schedule?.timezone, "America/Santiago");
 }
 
 async function concurrentChanges(project: Project): Promise<void> {

@@ -1,6 +1,7 @@
 // Tests `pawl apply` and `pawl job import` on a real node, with placement, inputs, exit codes and plain-English schedules.
 
 import assert from "node:assert/strict";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { definitionOf } from "../../src/protocol/definition.ts";
@@ -134,14 +135,14 @@ async function tidiedUp(project: Project): Promise<void> {
   assert.match(await project.apply(1, "--check"), /\+ job ahead .*Plan: 1 to create, 1 unchanged/s);
 }
 
-async function ofelia(project: Project): Promise<void> {
-  project.write("ofelia.ini", '[job-local "clean"]\nschedule = @yearly\ncommand = true\n');
-  const dryRun = async (...flags: string[]): Promise<string> => {
-    const { stdout, stderr } = await project.pawl("job", "import", join(project.path, "ofelia.ini"), "--dry-run", ...flags);
+async function ownUser(project: Project): Promise<void> {
+  const importAs = async (user: string): Promise<string> => {
+    project.write("cron", `@yearly ${user} id -un\n`);
+    const { stdout, stderr } = await project.pawl("job", "import", join(project.path, "cron"), "--dry-run", "--user-column", "--node", "a");
     return stdout + stderr;
   };
-  assert.match(await dryRun(), /import with --node NAME/);
-  assert.doesNotMatch(await dryRun("--node", "a"), /import with --node NAME/);
+  assert.match(await importAs(userInfo().username), /1 new/);
+  assert.match(await importAs("someone"), new RegExp(`it ran as someone, but a runs commands as ${userInfo().username}`));
 }
 
 async function crontab(project: Project): Promise<void> {
@@ -211,6 +212,6 @@ test("import and apply, with placement, inputs and codes", async (t) => {
   await t.test("an apply never breaks a chain for a job that runs on every node", () => chainsAndEveryNode(project("chains")));
   await t.test("a dry run knows that no job can run after one on every node", () => chainOnEveryNode(project("dry")));
   await t.test("H25d: a one-shot that ran on every node doesn't run again once it is deleted", () => tidiedUp(project("tidied")));
-  await t.test("no note asks for a flag that was given", () => ofelia(project("ofelia")));
+  await t.test("a line of the user that runs commands needs no --run-as", () => ownUser(project("user")));
   await t.test("an imported crontab is adopted, and @reboot doesn't run", () => crontab(project("crontab")));
 });

@@ -17,4 +17,6 @@ export type Break = {
 // oxfmt-ignore
 export const breaks: readonly Break[] = [
   { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=6", now: "max_state_version=7" } },
+  { step: "refused without a placement", edit: { file: "README.md", was: "import - --dry-run", now: "import - --dry-run --one-node" } },
+  { step: "ran as another user", edit: { file: "docs/import.md", was: "import timers.txt", now: "import timers.txt --run-as root" } },
 ];

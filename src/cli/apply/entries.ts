@@ -33,6 +33,8 @@ export type ReadFiles = {
   readonly entries: ReadonlyMap<string, FileEntry>;
   readonly problems: readonly string[];
   readonly notes: readonly string[];
+  /** The ids of the jobs that come from lines of a crontab. */
+  readonly lineIds: ReadonlySet<string>;
 };
 
 /** Only files up to this size are read to see if they contain nothing but comments. */
@@ -77,6 +79,7 @@ class EntryReader implements ReadFiles {
   readonly entries = new Map<string, FileEntry>();
   readonly problems: string[] = [];
   readonly notes: string[] = [];
+  readonly lineIds = new Set<string>();
   private readonly flags: ReadingFlags;
   /** True if no import flags were given. The fast YAML reader doesn't support them, so it is used only in that case. */
   private readonly hasNoFlags: boolean;
@@ -110,9 +113,10 @@ class EntryReader implements ReadFiles {
     if ("listed" in source) return this.readLines(file, source.listed);
     // If piped input has no entries, the command that produced it has most likely failed.
     if (source.isEmpty === true) throw new PawlError("config", `${file} has no entries`);
-    const imported = source.isCrontab ? await matchedWithCluster(source.brought, this.client) : source.brought;
+    const { imported } = await matchedWithCluster(source, options, true, this.client);
     this.addAll(file, imported);
-    const tzNotes = this.flags.tz === undefined ? zoneNotes(source, options.timezone) : [];
+    if (imported.formerIdsAt !== undefined) for (const { job } of imported.jobs) this.lineIds.add(String(job.job_id));
+    const tzNotes = this.flags.tz === undefined ? zoneNotes({ ...source, brought: imported }, options.timezone) : [];
     for (const note of [...imported.notes, ...tzNotes]) this.notes.push(`${file}: ${note}`);
   }
 
@@ -192,7 +196,9 @@ class EntryReader implements ReadFiles {
   }
 
   /** Expands bare date strings, and adds the holidays from the iCalendar file named by `ics`. */
-  private async calendarOf({ ics, ...fields }: Fields, file: string): Promise<Fields> {
+  private async calendarOf({ ics, only, except, ...fields }: Fields, file: string): Promise<Fields> {
+    if (ics === undefined && (only ?? except) !== undefined)
+      throw new PawlError("invalid", "only and except choose events, so they need ics");
     const { dates = [] } = fields;
     if (!Array.isArray(dates)) return fields;
     const own = dates.map((date: unknown) => (typeof date === "string" ? { date } : date));
@@ -200,7 +206,8 @@ class EntryReader implements ReadFiles {
     if (typeof ics !== "string") throw new PawlError("invalid", "ics: expected the path of an iCalendar file");
     const { daysOffIn, withWholeCharacters } = await import("../import/icalendar/icalendar.ts");
     const text = textOfFile(withWholeCharacters(readNamedFile(resolve(dirname(file), ics))), ics);
-    const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz));
+    const choice = { only: patternsIn(only), except: patternsIn(except), flag: (name: string): string => `the field ${name}` };
+    const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz, choice));
     if (timed.length > 0) {
       const more = timed.length > SKIPPED_SHOWN ? ` and ${timed.length - SKIPPED_SHOWN} more` : "";
       this.notes.push(`${ics}: ignored events that aren't all-day: ${timed.slice(0, SKIPPED_SHOWN).join(", ")}${more}`);
@@ -216,6 +223,10 @@ function sizeLimitOf(path: string, mayBePlain: boolean, obstacle: YamlObstacle |
   if (mayBePlain && statSync(path).size > limits.importHeldMaxBytes) return `${plain}, the limit for YAML; split it, or use JSON`;
   if (obstacle === undefined) return `${usual}; only JSON can be larger, or a .yaml file of Pawl's own entries, without import flags`;
   return `${usual}, and has ${obstacle.what} on line ${obstacle.line}; split the file, or change that to raise the limit to ${plain}`;
+}
+
+function patternsIn(value: unknown): string[] {
+  return [value ?? []].flat().map(String);
 }
 
 function inFile<T>(file: string, read: () => T): T {

@@ -26,6 +26,7 @@ export type FullPlan = Pick<AppliedName, "name" | "version" | "last_apply"> & {
 export type PlanInput = {
   readonly name: string;
   readonly entries: ReadonlyMap<string, FileEntry>;
+  readonly lineIds: ReadonlySet<string>;
   readonly adopts: boolean;
   readonly prunes: boolean;
 };

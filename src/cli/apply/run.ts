@@ -14,7 +14,9 @@ import { progress } from "../progress.ts";
 import { executePlan } from "./execute.ts";
 import { headCommit, commitDetails, gitIn, isUnrelated, compareCommits, type CommitOrder, type RunGit } from "./git-commit.ts";
 import { readFiles } from "./entries.ts";
-import { entryProblems, makePlan, problemOf, type PlanInput, type FullPlan } from "./plan.ts";
+import { CRONTAB_ID } from "../import/derive-ids.ts";
+import { bothWouldRun, isActive } from "../import/vanished-lines.ts";
+import { createdJobs, entryProblems, makePlan, problemOf, type PlanInput, type FullPlan } from "./plan.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
 import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./print-plan.ts";
 
@@ -47,9 +49,9 @@ export async function runApply(pathArg: string | undefined, given: ApplyFlags, c
   // Keep going if stdout closes. Otherwise `pawl apply --yes | head` would exit with 0 partway through the plan.
   if (flags.check || !flags.dryRun) context.outliveOutput?.();
   const client = context.connect(flags);
-  const { entries, problems, notes } = await readFiles(path, flags, client, context);
+  const { entries, problems, notes, lineIds } = await readFiles(path, flags, client, context);
   for (const note of notes) context.io.stderr.write(`note: ${plain(note)}\n`);
-  const order = { name, entries, adopts: flags.adopt === true, prunes: flags.prune !== undefined };
+  const order = { name, entries, lineIds, adopts: flags.adopt === true, prunes: flags.prune !== undefined };
   if (problems.length > 0) throw refusal("config", [...problems, ...(await entryProblems(client, order))], NOTHING, flags, context);
   await new ApplyRun(client, order, path, flags, context).run();
 }
@@ -134,6 +136,7 @@ class ApplyRun {
     if (plan.problems.length > 0) throw refusal("unprocessable", plan.problems, this.soFar, flags, context);
     if (!flags.check && !flags.dryRun) this.checkRepository(plan);
     if (!flags.json) showPlan(plan, order.prunes, context.out);
+    if (!flags.check) await this.checkEditedLines(plan);
     const counts = countsOf(plan, order.prunes);
     const changes = changeCount(counts);
     if (flags.check || flags.dryRun) {
@@ -171,6 +174,16 @@ class ApplyRun {
     const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
     const hint = `Give each repository its own --name. If this is the same one, add --name ${name}`;
     throw new PawlError("conflict", `${other}; ${this.soFar}. ${hint}`);
+  }
+
+  private async checkEditedLines({ wanted, left }: FullPlan): Promise<void> {
+    const { lineIds, prunes } = this.order;
+    const added = createdJobs(wanted).flatMap(({ name, plan }) => (plan.action === "create" && lineIds.has(name) ? name : []));
+    const gone = left.flatMap(({ kind, name }) => (kind === "job" && CRONTAB_ID.test(name) ? name : []));
+    if (prunes || added.length === 0 || gone.length === 0) return;
+    const vanished = [...(await this.client.jobs.find(gone)).values()].filter(isActive).map((job) => job.job_id);
+    const ways = "Add --prune to delete old jobs, or first use `pawl job rm` or `pawl job pause`";
+    if (vanished.length > 0) throw new PawlError("conflict", `${bothWouldRun(added, vanished)}; ${this.soFar}. ${ways}`);
   }
 
   private checkOrder(plan: FullPlan, age: CommitOrder): void {

@@ -14,7 +14,7 @@ export function addImport(job: Command, context: Context): void {
     .option("--dry-run", "show when and where each job would run, and change nothing")
     .option("--print-templates", "print the pod templates that CronJobs need, and import nothing")
     .option("--update", "update existing jobs that differ")
-    .option("--keep", "leave existing jobs unchanged");
+    .option("--keep", "leave existing jobs unchanged; with --update, only those whose lines are gone");
   addReadingOptions(importing)
     .option("--key <key>", "idempotency key for the whole import; derived from its lines by default")
     .option("--from <line>", "skip this many lines, to resume an earlier import")

@@ -5,6 +5,8 @@ import { hash } from "node:crypto";
 
 const NAME_CHARS = 40;
 const HASH_CHARS = 6;
+/** Only the ids of a crontab's lines end like this. */
+export const CRONTAB_ID = /-[0-9a-f]{6}(?:-\d+)?$/;
 // oxfmt-ignore
 /** Wrappers and interpreters, which are skipped when naming a job. */
 const wrappers: ReadonlySet<string> = new Set([
@@ -32,7 +34,7 @@ export class UniqueNames {
 }
 
 /** Extracts the program's name, such as "backup" from ". ~/.profile; $HOME/bin/backup.sh >> log 2>&1". */
-function programOf(command: string): string {
+export function programOf(command: string): string {
   const bare = command
     .replace(/(^|[;&|]\s*)(?:\.|source)\s+[^\s;&|]+/g, "$1")
     .replace(/(?:(?<=^|\s)\d)?[<>]+&?\s*[^\s;&|()]+/g, " ")

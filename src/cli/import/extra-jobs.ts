@@ -6,13 +6,13 @@ import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
+import { CRONTAB_ID } from "./derive-ids.ts";
 import { withEachLine } from "./line-stream.ts";
 import { textIn, type Fields } from "./unknown-values.ts";
 import { jobInLine, tagsOf } from "./placement.ts";
 import type { Source } from "./source.ts";
 
 const IDS_SHOWN = 5;
-const CRONTAB_ID = /-[0-9a-f]{6}(?:-\d+)?$/;
 const alive: ReadonlySet<string> = new Set(["scheduled", "waiting", "paused", "queued", "running"]);
 
 export class JobsOfFile {

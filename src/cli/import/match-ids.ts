@@ -1,32 +1,72 @@
-// Queries the cluster before an import, to find the ids of jobs that already exist and to check that each placement matches a node.
+// Queries the cluster before an import, to match the file with the jobs that already exist, and with the nodes that would run it.
 
 import { ignoreErrors } from "../../base/fallbacks.ts";
-import type { Client } from "../../client/index.ts";
-import type { ImportedFile, ImportedJob, RefusedEntry } from "./imported-jobs.ts";
+import { joinWithAnd } from "../../base/values.ts";
+import type { Client, Job } from "../../client/index.ts";
+import { KEEP_BACKGROUND } from "../../definition/background.ts";
+import { mailVariables } from "./crontab/variables.ts";
+import { refusing, type ImportedFile, type ImportedJob } from "./imported-jobs.ts";
 import { nodeIn, requiredTags, tagsOf, type ImportPlace } from "./placement.ts";
+import { onSameMachine } from "./same-machine.ts";
+import type { BroughtSource, SourceOptions } from "./source.ts";
+import { inStoredZones } from "./stored-zones.ts";
+import { definedFields, recordIn } from "./unknown-values.ts";
+import { vanishedJobs } from "./vanished-lines.ts";
 
-/** Reuses the ids of existing jobs. Rejects a line whose job already runs on another node, since an update would move the job. */
-export async function matchedWithCluster(imported: ImportedFile, client: Client): Promise<ImportedFile> {
-  const idsOf = ({ job, line }: ImportedJob): string[] => [job.job_id ?? "", ...(imported.formerIdsAt?.(line) ?? [])];
-  const ids = imported.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id));
+/** `added` are the jobs that don't exist yet. `vanished` are the active jobs that seem to be from lines that the crontab no longer has. */
+export type MatchedFile = { readonly imported: ImportedFile; readonly added: readonly ImportedJob[]; readonly vanished: readonly Job[] };
+
+/** Stored jobs keep their ids and zones. `isUpdate` says whether they may change. */
+export async function matchedWithCluster(
+  source: BroughtSource,
+  options: SourceOptions,
+  isUpdate: boolean,
+  client: Client,
+): Promise<MatchedFile> {
+  const { brought, isCrontab, inZone } = source;
+  const mayMove = inZone !== undefined && options.namedZone === undefined && brought.jobs.some((each) => each.hasDefaultZone === true);
+  if (!isCrontab && !mayMove) return { imported: await onSameMachine(brought, options, client), added: [], vanished: [] };
+  const idsOf = ({ job, line }: ImportedJob): string[] => [job.job_id ?? "", ...(brought.formerIdsAt?.(line) ?? [])];
+  const ids = brought.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id));
   // Ignore a "forbidden" error, so that a user who can submit jobs but can't read them can still import.
   const existing = await client.jobs.find(ids).catch(ignoreErrors("forbidden"));
-  const jobs: ImportedJob[] = [];
-  const refused: RefusedEntry[] = [...imported.refused];
-  for (const each of imported.jobs) {
-    const found = idsOf(each)
-      .map((id) => existing?.get(id))
-      .find((job) => job !== undefined);
-    const [here, there] = [nodeIn(tagsOf(each.job)), nodeIn(tagsOf(found ?? {}))];
-    const isElsewhere = here !== undefined && there !== undefined && here !== there;
-    if (found === undefined) jobs.push(each);
-    else if (!isElsewhere) jobs.push({ ...each, job: { ...each.job, job_id: found.job_id } });
-    else {
-      const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: \`pawl job update ${found.job_id} --node ${here}\``;
-      refused.push({ line: each.line, text: each.text, reason: `${found.job_id} already runs on ${there}. ${hint}` });
-    }
-  }
-  return { ...imported, jobs, refused };
+  const stored = brought.jobs.map((each) => idsOf(each).flatMap((id) => existing?.get(id) ?? [])[0]);
+  const firstNew = brought.formerIdsAt && brought.jobs.find((_, at) => stored[at] === undefined);
+  const namespace = firstNew?.job.namespace ?? stored.find((job) => job !== undefined)?.namespace;
+  const vanished = firstNew === undefined ? [] : await vanishedJobs(firstNew, new Set(ids), namespace, options, client);
+  // Without an update, a file that shares no job with the cluster is another file.
+  const { imported: zoned, zones } = mayMove
+    ? inStoredZones(brought, inZone, stored, isUpdate ? vanished : [])
+    : { imported: brought, zones: [] };
+  const jobs = zoned.jobs.map((each, at) => (isCrontab ? asStored(each, stored[at], isUpdate) : each));
+  const notes =
+    zones.length === 0 ? [] : [`times stay in ${joinWithAnd([...zones])}, like those of the stored jobs; use --tz to change that`];
+  const storedOf = ({ job }: ImportedJob): Job | undefined => existing?.get(job.job_id ?? "");
+  const staying = refusing({ ...zoned, jobs, notes: [...zoned.notes, ...notes] }, (each) =>
+    isCrontab ? whyMoved(each, storedOf(each)) : undefined,
+  );
+  const imported = await onSameMachine(staying, options, client);
+  return { imported, added: imported.jobs.filter((each) => storedOf(each) === undefined), vanished };
+}
+
+/** Imports up to 0.7.0 left out some environment variables. Their jobs count as unchanged, and get those with an update. */
+function asStored(each: ImportedJob, stored: Job | undefined, isUpdate: boolean): ImportedJob {
+  if (stored === undefined) return each;
+  const job = { ...each.job, job_id: stored.job_id };
+  if (isUpdate || KEEP_BACKGROUND in recordIn(stored, "payload", "env")) return { ...each, job };
+  const env = Object.entries(recordIn(job, "payload", "env")).filter(
+    ([name]) => name in recordIn(stored, "payload", "env") || ![KEEP_BACKGROUND, ...mailVariables].includes(name),
+  );
+  const payload = definedFields({ ...recordIn(job, "payload"), env: env.length === 0 ? undefined : Object.fromEntries(env) });
+  return { ...each, job: { ...job, payload } as ImportedJob["job"] };
+}
+
+/** An update would move a job that already runs on another node. */
+function whyMoved({ job }: ImportedJob, stored: Job | undefined): string | undefined {
+  const [here, there] = [nodeIn(tagsOf(job)), nodeIn(tagsOf(stored ?? {}))];
+  if (here === undefined || there === undefined || here === there) return undefined;
+  const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: \`pawl job update ${job.job_id} --node ${here}\``;
+  return `${job.job_id} already runs on ${there}. ${hint}`;
 }
 
 /** Returns a note for each placement that matches no node. Placements come from both the flags and the file. */

@@ -33,7 +33,8 @@ export function readOptionsOf(flags: ReadingFlags): SourceOptions {
 
 export function zoneNotes(source: Source, timezone: string): string[] {
   const jobs = "brought" in source ? source.brought.jobs : [];
-  if (!jobs.some((job) => job.hasDefaultZone === true)) return [];
+  if (!("brought" in source) || !jobs.some((job) => job.hasDefaultZone === true)) return [];
   const hasOwn = jobs.some(({ job, hasDefaultZone }) => hasDefaultZone !== true && (job.schedule?.cron ?? job.schedule?.any_of));
-  return [`${hasOwn ? "times without a zone of their own" : "times"} are in ${timezone}, this machine's time zone; use --tz to change it`];
+  const zone = source.isCrontab ? `${timezone}, this machine's time zone` : "UTC, which is assumed to be the old server's time zone";
+  return [`${hasOwn ? "times without a zone of their own" : "times"} are in ${zone}; use --tz to change it`];
 }

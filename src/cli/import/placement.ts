@@ -11,11 +11,8 @@ import { listIn, recordIn, textIn, type Fields } from "./unknown-values.ts";
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 
 export const NEEDS_A_PLACE = "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG";
-/** Notes that are omitted if a placement flag is given. */
-export const placeAdvice = {
-  ofelia: "it needs the machine that ofelia ran on; on a cluster, import with --node NAME",
-  dkron: "it runs on every member, because its tags have no count; for one node, add --one-node",
-} as const;
+/** This note is omitted if a placement flag is given. */
+export const DKRON_PLACE_ADVICE = "it runs on every member, because its tags have no count; for one node, add --one-node";
 const NODE_TAG = "node:";
 
 export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): ImportPlace | undefined {

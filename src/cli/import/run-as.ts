@@ -3,14 +3,11 @@
 import { typeable } from "../../base/values.ts";
 import { recordIn, textIn, type Fields } from "./unknown-values.ts";
 
-/** Notes that end with this text are omitted if --run-as is given. */
-export const RUN_AS_ADVICE = "commands run as the node's user, unless you add --run-as root";
-
 /** -n disables the password prompt. -E keeps the job's environment, including secrets. -H sets HOME for the target user. */
 const SUDO = ["sudo", "-nEH"] as const;
 /** sudo drops these variables even with -E, so we pass them as arguments. Don't add others, as arguments show up in `ps` and logs. */
 const DROPPED = new RegExp(
-  "^(?:PATH|HOME|SHELL|IFS|CDPATH|ENV|BASH_ENV|ZDOTDIR|TMPDIR|TMPPREFIX|NLSPATH|TERMINFO(?:_DIRS)?|JAVA_TOOL_OPTIONS|LD_\\w+" +
+  "^(?:PATH|HOME|USER|SHELL|IFS|CDPATH|ENV|BASH_ENV|ZDOTDIR|TMPDIR|TMPPREFIX|NLSPATH|TERMINFO(?:_DIRS)?|JAVA_TOOL_OPTIONS|LD_\\w+" +
     "|PERL5?LIB|PERL5OPT|PYTHON(?:HOME|PATH|USERBASE)|RUBY(?:LIB|OPT)|NODE_(?:OPTIONS|PATH))$",
 );
 

@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
-import type { Client, ImportOptions, ImportProgress, RefusedLine } from "../../client/index.ts";
+import type { Client, ImportOptions, ImportProgress, Job, RefusedLine } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
@@ -14,12 +14,13 @@ import { readingWords, type ReadingFlags } from "../flags/import-options.ts";
 import { JobsOfFile } from "./extra-jobs.ts";
 import { RefusedFile } from "./imported-jobs.ts";
 import type { OnExisting, Settled } from "./existing.ts";
-import { matchedWithCluster, placeNotes } from "./match-ids.ts";
+import { matchedWithCluster, placeNotes, type MatchedFile } from "./match-ids.ts";
 import { readOptionsOf, zoneNotes } from "./options.ts";
 import { unguardedIn } from "./safeguards.ts";
 import type { EngineOf, WhyUnguarded } from "./schedulers/translation.ts";
 import { sourceOf, type Source } from "./source.ts";
 import { ImportTally } from "./report.ts";
+import { bothWouldRun, stemOf } from "./vanished-lines.ts";
 
 export type ImportFlags = GlobalOptions &
   ReadingFlags & {
@@ -39,7 +40,6 @@ const LINES_MAX = 999_999_999_999;
 export async function runImport(file: string, flags: ImportFlags, context: Context): Promise<void> {
   const from = numberOf(flags.from ?? "0", "--from", 0, LINES_MAX);
   const parallel = numberOf(flags.parallel ?? "", "--parallel", 1, limits.importRequestsMax);
-  if (flags.update && flags.keep) throw new PawlError("invalid", "give only one of --update and --keep");
   const askCluster = async (jobIds: readonly string[]): Promise<EngineOf | undefined> => {
     const { client } = tryConnect(flags, context);
     return client && (await import("./pod-templates.ts")).enginesIn(client, jobIds);
@@ -58,8 +58,10 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   if ("brought" in read && read.isEmpty === true) {
     notes.push(`${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
   }
-  const isMatched = client !== undefined && "brought" in read && read.isCrontab;
-  const matched = isMatched ? { ...read, brought: await matchedWithCluster(read.brought, client) } : read;
+  const found =
+    client !== undefined && "brought" in read ? await matchedWithCluster(read, options, flags.update === true, client) : undefined;
+  if (found !== undefined) refuseEditedLines(found, flags);
+  const matched = found === undefined ? read : { ...read, brought: found.imported };
   const inFile = flags.update ? new JobsOfFile(matched) : undefined;
   const source = inFile?.source ?? matched;
   const tally = new ImportTally(source, from);
@@ -70,6 +72,21 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   if (client !== undefined) for (const note of (await inFile?.notes(file, options.prefix, client)) ?? []) tally.note(note);
   if (trial === undefined) tally.tell(flags, context);
   else tally.tellTrial(trial.sum, trial.jobs, flags, context);
+}
+
+/** A plain import of a file that has nothing in common with the stored jobs is taken for a second crontab. */
+function refuseEditedLines({ imported, added, vanished: all }: MatchedFile, { update, keep }: ImportFlags): void {
+  const vanished = all.filter((job) => !job.managed_by);
+  if (keep || added.length === 0 || vanished.length === 0) return;
+  const isAlike = (job: Job): boolean =>
+    added.some((each) => stemOf(each.job) === stemOf(job) || each.job.schedule?.cron === job.schedule?.cron);
+  if (!update && added.length === imported.jobs.length && !vanished.some(isAlike)) return;
+  const problem = bothWouldRun(
+    added.map(({ job }) => String(job.job_id)),
+    vanished.map((job) => job.job_id),
+  );
+  const ways = "Delete old jobs with `pawl job rm`, add --keep to leave them running, or manage the file with `pawl apply --prune`";
+  throw new PawlError("conflict", `${problem}; nothing was imported. ${ways}`);
 }
 
 /** Also validates the jobs in a rejected file, so the user sees all problems at once. */

@@ -6,21 +6,20 @@ import { isObject } from "../../base/values.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { lenientText } from "../../base/bytes.ts";
 import { textOfFile, utf8Pieces } from "../../base/textfile.ts";
-import type { NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { isAnacrontab, readAnacrontab } from "./crontab/anacrontab.ts";
 import { RefusedFile, type ImportedFile } from "./imported-jobs.ts";
 import { isCrontab, readCrontab, type CrontabOptions } from "./crontab/crontab.ts";
-import { userColumnAt } from "./crontab/user-column.ts";
+import { ownerAt, userColumnAt } from "./crontab/user-column.ts";
 import { withEachLine } from "./line-stream.ts";
 import type { EngineOf, WhyUnguarded } from "./schedulers/translation.ts";
 import { listIn, recordIn, type Fields } from "./unknown-values.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
 import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
-import { jobInLine, localLockNotes, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } from "./placement.ts";
+import { jobInLine, localLockNotes, pileUpNotes, DKRON_PLACE_ADVICE, placedJob, recursWithOverlap } from "./placement.ts";
 import { isForeign } from "./schedulers/detect-json.ts";
-import { RUN_AS_ADVICE, jobAsUser, namedUser, runAsText } from "./run-as.ts";
+import { jobAsUser, namedUser, runAsText } from "./run-as.ts";
 import { readTimers } from "./systemd/timer.ts";
 import { isUnitText, loadUnits } from "./systemd/unit-files.ts";
 
@@ -31,13 +30,18 @@ type FileFormat = "lines" | "values" | "crontab" | "anacrontab" | "units" | "doc
 export type ListedSource = { readonly text: Chunks; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
 
 /** `isCrontab` is also true for anacrontabs and systemd timers. `isEmpty` means the file has only blank lines and comments. */
-export type Source =
-  | { readonly listed: ListedSource }
-  | { readonly brought: ImportedFile; readonly isCrontab: boolean; readonly isEmpty?: boolean };
+export type Source = { readonly listed: ListedSource } | BroughtSource;
+export type BroughtSource = {
+  readonly brought: ImportedFile;
+  readonly isCrontab: boolean;
+  readonly isEmpty?: boolean;
+  /** Reads the file again, with another zone for the times that name none. */
+  readonly inZone?: (timezone: string) => ImportedFile;
+};
 
 /**
- * With `isOneNode`, a Dkron job runs on a single node unless its tags specify a node count. `labels` are added to every job. `namespace` is
- * the default namespace. `overlap` applies only to jobs that allow overlapping runs.
+ * With `isOneNode`, a job runs on any one node, unless it is a Dkron job whose tags specify a count. `labels` are added to every job.
+ * `namespace` is the default namespace. `overlap` applies only to jobs that allow overlapping runs.
  */
 export type SourceOptions = CrontabOptions & {
   readonly isOneNode?: boolean;
@@ -81,18 +85,16 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
     });
     return { listed: { ...source.listed, text, bytes: undefined } };
   }
-  const wrapped = (job: NewJob): NewJob => (runAs !== undefined && source.isCrontab ? jobAsUser(job, namedUser(job) ?? runAs) : job);
-  const jobs = source.brought.jobs.map((each) => ({ ...each, job: adjusted(wrapped(each.job)) }));
-  const outdated = [...(place === undefined ? [] : Object.values(placeAdvice)), ...(runAs === undefined ? [] : [RUN_AS_ADVICE])];
-  const notes = source.brought.notes.filter((note) => !outdated.some((advice) => note.endsWith(advice)));
-  return {
-    ...source,
-    brought: {
-      ...source.brought,
-      jobs,
-      notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job)), ...localLockNotes(jobs.map(({ job }) => job))],
-    },
+  const finished = (file: ImportedFile): ImportedFile => {
+    const jobs = file.jobs.map((each) => {
+      const job = runAs !== undefined && source.isCrontab ? jobAsUser(each.job, namedUser(each.job) ?? runAs) : each.job;
+      return { ...each, ...(source.isCrontab && { isOfOneMachine: true }), job: adjusted(job) };
+    });
+    const notes = file.notes.filter((note) => place === undefined || !note.endsWith(DKRON_PLACE_ADVICE));
+    return { ...file, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job)), ...localLockNotes(jobs.map(({ job }) => job))] };
   };
+  const { inZone } = source;
+  return { ...source, brought: finished(source.brought), ...(inZone && { inZone: (timezone) => finished(inZone(timezone)) }) };
 }
 
 /**
@@ -139,20 +141,23 @@ async function parseSource(file: string, crontab: boolean, options: SourceOption
   }
   const { sizeLimit = `${SIZE_LIMIT}; only a JSON list of jobs can be that large` } = options;
   const text = textOfFile(await readAllBytes(whole, name, sizeLimit), name);
-  if (form === "crontab") {
-    return { brought: readCrontab(text, { ...options, userColumn: options.userColumn ?? userColumnAt(file) }), isCrontab: true };
+  const ofMachine = (read: (given: CrontabOptions) => ImportedFile): Source => {
+    const inZone = (timezone: string): ImportedFile => read({ ...options, timezone, owner: ownerAt(file) });
+    return { brought: inZone(options.timezone), isCrontab: true, inZone };
+  };
+  if (form === "crontab") return ofMachine((given) => readCrontab(text, { ...given, userColumn: given.userColumn ?? userColumnAt(file) }));
+  if (form === "anacrontab") return ofMachine((given) => readAnacrontab(text, given));
+  if (form === "units") {
+    const timers = await loadUnits(text, file, (path) => readWholeText(path, io));
+    return ofMachine((given) => readTimers(timers, given));
   }
-  if (form === "anacrontab") return { brought: readAnacrontab(text, options), isCrontab: true };
-  if (form === "units")
-    return { brought: readTimers(await loadUnits(text, file, (path) => readWholeText(path, io)), options), isCrontab: true };
-  if (form !== "document") return refuseForeign(text, name);
-  return { brought: await documentsIn(text, name, options, io.system.wallMs()), isCrontab: false };
+  return form === "document" ? documentsIn(text, name, options, io.system.wallMs()) : refuseForeign(text, name);
 }
 
-async function documentsIn(text: string, name: string, options: SourceOptions, nowMs: number): Promise<ImportedFile> {
+async function documentsIn(text: string, name: string, options: SourceOptions, nowMs: number): Promise<Source> {
   const { readDocuments } = await import("./documents/documents.ts");
-  const { namedZone: serverZone, prefix, isOneNode, runAs, namespace } = options;
-  const read = (engineOf: EngineOf, whyUnguarded?: WhyUnguarded): ImportedFile =>
+  const { namedZone, prefix, isOneNode, runAs, namespace } = options;
+  const read = (engineOf: EngineOf, whyUnguarded?: WhyUnguarded, serverZone = namedZone): ImportedFile =>
     readDocuments(text, name, { serverZone, prefix, isOneNode, runAs, namespace, engineOf, whyUnguarded, nowMs });
   const engine = options.isPods ? "kubernetes" : "docker";
   const cronJobs: string[] = [];
@@ -160,10 +165,12 @@ async function documentsIn(text: string, name: string, options: SourceOptions, n
     cronJobs.push(jobId);
     return engine;
   });
-  if (cronJobs.length === 0) return offline;
   const ids = cronJobs.filter((id) => /^[\w.:-]{1,128}$/.test(id));
-  const engineOf = options.isPods ? undefined : await options.askCluster?.(ids);
-  return read(engineOf ?? (() => engine), await options.askSafeguards?.(ids));
+  const hasCronJobs = cronJobs.length > 0;
+  const engineOf = (hasCronJobs && !options.isPods ? await options.askCluster?.(ids) : undefined) ?? (() => engine);
+  const whyUnguarded = hasCronJobs ? await options.askSafeguards?.(ids) : undefined;
+  const brought = hasCronJobs ? read(engineOf, whyUnguarded) : offline;
+  return { brought, isCrontab: false, inZone: (timezone) => read(engineOf, whyUnguarded, timezone) };
 }
 
 /** Detects the format from the start of the content, falling back to the file name. */

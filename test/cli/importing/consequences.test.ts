@@ -5,8 +5,6 @@ import { test } from "node:test";
 import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
 import { possibleUser } from "../../../src/cli/import/crontab/user-column.ts";
 import { localLockNotes, placedJob } from "../../../src/cli/import/placement.ts";
-import { readTimers } from "../../../src/cli/import/systemd/timer.ts";
-import { loadUnits } from "../../../src/cli/import/systemd/unit-files.ts";
 
 const options = { timezone: "UTC", userColumn: undefined, prefix: "" };
 const crontab = (...commands: readonly string[]): string => commands.map((command) => `0 1 * * * ${command}`).join("\n");
@@ -26,13 +24,4 @@ test("a lock is named if its jobs can run on different machines", () => {
   assert.match(localLockNotes(jobs).join("\n"), /^the lock \/run\/a.lock protects only one machine, so runs of \S+ and .*\nrun-one .*$/);
   assert.deepEqual(localLockNotes(jobs.map((job) => placedJob(job, { tags: ["node:web1"], isEveryNode: false }))), []);
   assert.deepEqual(localLockNotes(jobs.map((job) => placedJob(job, { tags: [], isEveryNode: true }))), []);
-});
-
-test("the units that a service started are named", async () => {
-  const service = "[Unit]\nWants=offsite.service\nAfter=network.target\nOnFailure=page.service\n[Service]\nExecStart=/bin/backup";
-  const text = `# /etc/systemd/system/a.timer\n[Timer]\nOnCalendar=daily\n\n# /etc/systemd/system/a.service\n${service}\n`;
-  assert.deepEqual(readTimers(await loadUnits(text, "-", async () => ""), options).notes.slice(-2), [
-    "a.timer: without Wants, the job doesn't start offsite.service, as systemd did",
-    "a.timer: without OnFailure, a failed run doesn't start page.service",
-  ]);
 });

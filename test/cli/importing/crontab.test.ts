@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { NewJob } from "../../../src/client/index.ts";
 import { isCrontab, readCrontab, type CrontabOptions } from "../../../src/cli/import/crontab/crontab.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 
 const place = { tags: ["node:web1"], isEveryNode: false };
 const options = { timezone: "Europe/Berlin", userColumn: undefined, prefix: "" };
@@ -29,7 +30,7 @@ test("in a 200-line server crontab, every line is a job, a setting, a comment, o
     ],
   );
   assert.deepEqual(
-    notes.map((note) => note.split(": not")[0]),
+    notes.map((note) => note.split(": ").slice(0, 2).join(": ")),
     ['line 10: MAILTO="ops@example.com"', "line 191: RANDOM_DELAY=30"],
   );
   const reported = new Set([...jobs, ...refused].map(({ line }) => line));
@@ -40,14 +41,14 @@ test("in a 200-line server crontab, every line is a job, a setting, a comment, o
 
 test("a job does what cron did", () => {
   const line = "\t0\t9  * * mon-fri   cd app && ./report --date=$(date +\\%F)  # weekdays";
-  const [job] = jobsOf("SHELL=/bin/bash", "HOME = /srv/shop", 'GREETING="a b" ', line);
+  const [job] = jobsOf("SHELL=/bin/bash", "USER=shop", "LOGNAME=shop", "HOME = /srv/shop", 'GREETING="a b" ', line);
   assert.deepEqual(job, {
     job_id: job?.job_id,
     job_type: "shell",
     schedule: { cron: "0 9 * * mon-fri", timezone: "Europe/Berlin" },
     payload: {
       argv: ["/bin/bash", "-c", "cd app && ./report --date=$(date +%F)  # weekdays"],
-      env: { HOME: "/srv/shop", GREETING: "a b", SHELL: "/bin/bash" },
+      env: { USER: "shop", HOME: "/srv/shop", GREETING: "a b", SHELL: "/bin/bash", ...keepingBackground },
       cwd: "~",
     },
     overlap: "allow",
@@ -61,13 +62,24 @@ test("text after the first unescaped % is stdin", () => {
     ["mail a%Hello,%%bye", "mail a", "Hello,\n\nbye\n"],
     ["mail a%Hello%", "mail a", "Hello\n"],
     ["date +\\%F", "date +%F", undefined],
-    ["echo 'a\\nb' \\\\ x", "echo 'a\\nb' \\\\ x", undefined],
+    ["echo 'a\\nb'", "echo 'a\\nb'", undefined],
+    ["cat%a\\\\b \\\\%c", "cat", "a\\\\b \\%c\n"],
     ["cat%100\\% sure", "cat", "100% sure\n"],
     ["cat%", "cat", undefined],
   ];
   for (const [line, command, stdin] of cases) {
-    assert.deepEqual(jobsOf(`0 0 * * * ${line}`)[0]?.payload, { command, cwd: "~", ...(stdin === undefined ? {} : { stdin }) }, line);
+    assert.deepEqual(
+      jobsOf(`0 0 * * * ${line}`)[0]?.payload,
+      { command, env: keepingBackground, cwd: "~", ...(stdin === undefined ? {} : { stdin }) },
+      line,
+    );
   }
+});
+
+test("a line is refused if crons disagree about it, or it would lack an environment variable", () => {
+  const reasonOf = (text: string): string => readCrontab(text, options).refused[0]?.reason ?? "";
+  assert.match(reasonOf(String.raw`0 3 * * * /opt/find 'a\\s*b'`), /as one backslash, and cronie as two; move the command into a script/);
+  assert.match(reasonOf("PAWL_TOKEN=a\n@daily pawl job ls"), /the environment variable of line 1/);
 });
 
 test("nicknames, zones, random times and comments", () => {
@@ -102,14 +114,14 @@ test("the user column is detected by name, or set explicitly", () => {
   assert.deepEqual(
     jobs.map(({ job }) => [job.labels, job.payload]),
     [
-      [{ user: "root" }, { command: "cd / && run-parts /etc/cron.hourly", cwd: "~" }],
-      [{ user: "www-data" }, { command: "/usr/bin/php cron.php", cwd: "~" }],
+      [{ user: "root" }, { command: "cd / && run-parts /etc/cron.hourly", env: keepingBackground, cwd: "~" }],
+      [{ user: "www-data" }, { command: "/usr/bin/php cron.php", env: keepingBackground, cwd: "~" }],
     ],
   );
-  assert.match(notes.join(), /user column, which lists root \(1\), www-data \(1\); .* unless you add --run-as root/);
+  assert.deepEqual([notes, jobs.map(({ formerUser }) => formerUser)], [[], ["root", "www-data"]]);
   const own = readCrontab("0 0 * * * alice backup", { ...options, userColumn: true });
-  assert.deepEqual(own.jobs[0]?.job.payload, { command: "backup", cwd: "~" });
-  assert.deepEqual(jobsOf("0 0 * * * alice backup")[0]?.payload, { command: "alice backup", cwd: "~" });
+  assert.deepEqual(own.jobs[0]?.job.payload, { command: "backup", env: keepingBackground, cwd: "~" });
+  assert.deepEqual(jobsOf("0 0 * * * alice backup")[0]?.payload, { command: "alice backup", env: keepingBackground, cwd: "~" });
 });
 
 test("ids depend on the command, not on its position or schedule", () => {
@@ -183,10 +195,10 @@ test("BSD's options and nicknames", () => {
   assert.deepEqual(
     jobs.map(({ payload, overlap }) => [payload, overlap]),
     [
-      [{ command: "/bin/a -n", cwd: "~" }, "allow"],
-      [{ command: "/bin/a", cwd: "~" }, "skip"],
-      [{ command: "/bin/a", cwd: "~" }, "allow"],
-      [{ command: "/bin/a", cwd: "~" }, "skip"],
+      [{ command: "/bin/a -n", env: keepingBackground, cwd: "~" }, "allow"],
+      [{ command: "/bin/a", env: keepingBackground, cwd: "~" }, "skip"],
+      [{ command: "/bin/a", env: keepingBackground, cwd: "~" }, "allow"],
+      [{ command: "/bin/a", env: keepingBackground, cwd: "~" }, "skip"],
     ],
   );
   assert.deepEqual([jobs[2]?.schedule?.cron, jobs[3]?.schedule], ["* * * * * *", { every: "PT5M", after_end: true }]);
@@ -204,11 +216,14 @@ test("BSD's options and nicknames", () => {
 test("@reboot runs at boot once it has a placement, and background commands are awaited", () => {
   const text = "@reboot a && b 2>&1 &\n@reboot screen -dmS w /bin/worker\n@daily a & b &";
   const { jobs, notes } = readCrontab(text, { ...options, place });
-  assert.deepEqual([jobs[0]?.job.schedule, jobs[0]?.job.payload], [{ at_boot: true }, { command: "a && b 2>&1", cwd: "~" }]);
-  assert.deepEqual(jobs[2]?.job.payload, { command: "a & b & wait", cwd: "~" });
+  assert.deepEqual(
+    [jobs[0]?.job.schedule, jobs[0]?.job.payload],
+    [{ at_boot: true }, { command: "a && b 2>&1", env: keepingBackground, cwd: "~" }],
+  );
+  assert.deepEqual(jobs[2]?.job.payload, { command: "a & b & wait", env: keepingBackground, cwd: "~" });
   assert.deepEqual(
     notes.map((note) => note.slice(0, 18)),
-    ["line 1: Pawl runs ", "line 2: Pawl stops"],
+    ["line 1: Pawl stops", "line 2: Pawl stops"],
   );
 });
 

@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isForeign } from "../../../src/cli/import/schedulers/detect-json.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";
 
 function shell(fields: object = {}, config: object = {}): object {
@@ -58,7 +59,12 @@ test("a command, with all the fields that the API returns", () => {
     labels: { team: "a" },
     paused: true,
     schedule: { cron: "0 0 4 * * *", timezone: "Europe/Berlin", dst: { gap: "skip", overlap: "both" }, end_at: "2030-01-01T00:00:00Z" },
-    payload: { argv: ["mail", "-s", "two words", "a b@c"], env: { A: "1", B: "x=y", ENV_JOB_NAME: "job1" }, cwd: "/app", stdin: "hi" },
+    payload: {
+      argv: ["mail", "-s", "two words", "a b@c"],
+      env: { A: "1", B: "x=y", ENV_JOB_NAME: "job1", ...keepingBackground },
+      cwd: "/app",
+      stdin: "hi",
+    },
     misfire: { policy: "skip" },
     overlap: "skip",
     retry: { max_attempts: 3 },
@@ -66,14 +72,13 @@ test("a command, with all the fields that the API returns", () => {
     resources: { memory_mb: 1536 },
   });
   const piped = onlyJob(shell({}, { shell: "1", command: "a | b" }));
-  assert.deepEqual(piped.job["payload"], { command: "a | b", env: { ENV_JOB_NAME: "job1" } });
+  assert.deepEqual(piped.job["payload"], { command: "a | b", env: { ENV_JOB_NAME: "job1", ...keepingBackground } });
 });
 
 test("tags decide between one node and all of them", () => {
   const rows: readonly (readonly [object | null, boolean | undefined, readonly string[] | undefined, RegExp])[] = [
     [null, true, undefined, /runs on every member/],
     [{ server: "true" }, true, undefined, /runs on every member/],
-    [{ server: "true:1" }, undefined, undefined, /not imported: the tag server=true/],
     [{ my_role: "web" }, true, ["my_role-web"], /my_role=web becomes the tag my_role-web/],
     [{ my_role: "web:1", role: "dkron:2" }, undefined, ["my_role-web"], /worker\.tags/],
   ];
@@ -85,11 +90,10 @@ test("tags decide between one node and all of them", () => {
 });
 
 test("a request keeps its timeout in seconds, and the statuses that count as success", () => {
-  const config = { headers: '["X-A: 1:2"]', body: "{}", timeout: "45", expectCode: "200,206", expectBody: "OK" };
-  const { job, notes } = onlyJob(http(config));
+  const config = { headers: '["X-A: 1:2"]', body: "{}", timeout: "45", expectCode: "200,206" };
+  const { job } = onlyJob(http(config));
   const payload = { url: "http://127.0.0.1/a", method: "GET", body: "{}", headers: { "X-A": "1:2" }, expected_status: [200, 206] };
   assert.deepEqual([job["payload"], job["timeout"], job["status_codes"]], [payload, "PT45S", undefined]);
-  assert.match(notes, /^line 1: not imported: expectBody/m);
   const lenient = onlyJob(http({ headers: "[]", expectCode: "", expectBody: "" }));
   assert.deepEqual([lenient.job["timeout"], lenient.job["status_codes"]], ["PT30S", "200-299=ok 400-599=ok"]);
   assert.doesNotMatch(lenient.notes, /expectBody/);
@@ -118,21 +122,23 @@ test("@manually becomes a job that is never due, with its other fields as usual"
 
 test("behavior differences get a note", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
-    [shell(), /assumed to be UTC; use --tz/],
     [shell({ schedule: "@daily", timezone: "Asia/Tokyo" }), /Dkron ignores a job's timezone/],
     [shell({ schedule: "@every 1h" }), /not its starting point/],
     [shell({ processors: { files: { forward: "true" }, syslog: {} } }), /not imported: the processors files, syslog/],
     [shell({ owner_email: "a@example.com" }), /owner_email/],
     [shell({ ephemeral: true }), /finishes after its first run/],
     [shell({ metadata: { "a b": "c" } }), /not imported: the label a b/],
-    [shell({ colour: "red" }, { su: "www" }), /not imported: su;.*not imported: colour/s],
-    [http({ tlsNoVerifyPeer: "true", debug: "true" }), /always checks certificates.*executor_config\.debug/s],
+    [shell({ colour: "red" }), /not imported: colour/],
+    [http({ tlsNoVerifyPeer: "true", debug: "true" }), /always checks certificates/],
   ];
   for (const [file, note] of rows) assert.match(onlyJob(file).notes, note);
 });
 
 test("a job whose work, schedule or placement would change is rejected", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
+    [shell({ tags: { server: "true:1" } }), /server=true/],
+    [http({ expectBody: "OK" }), /remove expectBody/],
+    [shell({}, { chroot: "/jail" }), /can't honour executor_config\.chroot/],
     [shell({ executor: "kafka" }), /^its `executor` is kafka/],
     [shell({ tags: { role: "web:2" } }), /runs on 2 nodes at a time/],
     [shell({ parent_job: "first" }), /after its parent on every node/],

@@ -7,6 +7,7 @@ import { test, type TestContext } from "node:test";
 import fc from "../../support/fc.ts";
 import { newJobs } from "../../support/newjobs.ts";
 import { createApi } from "../../../src/api/server.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { FakeBackend } from "../../api/fakebackend.ts";
 import { TOKEN, TestSystem } from "../../api/harness.ts";
 import { folder, ranWith, type Ran } from "../helpers.ts";
@@ -112,7 +113,6 @@ test("a second import changes nothing; --update changes what differs, --keep lea
   assert.deepEqual((await bring(other)).stdout, "submitted 0, unchanged 3\n");
   backend.jobs.delete("b");
   assert.equal((await bring(other)).stdout, "submitted 1, unchanged 2\n", "what was deleted since is made again");
-  assert.match((await bring(other, "--keep", "--update")).stderr, /only one of --update and --keep/);
 });
 
 test("if several lines have the same id, the last wins", async (t) => {
@@ -134,11 +134,14 @@ test("one command imports a crontab, and reports rejected lines with their text 
     ["note: line 1", "line 2: @reboot /opt/warm", "line 4: 0 25 * * * /opt/never", ""],
   );
   const [job] = backend.jobs.values();
-  assert.deepEqual([job?.spec.schedule.kind, job?.spec.payload], ["cron", { command: "/opt/ping", cwd: "~" }]);
+  assert.deepEqual(
+    [job?.spec.schedule.kind, job?.spec.payload],
+    ["cron", { command: "/opt/ping", env: { MAILTO: "ops@example.com", ...keepingBackground }, cwd: "~" }],
+  );
   const again = JSON.parse((await bring(text, "--tz", "Europe/Berlin", "--json")).stdout);
   assert.deepEqual([again.submitted, again.unchanged, again.refused, again.notes.length], [0, 1, 2, 1]);
   assert.equal(again.errors[0].text, "@reboot /opt/warm");
-  assert.match((await bring(text)).stderr, /note: times are in \S+, this machine's time zone; use --tz to change it/);
+  assert.match((await bring(text)).stderr, /note: times stay in Europe\/Berlin, like those of the stored jobs; use --tz/);
 });
 
 test("a dry run shows each job with its next times, and changes nothing", async (t) => {

@@ -55,7 +55,10 @@ test("all obstacles are named at once, for pods and for Docker", () => {
   assert.equal(templates, undefined);
   const mistyped = { ...cronJob({}, {}, { terminationGracePeriodSeconds: "30" }), metadata: { name: "größe" } };
   assert.match(asPods(mistyped).refused[0]?.reason ?? "", /GracePeriodSeconds: expected an integer.*metadata\.name: expected/);
-  assert.match(onlyReason(file), /2 pods.*5 fields.*several containers.*envFrom.*\(5\).*fieldRef; write its value instead$/);
+  assert.match(
+    onlyReason(file),
+    /2 pods.*5 fields.*several containers.*envFrom.*schedulingGates.*fieldRef; write its value instead.*podFailurePolicy/,
+  );
   assert.match(onlyReason(cronJob({}, {}, {}, { envFrom: [{}] })), /--print-templates$/);
 });
 

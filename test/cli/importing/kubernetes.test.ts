@@ -85,10 +85,7 @@ test("an image alone is enough, and the defaults that kubectl prints add no note
 
 test("behavior differences get a note", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
-    [cronJob(), /server's time zone here, which is assumed to be UTC; use --tz/],
-    [cronJob({}, { podFailurePolicy: { rules: [{}] } }), /not imported: podFailurePolicy/],
-    [cronJob({}, {}, { serviceAccountName: "a", hostNetwork: true }), /not imported: serviceAccountName, hostNetwork/],
-    [cronJob({}, {}, {}, { securityContext: { runAsUser: 7 } }), /not imported: securityContext/],
+    [cronJob({}, {}, { tolerations: [{ key: "a" }] }), /not imported: tolerations/],
     [cronJob({}, {}, {}, { image: "localhost:5000/tool" }), /pulls the image for every run/],
     [cronJob({}, {}, {}, { resources: { requests: { memory: "64Mi" } } }), /not imported: resources\.requests/],
   ];
@@ -103,6 +100,9 @@ test("a change in work or placement is rejected", () => {
   const volumes = [{ name: "v", persistentVolumeClaim: { claimName: "c" } }];
   const rows: readonly (readonly [object, RegExp])[] = [
     [cronJob({}, { completions: 5, parallelism: 2 }), /each run has 5 pods \(completions: 5, parallelism: 2\)/],
+    [cronJob({}, { podFailurePolicy: { rules: [{}] } }), /podFailurePolicy isn't supported/],
+    [cronJob({}, {}, { serviceAccountName: "a", hostNetwork: true }), /can't honour serviceAccountName, hostNetwork/],
+    [cronJob({}, {}, {}, { securityContext: { runAsUser: 7 } }), /can't honour securityContext/],
     [cronJob({}, { parallelism: 3 }), /each run has 3 pods \(parallelism: 3\)/],
     [cronJob({}, { parallelism: 0, completions: 1 }), /start no pods/],
     [cronJob({ schedule: "0 0 9 * * *" }), /Kubernetes expects 5 fields .* has 6/],

@@ -9,6 +9,7 @@ import { isAnacrontab, readAnacrontab } from "../../../src/cli/import/crontab/an
 import { withEachLine } from "../../../src/cli/import/line-stream.ts";
 import { importPlaceOf, placedJob, whereOf } from "../../../src/cli/import/placement.ts";
 import { triggerOf } from "../../../src/cli/import/dry-run/untimed.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { FakeBackend } from "../../api/fakebackend.ts";
 import { TOKEN, TestSystem } from "../../api/harness.ts";
 import { folder, ranWith, type Ran } from "../helpers.ts";
@@ -47,11 +48,11 @@ const daily = { schedule: { cron: "0 5 * * *" } };
 test("the sixth field of a file in cron.d is the user, whatever it is called", async (t) => {
   const { bring } = await machine(t);
   const commandOf = async (path: string, ...flags: string[]): Promise<unknown> =>
-    JSON.parse((await bring(path, "5 4 * * * gup update\n", "--dry-run", "--json", ...flags)).stdout).jobs[0].runs;
-  assert.equal(await commandOf("etc/cron.d/gup"), "update");
-  assert.equal(await commandOf("etc/crontab"), "update");
-  assert.equal(await commandOf("home/crontab"), "gup update");
-  assert.equal(await commandOf("etc/cron.d/gup", "--no-user-column"), "gup update");
+    JSON.parse((await bring(path, "5 4 * * * gup update\n", "--dry-run", "--json", "--run-as", "root", ...flags)).stdout).jobs[0].runs;
+  assert.equal(await commandOf("etc/cron.d/gup"), "as gup: update");
+  assert.equal(await commandOf("etc/crontab"), "as gup: update");
+  assert.equal(await commandOf("home/crontab"), "as root: gup update");
+  assert.equal(await commandOf("etc/cron.d/gup", "--no-user-column"), "as root: gup update");
 });
 
 test("a line that the last release imported under another name isn't imported twice", async (t) => {
@@ -191,8 +192,18 @@ test("an anacrontab is known by its lines, and keeps its names, hours and delays
   assert.deepEqual(
     jobs.map(({ line, job }) => [line, job.job_id, job.schedule, job.payload]),
     [
-      [4, "cron.daily", { cron: "6 3 * * *", timezone: "Europe/Berlin", jitter: "PT45M" }, { command: "date +%F   -u", cwd: "~" }],
-      [6, "monthly", { cron: "11 4 1 * *", timezone: "Europe/Berlin", jitter: "PT45M" }, { command: "a", cwd: "~" }],
+      [
+        4,
+        "cron.daily",
+        { cron: "6 3 * * *", timezone: "Europe/Berlin", jitter: "PT45M" },
+        { command: "date +%F   -u", env: keepingBackground, cwd: "~" },
+      ],
+      [
+        6,
+        "monthly",
+        { cron: "11 4 1 * *", timezone: "Europe/Berlin", jitter: "PT45M" },
+        { command: "a", env: keepingBackground, cwd: "~" },
+      ],
     ],
   );
   assert.deepEqual(

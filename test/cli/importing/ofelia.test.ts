@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { normalizeJob } from "../../../src/cli/import/compare.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { NOW_MS, ranWith } from "../helpers.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";
 
@@ -14,10 +15,13 @@ test("each job kind keeps its command", () => {
   const rows: readonly (readonly [string, object])[] = [
     [
       ini("job-local", "Command = touch 'a b' c\"\\\\\" d", "dir = /tmp/", "environment = A=1", "environment = B=x=y"),
-      { argv: ["touch", "a b", "c d"], env: { A: "1", B: "x=y" }, cwd: "/tmp/" },
+      { argv: ["touch", "a b", "c d"], env: { A: "1", B: "x=y", ...keepingBackground }, cwd: "/tmp/" },
     ],
-    [ini("job-local", "command = \"sh -c 'a; b # c'\" ; why"), { argv: ["sh", "-c", "a; b # c"] }],
-    [ini("job-local", String.raw`command = sh -c \"a b\" ` + "\\", "  {} > c d"), { argv: ["sh", "-c", "a b", "{}", "> c d"] }],
+    [ini("job-local", "command = \"sh -c 'a; b # c'\" ; why"), { argv: ["sh", "-c", "a; b # c"], env: keepingBackground }],
+    [
+      ini("job-local", String.raw`command = sh -c \"a b\" ` + "\\", "  {} > c d"),
+      { argv: ["sh", "-c", "a b", "{}", "> c d"], env: keepingBackground },
+    ],
     [
       ini("job-exec", "container = nginx", "command = /bin/bash /flush.sh", "user = www-data", "tty", "environment = A=1"),
       { argv: ["docker", "exec", "--user=www-data", "--tty", "--env=A=1", "nginx", "/bin/bash", "/flush.sh"] },
@@ -51,7 +55,7 @@ test("each job kind keeps its command", () => {
 test("behavior differences get a note, without passwords", () => {
   const { notes } = onlyJob(`[global]\nsmtp-password = hunter2\n\n${ini("job-local", 'command = sh -c "a b"; c', "save-folder = /x")}`);
   const wanted = [/^line 1: not imported: smtp-password;/, /^line 4: not imported: save-folder/m, /ends at the ;/, /single quotes do/];
-  for (const note of [...wanted, /--node NAME/, /assumed to be UTC/]) assert.match(notes, note);
+  for (const note of wanted) assert.match(notes, note);
   assert.doesNotMatch(notes, /hunter2/);
 });
 
@@ -107,7 +111,7 @@ test("the labels of a Compose file, by line", () => {
   assert.deepEqual(
     jobs.map(({ line, job }) => [line, job.job_id, job.schedule?.cron ?? job.schedule?.every, job.payload]),
     [
-      [8, "tick", "0 30 4 */2 * 1", { argv: ["sh", "-c", "echo $HOME"], env: { A: "1", B: "2" } }],
+      [8, "tick", "0 30 4 */2 * 1", { argv: ["sh", "-c", "echo $HOME"], env: { A: "1", B: "2", ...keepingBackground } }],
       [15, "uname", "PT5S", { argv: ["docker", "exec", "--user=root", "myshop-nginx-1", "uname", "-a"] }],
       [21, "dump", "@daily", { argv: ["docker", "exec", "--user=root", "postgres", "pg_dump", "--file=a"] }],
     ],

@@ -10,6 +10,7 @@ import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
 import { parseCalendarEvent } from "../../../src/cli/import/systemd/on-calendar.ts";
 import type { NewJob } from "../../../src/client/index.ts";
 import { compileSchedule } from "../../../src/schedule/schedule.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { TIMES_RECORDED, recordedRows, recordedTime } from "./recorded/tables.ts";
 
 function timesOf(schedule: NewJob["schedule"], from: string): string[] {
@@ -23,13 +24,13 @@ function timesOf(schedule: NewJob["schedule"], from: string): string[] {
 const options = { timezone: "UTC", userColumn: false, prefix: "" };
 
 test("a crontab line runs when cron ran it, even across DST changes", () => {
-  const noted: string[] = [];
+  const backward: string[] = [];
   for (const { text, zone, from, times } of recordedRows("cron")) {
-    const { jobs, notes } = readCrontab(`${text} true`, { ...options, timezone: zone });
-    if (notes.length > 0) noted.push(text);
+    const { jobs, refused } = readCrontab(`${text} true`, { ...options, timezone: zone });
+    if (refused.length > 0) backward.push(text);
     else assert.deepEqual(timesOf(jobs[0]?.job.schedule, from), times, `${text} in ${zone} from ${from}`);
   }
-  assert.deepEqual(noted, ["0 22-2 * * *", "0 9 * * fri-mon", "0 9 * * sat-sun"]);
+  assert.deepEqual(backward, ["0 22-2 * * *", "0 9 * * fri-mon", "0 9 * * sat-sun"]);
 });
 
 test("a line of an anacrontab runs when anacron ran it on a machine that was always on", () => {
@@ -73,7 +74,7 @@ test("a line with seconds runs when robfig/cron says, even across DST changes", 
   assert.ok(rows.length > 0);
   for (const { text, zone, from, times } of rows) {
     const [first] = readCrontab(`${text} /bin/poll`, { ...options, timezone: zone, sixth: "seconds" }).jobs;
-    assert.deepEqual(first?.job.payload, { command: "/bin/poll", cwd: "~" }, text);
+    assert.deepEqual(first?.job.payload, { command: "/bin/poll", env: keepingBackground, cwd: "~" }, text);
     assert.deepEqual(timesOf(first?.job.schedule, from), times, `${text} from ${from}`);
   }
 });
@@ -83,7 +84,7 @@ test("a line with a year runs when cronexpr says, or gets a note about DST", () 
   assert.ok(rows.length > 0);
   for (const { text, zone, from, times } of rows) {
     const { jobs, notes } = readCrontab(`${text} /bin/poll`, { ...options, timezone: zone, sixth: "years" });
-    assert.deepEqual(jobs[0]?.job.payload, { command: "/bin/poll", cwd: "~" }, text);
+    assert.deepEqual(jobs[0]?.job.payload, { command: "/bin/poll", env: keepingBackground, cwd: "~" }, text);
     const isAtChange = /^2027-(?:03|10)/.test(from);
     if (isAtChange) assert.match(notes.join(), /daylight saving time/, text);
     else assert.deepEqual(timesOf(jobs[0]?.job.schedule, from), times, text);

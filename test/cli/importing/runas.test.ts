@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
 import { jobAsUser } from "../../../src/cli/import/run-as.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { folder, ranWith } from "../helpers.ts";
 
 type Payload = { readonly argv: readonly string[]; readonly env?: Record<string, string>; readonly stdin?: string };
@@ -31,7 +32,7 @@ test("quotes, input, the shell and the crontab's variables survive, and no passw
     } = payloadOf(shell + settings + line);
     const printed = execFileSync(program, words, { env: { ...env, PATH: home }, input: stdin, encoding: "utf8" });
     assert.equal(printed, `-nEH -u www-data\n${home}\n/opt/my bin:/usr/bin:/bin /it's hunter2 50%\nit's input\n`);
-    assert.deepEqual([env, words.join().includes("hunter2")], [{ PGPASSWORD: "hunter2" }, false]);
+    assert.deepEqual([env, words.join().includes("hunter2")], [{ PGPASSWORD: "hunter2", ...keepingBackground }, false]);
   }
 });
 
@@ -42,14 +43,14 @@ test("a user can have a group or be a number, and a command can be a list of wor
   assert.deepEqual(jobAsUser(timer, "1000").payload, { argv: ["sudo", "-nEH", "-u", "#1000", "/bin/sh", "-c", script], cwd: "/" });
 });
 
-test("a service that never ran as root doesn't become root, and a lost privilege is named", async () => {
+test("a service that never ran as root doesn't become root, and one that would lose a privilege is refused", async () => {
   const dry = async (service: string, folder = "/etc/systemd/system"): Promise<string> => {
     const input = `# ${folder}/a.timer\n[Timer]\nOnCalendar=daily\n\n# ${folder}/a.service\n[Service]\nExecStart=/bin/true\n${service}\n`;
     return (await ranWith(["job", "import", "-", "--dry-run", "--run-as", "root"], { input })).stderr;
   };
-  assert.match(await dry("DynamicUser=yes"), /a.service didn't run as root/);
+  assert.match(await dry("DynamicUser=yes"), /can't honour DynamicUser/);
   assert.match(await dry("", "/home/anna/.config/systemd/user"), /a.service didn't run as root/);
-  assert.match(await dry("User=anna\nExecStartPre=+/bin/true"), /prefix \+ or ! run as the job's user/);
+  assert.match(await dry("User=anna\nExecStartPre=+/bin/true"), /can't run just one of its commands as root/);
   assert.doesNotMatch(await dry(""), /as root/);
 });
 
@@ -62,7 +63,6 @@ test("a dry run shows the user and the real command under the same id, and other
   const [plain, wrapped] = [await dry(input, "--user-column"), await dry(input, "--user-column", "--run-as", "root")];
   assert.match(wrapped, /^line 2: export-\w+\n.*\n {2}as www-data: php export.php\n/);
   assert.equal(wrapped.split("\n")[0], plain.split("\n")[0]);
-  assert.deepEqual([plain.includes("--run-as root"), wrapped.includes("--run-as root")], [true, false]);
   const dkron = (config: object): string =>
     JSON.stringify([{ name: "a", schedule: "@daily", executor: "shell", metadata: { user: "bob" }, executor_config: config }]);
   assert.match(await dry(dkron({ command: "date -u" }), "--run-as", "dkron"), /as dkron: exec date -u\n/);

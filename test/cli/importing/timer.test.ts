@@ -1,4 +1,4 @@
-// Importing a systemd timer and its service: the job runs what systemd ran, and every dropped setting is reported.
+// Importing a systemd timer and its service: the job runs what systemd ran, or is refused.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -11,6 +11,7 @@ import { readTimers } from "../../../src/cli/import/systemd/timer.ts";
 import { loadUnits } from "../../../src/cli/import/systemd/unit-files.ts";
 import { timeSpanMs } from "../../../src/cli/import/systemd/on-calendar.ts";
 import { parseCommand } from "../../../src/worker/shell/command.ts";
+import { keepingBackground } from "../../../src/definition/background.ts";
 import { folder, ranWith } from "../helpers.ts";
 
 const options = { timezone: "UTC", userColumn: undefined, prefix: "" };
@@ -44,7 +45,7 @@ test("a timer and its service become one job", async () => {
     "[Unit]",
     "Description=Nightly backup of %N",
     "After=network.target",
-    "ConditionACPower=true",
+    "After=postgresql.service",
     "[Service]",
     "Type=oneshot",
     "User=anna",
@@ -56,11 +57,12 @@ test("a timer and its service become one job", async () => {
     "  --all",
     "TimeoutStartSec=2h",
     "SuccessExitStatus=1 TEMPFAIL",
-    "PrivateTmp=yes",
+    "PrivateTmp=no",
+    "Nice=10",
     "[Install]",
     "WantedBy=multi-user.target",
   ].join("\n");
-  const { jobs, notes } = await pair("OnCalendar=*-*-* 04:00:00\nRandomizedDelaySec=10m\nPersistent=true\nWakeSystem=yes", service);
+  const { jobs, notes } = await pair("OnCalendar=*-*-* 04:00:00\nRandomizedDelaySec=10m\nPersistent=true", service);
   assert.deepEqual(
     jobs.map(({ job }) => job),
     [
@@ -81,8 +83,7 @@ test("a timer and its service become one job", async () => {
   );
   assert.deepEqual(notes, [
     "a.timer: the random delay is chosen once, as with FixedRandomDelay=yes",
-    "a.timer: User=anna isn't imported; commands run as the node's user, unless you add --run-as root",
-    "a.timer: not imported, so it runs without them: WakeSystem, ConditionACPower, PrivateTmp",
+    "a.timer: not imported: After=postgresql.service, Nice",
   ]);
   assert.deepEqual((await pair("OnCalendar=daily")).jobs[0]?.job.misfire, { policy: "skip" });
 });
@@ -169,6 +170,22 @@ test("steps, conditions and environment files behave as under systemd", async (t
   for (const [service, code, output] of cases) assert.deepEqual(await runService(service), [code, output], service);
 });
 
+test("Restart becomes retries, and KillMode=process keeps background processes", async () => {
+  const jobOf = async (settings: string) => (await pair("OnCalendar=daily", `${ONESHOT}\n${settings}`)).jobs[0]?.job;
+  assert.deepEqual((await jobOf("Restart=on-failure"))?.retry, { max_attempts: 5, backoff: "fixed", initial_delay: "PT0.1S", jitter: 0 });
+  assert.equal((await jobOf("Restart=on-failure\nRestartSec=30"))?.retry?.max_attempts, 1000);
+  assert.equal(
+    (await jobOf("Restart=on-failure\nRestartSec=30\n[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=3"))?.retry?.max_attempts,
+    3,
+  );
+  assert.deepEqual((await jobOf("KillMode=process"))?.payload, { argv: ["/bin/backup"], env: keepingBackground, cwd: "/" });
+});
+
+test("ExecStopPost runs after Pawl has stopped the command", async () => {
+  const service = "ExecStart=sh -c 'kill -TERM $$PPID $$$$'\nExecStart=echo never\nExecStopPost=echo ${SERVICE_RESULT} ${EXIT_STATUS}";
+  assert.deepEqual(await runService(service), [143, "timeout TERM\n"]);
+});
+
 test("an untranslatable unit is rejected with the setting and the reason", async () => {
   const cases: readonly (readonly [string, string, RegExp])[] = [
     ["OnBootSec=1min", ONESHOT, /--node NAME, --every-node or --tag TAG/],
@@ -181,6 +198,18 @@ test("an untranslatable unit is rejected with the setting and the reason", async
     ["OnCalendar=daily\nUnit=b.target", ONESHOT, /it starts b\.target/],
     ["OnCalendar=daily\nUnit=b.service", ONESHOT, /b\.service, which is missing/],
     ["OnCalendar=daily", `${ONESHOT}\nType=forking`, /Type=forking/],
+    [
+      "OnCalendar=daily\nWakeSystem=yes",
+      `${ONESHOT}\nPrivateTmp=yes\nNovelty=1`,
+      /can't honour WakeSystem, PrivateTmp, Novelty; .* a copy/,
+    ],
+    ["OnCalendar=daily", `${ONESHOT}\n[Unit]\nWants=network.target b.service\nOnFailure=c.service`, /honour Wants=b\.service, OnFailure;/],
+    ["OnCalendar=daily", `${ONESHOT}\n[Unit]\nConditionACPower=true\nConditionPathExists=|/a`, /ConditionACPower, ConditionPathExists/],
+    ["OnCalendar=daily", `${ONESHOT}\nRestart=always\nGroup=adm\nRuntimeDirectory=a`, /Restart, Group, RuntimeDirectory/],
+    ["OnCalendar=daily", `${ONESHOT}\nStandardOutput=file:/a`, /honour StandardOutput/],
+    ["OnCalendar=daily", `${ONESHOT} \${INVOCATION_ID}`, /only systemd sets \$INVOCATION_ID/],
+    ["OnCalendar=daily", `${ONESHOT}\nSuccessExitStatus=SIGHUP`, /SIGHUP isn't an exit code/],
+    ["OnCalendar=daily", `${ONESHOT}\nType=simple\nExecStartPost=/bin/a`, /beside its command/],
     ["OnCalendar=daily", `${ONESHOT}\nRemainAfterExit=yes`, /only once/],
     ["OnCalendar=daily", `${ONESHOT}\nRootDirectory=/jail`, /RootDirectory=/],
     ["OnCalendar=daily", `${ONESHOT} 'a`, /^ExecStart=.*a quote isn't closed/],

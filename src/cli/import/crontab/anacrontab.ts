@@ -43,7 +43,7 @@ export function isAnacrontab(text: string): boolean {
   return (isAnacron(first) || CRON_SETTING.test(first)) && lines.some(isAnacron) && hasNoCronLine;
 }
 
-export function readAnacrontab(text: string, { timezone, prefix }: CrontabOptions): ImportedFile {
+export function readAnacrontab(text: string, { timezone, prefix, owner: formerUser }: CrontabOptions): ImportedFile {
   const jobs: ImportedJob[] = [];
   const refused: RefusedEntry[] = [];
   const notes: string[] = [];
@@ -64,7 +64,7 @@ export function readAnacrontab(text: string, { timezone, prefix }: CrontabOption
       const payload = settings.payloadOf({ run, input: undefined });
       const job = { job_id: jobId, job_type: "shell", schedule, payload, overlap: "skip", ...onceWithoutLimit } as NewJob;
       lineOfId.set(jobId, origin.line);
-      jobs.push({ ...origin, job, hasDefaultZone: true });
+      jobs.push({ ...origin, job, hasDefaultZone: true, formerUser });
     } catch (error) {
       refused.push({ ...origin, reason: reasonIn(error) });
     }

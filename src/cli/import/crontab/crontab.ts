@@ -12,7 +12,6 @@ import { hasUserColumn, possibleUser } from "./user-column.ts";
 import { formerIdsIn } from "./legacy-ids.ts";
 import { UniqueNames } from "../derive-ids.ts";
 import { NEEDS_A_PLACE, type ImportPlace } from "../placement.ts";
-import { RUN_AS_ADVICE } from "../run-as.ts";
 
 export type CrontabOptions = {
   /** The time zone of the machine that the crontab came from. */
@@ -21,6 +20,8 @@ export type CrontabOptions = {
   readonly namedZone?: string | undefined;
   /** Whether the crontab has a user column before the command. If this is undefined, the column is detected automatically. */
   readonly userColumn: boolean | undefined;
+  /** Whose crontab it is, if its path shows that. */
+  readonly owner?: string | undefined;
   readonly prefix: string;
   /** If unset, lines with more than five time fields are rejected. */
   readonly sixth?: SixthField | undefined;
@@ -31,8 +32,8 @@ export type CrontabOptions = {
 
 const LOOKS_TIMED = /^-?[\d*@~]/;
 const DETACHES = /\bscreen\s+(?:-\S+\s+)*-\w*d|\btmux\s+new\S*\s.*-d\b|\s--(?:daemon|daemonize|fork)\b|\bsetsid\s|\bpm2\s|&\s*disown\b/;
-const STOPS_DAEMONS = "Pawl stops whatever a command leaves running in the background; start a daemon as a service instead";
-const WAITS_FOR_DAEMONS = "Pawl runs this in the foreground, and stops it after 30 days; if it's a daemon, leave it out of the import";
+const STOPS_DAEMONS = "Pawl stops this after 30 days, or when its node stops; if it's a daemon, leave it out of the import";
+const TWO_BACKSLASHES = "Debian's cron reads \\\\ as one backslash, and cronie as two; move the command into a script";
 
 /** True if the first non-comment line is a cron entry or setting, and at least one line runs a command. */
 export function isCrontab(text: string): boolean {
@@ -58,7 +59,6 @@ class Reader {
   private readonly jobs: ImportedJob[] = [];
   private readonly refused: RefusedEntry[] = [];
   private readonly notes: string[] = [];
-  private readonly users = new Map<string, number>();
   private readonly names: UniqueNames;
   private readonly settings = new CronSettings();
   private readonly options: CrontabOptions;
@@ -87,10 +87,8 @@ class Reader {
   }
 
   brought(): ImportedFile {
-    const { jobs, refused, notes, users, formerIdsAt } = this;
-    const counts = [...users].map(([user, count]) => `${user} (${count})`).join(", ");
-    const asUser = `not imported: the user column, which lists ${counts}; ${RUN_AS_ADVICE}`;
-    return { jobs, refused, notes: [...new Set(notes), ...(users.size === 0 ? [] : [asUser])], formerIdsAt };
+    const { jobs, refused, notes, formerIdsAt } = this;
+    return { jobs, refused, notes: [...new Set(notes)], formerIdsAt };
   }
 
   /** Saves a comment as the next job's description, unless it is a commented-out entry or a column header. */
@@ -130,11 +128,10 @@ class Reader {
     if (user !== "" && !isUserName(user)) throw unreadable(`expected a user before the command, got ${user}; see --no-user-column`);
     if (command === "") throw unreadable(user === "" ? "the command is missing" : `the command is missing after the user ${user}`);
     if ("at_boot" in schedule && place === undefined) throw unreadable(NEEDS_A_PLACE);
-    if (user !== "") this.users.set(user, (this.users.get(user) ?? 0) + 1);
-    const note = (text: string): void => void this.notes.push(`line ${origin.line}: ${text}`);
-    if (wrapsAround(time)) note("a range runs backward; Pawl wraps it around, but cron may never have run this line");
-    if (DETACHES.test(command)) note(STOPS_DAEMONS);
-    else if ("at_boot" in schedule && endsInBackground(command)) note(WAITS_FOR_DAEMONS);
+    if (wrapsAround(time)) throw unreadable("a range runs backward, which crons read differently; write two ranges, like 22-23,0-2");
+    if (withInput(command).run.includes("\\\\")) throw unreadable(TWO_BACKSLASHES);
+    if ("at_boot" in schedule && (DETACHES.test(command) || endsInBackground(command)))
+      this.notes.push(`line ${origin.line}: ${STOPS_DAEMONS}`);
     const job = {
       job_id: jobId,
       job_type: "shell",
@@ -146,7 +143,7 @@ class Reader {
       ...(user === "" ? {} : { labels: { user } }),
     } as NewJob;
     const hasDefaultZone = this.ownZone === undefined && "cron" in schedule;
-    this.jobs.push({ ...origin, job, hasDefaultZone });
+    this.jobs.push({ ...origin, job, hasDefaultZone, formerUser: user || this.options.owner });
   }
 
   /**

@@ -60,16 +60,9 @@ export function withoutOptions(text: string): { readonly command: string; readon
 
 /** As in cron, the text after the first unescaped % is the command's stdin. Each later % is a newline, and \% is a literal %. */
 export function withInput(command: string): CronCommand {
-  const parts = [""];
-  for (let at = 0; at < command.length; at++) {
-    const char = command[at] as string;
-    const isEscape = char === "\\" && at + 1 < command.length;
-    if (char === "%") parts.push("");
-    else if (isEscape) parts.push(`${parts.pop() ?? ""}${command[at + 1] === "%" ? "" : char}${command[at + 1] ?? ""}`);
-    else parts.push(`${parts.pop() ?? ""}${char}`);
-    if (isEscape) at++;
-  }
-  const [run = "", ...lines] = parts;
-  const input = lines.join("\n");
+  const [written = ""] = /^(?:[^\\%]|\\.?)*/s.exec(command) ?? [];
+  const run = written.replace(/\\./gs, (pair) => (pair === "\\%" ? "%" : pair));
+  // In the input, cron doesn't pair backslashes: any one escapes the % after it.
+  const input = command.slice(written.length + 1).replace(/\\?%/g, (found) => (found === "%" ? "\n" : "%"));
   return { run: run.trimEnd(), input: input === "" ? undefined : `${input.replace(/\n$/, "")}\n` };
 }

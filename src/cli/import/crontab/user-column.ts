@@ -2,7 +2,7 @@
 // the comments, and for well-known account names.
 
 import { realpathSync, statSync } from "node:fs";
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import { cronLineOf, firstWord, isUserName } from "./line.ts";
 
 // oxfmt-ignore
@@ -50,4 +50,10 @@ export function possibleUser(text: string): string | undefined {
 
 function restsOf(text: string): string[] {
   return text.split("\n").flatMap((line) => cronLineOf(line.trim(), true)?.rest ?? []);
+}
+
+/** A crontab in cron's spool has the name of its user. The system's anacrontab is root's. */
+export function ownerAt(file: string): string | undefined {
+  if (resolve(file).endsWith("/etc/anacrontab")) return "root";
+  return userColumnAt(file) === false && isUserName(basename(file)) ? basename(file) : undefined;
 }

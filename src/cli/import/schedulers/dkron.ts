@@ -3,11 +3,23 @@
 import { isUtf8 } from "node:buffer";
 import { parseText } from "../../../api/json.ts";
 import { formatDuration, parseInstant } from "../../../base/time.ts";
+import { keepingBackground } from "../../../definition/background.ts";
 import { definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { goDurationMs, goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
-import { RUN_AS_ADVICE, jobAsUser } from "../run-as.ts";
-import { placeAdvice } from "../placement.ts";
-import { NO_TIMEOUT, isSet, labelsOf, noteOthers, pairsOf, refuseEntry, safeName, tagOf, unlessEmpty } from "./translation.ts";
+import { jobAsUser } from "../run-as.ts";
+import { DKRON_PLACE_ADVICE } from "../placement.ts";
+import {
+  NO_TIMEOUT,
+  isSet,
+  labelsOf,
+  noteOthers,
+  pairsOf,
+  refuseEntry,
+  refuseOthers,
+  safeName,
+  tagOf,
+  unlessEmpty,
+} from "./translation.ts";
 import type { AddNote, TranslationOptions } from "./translation.ts";
 
 const DKRON: GoDialect = { tool: "Dkron", hasSeconds: true, library: 3 };
@@ -133,8 +145,9 @@ function placeOf(wanted: Fields, { isOneNode }: TranslationOptions, note: AddNot
   const own = pairs.filter(({ name, value }) => !["role=dkron", "server=true"].includes(`${name}=${value}`));
   const tags = own.map(({ name, value }) => tagOf(name, value, note));
   const isForServers = pairs.some(({ name, value }) => name === "server" && value === "true");
-  if (isForServers && (count === 1 || tags.length > 0)) note("not imported: the tag server=true; workers can run the job too");
-  if (count !== 1 && tags.length === 0) note(placeAdvice.dkron);
+  if (isForServers && (count === 1 || tags.length > 0))
+    refuseEntry("Pawl can't keep a job with server=true on members; give those a tag of their own, and use that");
+  if (count !== 1 && tags.length === 0) note(DKRON_PLACE_ADVICE);
   return { placement: tags.length === 0 ? undefined : { tags }, every_node: count === 1 ? undefined : true };
 }
 
@@ -142,13 +155,13 @@ function commandOf(config: Fields, name: string, note: AddNote): Fields {
   const command = textIn(config, "command")?.trim() || refuseEntry("it has no command");
   const input = Buffer.from(textIn(config, "payload") ?? "", "base64");
   if (!isUtf8(input)) refuseEntry("its payload is binary, and a command's input must be text");
-  if (isSet(config["su"])) note(`not imported: su; ${RUN_AS_ADVICE}`);
-  noteOthers(config, ["command", "shell", "env", "cwd", "timeout", "payload", "su", "mem_limit"], note, "executor_config.");
+  if (isSet(config["su"])) note({ formerUser: textIn(config, "su") });
+  refuseOthers(config, ["command", "shell", "env", "cwd", "timeout", "payload", "su", "mem_limit"], "executor_config.");
   return {
     payload: definedFields({
       ...(isTrue(textIn(config, "shell")) ? { command } : { argv: splitCommand(command) }),
       cwd: textIn(config, "cwd") || undefined,
-      env: { ...pairsOf((textIn(config, "env") ?? "").split(","), "=", "env"), ENV_JOB_NAME: name },
+      env: { ...pairsOf((textIn(config, "env") ?? "").split(","), "=", "env"), ENV_JOB_NAME: name, ...keepingBackground },
       stdin: input.toString() || undefined,
     }),
     timeout: timeoutOf(textIn(config, "timeout") || "0"),
@@ -193,12 +206,12 @@ function requestOf(config: Fields, note: AddNote): Fields {
   if (codes.some(Number.isNaN)) refuseEntry("expectCode: expected status codes like 200,206");
   note("Dkron follows redirects, and Pawl doesn't");
   if (codes.length === 0) note("without expectCode, an error status counts as success, as in Dkron; status_codes changes that");
-  if (isSet(config["expectBody"])) note("not imported: expectBody; only the status decides whether a run succeeded");
+  if (isSet(config["expectBody"])) refuseEntry("only the status decides whether a run succeeds; remove expectBody if that is enough");
   if (isTrue(textIn(config, "tlsNoVerifyPeer")) || isSet(config["tlsRootCAsFile"])) {
     note("not imported: tlsNoVerifyPeer and tlsRootCAsFile; Pawl always checks certificates, and http.ca_file adds your own CA");
   }
-  const known = ["url", "method", "headers", "body", "timeout", "expectCode", "expectBody", "tlsNoVerifyPeer", "tlsRootCAsFile"];
-  noteOthers(config, known, note, "executor_config.");
+  const known = ["url", "method", "headers", "body", "timeout", "expectCode", "debug", "tlsNoVerifyPeer", "tlsRootCAsFile"];
+  refuseOthers(config, known, "executor_config.");
   const pairs = Object.entries(pairsOf(headers.map(String), ":", "headers")).map(([name, text]) => [name, text.trim()] as const);
   return {
     payload: definedFields({

@@ -52,7 +52,7 @@ export function inGoZone(schedule: Schedule, timezone: string | undefined, tool:
     return schedule;
   }
   const zone = schedule.timezone ?? timezone;
-  if (zone === undefined) note(`${tool} uses its server's time zone here, which is assumed to be UTC; use --tz to change it`);
+  if (zone === undefined) note({ hasDefaultZone: true });
   if (zone === undefined || /^(?:Etc\/)?UTC$/.test(zone)) return { cron: schedule.cron };
   // robfig/cron follows the local clock: a time that DST skips doesn't run, and a time that DST repeats runs twice.
   return { cron: schedule.cron, timezone: zone, dst: { gap: "skip", overlap: "both" } };

@@ -4,7 +4,17 @@ import { isObject } from "../../../base/values.ts";
 import { limits } from "../../../limits.ts";
 import { parseQuantity } from "../../../kubernetes/notation.ts";
 import { listIn, definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
-import { isSet, isYamlTrue, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote, type Obstacles } from "./translation.ts";
+import {
+  isSet,
+  isYamlTrue,
+  noteOthers,
+  refuseEntry,
+  refuseOthers,
+  tagOf,
+  unlessEmpty,
+  type AddNote,
+  type Obstacles,
+} from "./translation.ts";
 
 type SecretReference = { readonly $secret: string };
 type Variables = ReadonlyMap<string, string | SecretReference>;
@@ -20,6 +30,12 @@ const CONTAINER_FIELDS = [
   "name", "image", "command", "args", "workingDir", "env", "resources", "volumeMounts", "imagePullPolicy",
   "terminationMessagePath", "terminationMessagePolicy",
 ];
+/** These only guide Kubernetes in placing a pod, or concern its API and services. */
+// oxfmt-ignore
+const HARMLESS_IN_POD = [
+  "affinity", "tolerations", "topologySpreadConstraints", "priority", "priorityClassName", "preemptionPolicy",
+  "automountServiceAccountToken", "enableServiceLinks",
+];
 
 export const POD_ADVICE = "to run it on Kubernetes, start with --print-templates";
 
@@ -34,9 +50,14 @@ export function podOf(pod: Fields, note: AddNote, obstacles: Obstacles): Fields 
   const policy = textIn(container, "imagePullPolicy") ?? (/:latest$|^(?:.*\/)?[^/:]+$/.test(image) ? "Always" : "IfNotPresent");
   if (policy === "Always") note("Kubernetes pulls the image for every run, but Pawl pulls it only if the node doesn't have it");
   if (policy === "Never") note("Kubernetes never pulls the image, but Pawl pulls it if the node doesn't have it");
-  noteOthers(pod, POD_FIELDS, note);
+  obstacles.check(() => refuseOthers(pod, [...POD_FIELDS, ...HARMLESS_IN_POD, "initContainers"]));
+  noteOthers(
+    pod,
+    Object.keys(pod).filter((name) => !HARMLESS_IN_POD.includes(name)),
+    note,
+  );
   noteIgnored(pod, note);
-  noteOthers(container, CONTAINER_FIELDS, note);
+  obstacles.check(() => refuseOthers(container, [...CONTAINER_FIELDS, "envFrom", "ports"]));
   const env = variablesOf(container, note, obstacles);
   const words = (name: string): string[] | undefined =>
     unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env, obstacles)));
@@ -106,7 +127,7 @@ function mountOf(mount: Fields, pod: Fields, note: AddNote): Fields {
   }
   const source = [path, textIn(mount, "subPath")].filter(Boolean).join("/");
   note(`it mounts ${source}, which container.mounts must allow on the node`);
-  noteOthers(mount, ["name", "mountPath", "subPath", "readOnly"], note, "volumeMounts.");
+  refuseOthers(mount, ["name", "mountPath", "subPath", "subPathExpr", "readOnly"], "volumeMounts.");
   return definedFields({ source, target: textIn(mount, "mountPath"), read_only: isYamlTrue(mount["readOnly"]) ? true : undefined });
 }
 

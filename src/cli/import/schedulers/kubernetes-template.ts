@@ -75,7 +75,7 @@ export function splitPod(
   return { fields: { payload: definedFields({ image, ...program, template: name }) }, template };
 }
 
-function refuseJobFeatures(job: Fields, obstacles: Obstacles): void {
+export function refuseJobFeatures(job: Fields, obstacles: Obstacles): void {
   for (const [name, why] of Object.entries(JOB_POLICIES)) if (isSet(job[name])) obstacles.add(`${name} isn't supported: ${why}`);
   if (job["completionMode"] === "Indexed") obstacles.add("completionMode: Indexed isn't supported");
   for (const [, label] of JSON.stringify(job).matchAll(JOB_LABEL)) {

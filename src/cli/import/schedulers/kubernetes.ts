@@ -4,7 +4,7 @@ import { limits } from "../../../limits.ts";
 import { definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { POD_ADVICE, podOf } from "./kubernetes-pod.ts";
-import { splitPod, templateNameOf } from "./kubernetes-template.ts";
+import { refuseJobFeatures, splitPod, templateNameOf } from "./kubernetes-template.ts";
 import {
   isYamlTrue,
   labelsOf,
@@ -68,6 +68,7 @@ export function cronJobOf(value: Fields, options: TranslationOptions, note: AddN
     splitPod(recordIn(spec, "jobTemplate"), target, () => undefined, asPod);
     const advice = obstacles.count + asPod.count === 0 ? POD_ADVICE : undefined;
     const fields = obstacles.check(() => podOf(recordIn(spec, "jobTemplate", "spec", "template", "spec"), note, obstacles));
+    refuseJobFeatures(recordIn(spec, "jobTemplate", "spec"), obstacles);
     obstacles.refuseIfAny(advice);
     return jobOf(fields);
   }

@@ -3,9 +3,9 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Schedule } from "../../../client/index.ts";
+import { keepingBackground } from "../../../definition/background.ts";
 import { definedFields, type Fields } from "../unknown-values.ts";
 import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
-import { placeAdvice } from "../placement.ts";
 import { NO_TIMEOUT, pairsOf, refuseEntry, safeName, unlessEmpty, type AddNote } from "./translation.ts";
 
 /** Keyed by lowercase name. A setting can be given several times. */
@@ -32,7 +32,7 @@ export function ofeliaJobOf({ kind, name, settings }: OfeliaJob, setup: OfeliaSe
   if (unknown.length > 0) refuseEntry(`${unknown.join(", ")} isn't supported in a ${kind}; remove it to import the job`);
   const schedule = inGoZone(scheduleOf(last(settings, "schedule") ?? "", setup), setup.timezone, "ofelia", note);
   const work = kind === "job-local" ? localOf(settings) : kind === "job-exec" ? execOf(settings) : runOf(settings, note);
-  if (work["job_type"] === "shell") note(placeAdvice.ofelia);
+  if (work["job_type"] === "shell") note({ isOfOneMachine: true });
   noteReporting(
     [...settings.keys()].filter((key) => REPORTING.test(key)),
     note,
@@ -48,7 +48,7 @@ export function ofeliaJobOf({ kind, name, settings }: OfeliaJob, setup: OfeliaSe
   };
 }
 
-export function noteReporting(names: readonly string[], note: AddNote): void {
+export function noteReporting(names: readonly string[], note: (text: string) => void): void {
   if (names.length > 0) note(`not imported: ${names.join(", ")}; see \`pawl alert add\` for alerts and \`pawl job logs\` for output`);
 }
 
@@ -74,7 +74,7 @@ function scheduleOf(text: string, { version }: OfeliaSetup): Schedule {
 }
 
 function localOf(settings: OfeliaSettings): Fields {
-  const env = unlessEmpty(pairsOf(settings.get("environment") ?? [], "=", "environment"));
+  const env = { ...pairsOf(settings.get("environment") ?? [], "=", "environment"), ...keepingBackground };
   return { job_type: "shell", payload: definedFields({ argv: requiredWords(settings), env, cwd: last(settings, "dir") }) };
 }
 
@@ -116,8 +116,10 @@ function runOf(settings: OfeliaSettings, note: AddNote): Fields {
     return docker("run", ...(isDeleted ? ["--rm"] : []), ...processFlags(settings), ...flags, image, ...command);
   }
   note("it becomes a container job, which runs as the image's user and without Linux capabilities");
-  for (const text of volumes.length > 0 ? [placeAdvice.ofelia, "its folders and volumes must be allowed in container.mounts"] : [])
-    note(text);
+  if (volumes.length > 0) {
+    note({ isOfOneMachine: true });
+    note("its folders and volumes must be allowed in container.mounts");
+  }
   const mounts = volumes.map((parts) =>
     definedFields({ source: parts?.[1], target: parts?.[2], read_only: parts?.[3] === "ro" || undefined }),
   );

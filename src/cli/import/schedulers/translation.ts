@@ -1,5 +1,5 @@
-// Helpers for reading other schedulers' files. An entry is rejected if importing it would change what runs, when, or where. Any other
-// difference is reported in a note.
+// Helpers for reading other schedulers' files. An entry is rejected if importing it would change what runs, when, or where, or how its
+// result is judged. Any other difference is reported in a note.
 
 import { hash } from "node:crypto";
 import { isObject } from "../../../base/values.ts";
@@ -39,8 +39,9 @@ export type TranslationOptions = {
   readonly nowMs: number;
 };
 
-/** Reports something that works differently in Pawl. */
-export type AddNote = (text: string) => void;
+export type JobFacts = Pick<ImportedJob, "hasDefaultZone" | "isOfOneMachine" | "formerUser">;
+/** Reports something that works differently in Pawl, or facts that are to be checked against the cluster. */
+export type AddNote = (note: string | JobFacts) => void;
 
 export const NO_TIMEOUT = formatDuration(limits.timeoutMaxMs);
 const LABEL_KEY = new RegExp(`^[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}$`);
@@ -87,12 +88,13 @@ export class Translations {
   /** `translate` returns the job, or throws to reject the entry. A rejected entry's notes are dropped. */
   add(origin: SourceLine, translate: (note: AddNote) => Fields): void {
     const notes: string[] = [];
+    const facts: JobFacts = {};
     try {
-      const job = translate((text) => notes.push(text));
+      const job = translate((note) => void (typeof note === "string" ? notes.push(note) : Object.assign(facts, note)));
       const earlier = this.lineOfId.get(job["job_id"]);
       if (earlier !== undefined) refuseEntry(`the job on line ${earlier} has the same name; rename one of them`);
       this.lineOfId.set(job["job_id"], origin.line);
-      this.jobs.push({ ...origin, job: job as NewJob });
+      this.jobs.push({ ...origin, ...facts, job: job as NewJob });
       if (!String(job["job_id"]).endsWith(origin.text)) notes.push(`its id is ${String(job["job_id"])}`);
       for (const text of notes) this.note(origin.line, text);
     } catch (error) {
@@ -134,6 +136,13 @@ export function isYamlTrue(value: unknown): boolean {
 export function noteOthers(fields: Fields, known: readonly string[], note: AddNote, path = ""): void {
   const others = Object.keys(fields).filter((name) => !known.includes(name) && isSet(fields[name]));
   if (others.length > 0) note(`not imported: ${others.map((name) => path + name).join(", ")}`);
+}
+
+/** Refuses the entry if it sets a field that is neither imported nor known to be harmless. */
+export function refuseOthers(fields: Fields, known: readonly string[], path = ""): void {
+  const others = Object.keys(fields).filter((name) => !known.includes(name) && isSet(fields[name]));
+  const names = others.map((name) => path + name).join(", ");
+  if (others.length > 0) refuseEntry(`Pawl can't honour ${names}; remove what the job can do without`);
 }
 
 export function unlessEmpty<T extends object>(value: T): T | undefined {

@@ -8,7 +8,7 @@ import type { SystemdUnit } from "./unit-files.ts";
 
 /** Literal text, or a shell expression that is expanded on the node. */
 type Piece = string | { readonly shell: string };
-export type UnitCommand = { readonly words: readonly (readonly Piece[])[]; readonly mayFail: boolean };
+export type UnitCommand = { readonly words: readonly (readonly Piece[])[]; readonly mayFail: boolean; readonly isPrivileged: boolean };
 
 const ESCAPES: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v", s: " " };
 const WORD = /\s*((?:[^\s"'\\]|\\.?|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')+)\s*/gy;
@@ -126,7 +126,11 @@ export function parseUnitCommands(line: string, unit: SystemdUnit): UnitCommand[
       // Leave a standalone $NAME unquoted, so that sh splits its value on whitespace as systemd does.
       const wordOf = (word: string): Piece[] =>
         hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : parsePieces(word, unit, hasVariables);
-      return { words: [parsePieces(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
+      return {
+        words: [parsePieces(program, unit, false), ...args.map(wordOf)],
+        mayFail: prefixes.includes("-"),
+        isPrivileged: /[+!]/.test(prefixes),
+      };
     });
 }
 
@@ -139,4 +143,18 @@ export function argvOf({ words, mayFail }: UnitCommand): string[] | undefined {
 export function commandLineOf({ words, mayFail }: UnitCommand): string {
   const line = words.map(toShell).join(" ");
   return mayFail ? `{ ${line} || true; }` : line;
+}
+
+/** Each word, quoted for sh. `isSplit` marks a standalone $NAME, which becomes any number of arguments. */
+export function shellWordsOf({ words }: UnitCommand): { readonly text: string; readonly isSplit: boolean }[] {
+  return words.map((pieces) => ({ text: toShell(pieces), isSplit: typeof pieces[0] === "object" && pieces[0].shell.startsWith("$") }));
+}
+
+export function hasSplitVariable(command: UnitCommand): boolean {
+  return shellWordsOf(command).some(({ isSplit }) => isSplit);
+}
+
+/** The variables that a command names, also for a shell that it starts. */
+export function variablesIn(command: UnitCommand): string[] {
+  return [...commandLineOf(command).matchAll(/\$\{?(\w+)/g)].map(([, name = ""]) => name);
 }

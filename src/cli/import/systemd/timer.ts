@@ -13,13 +13,16 @@ import { idOfName } from "../derive-ids.ts";
 import { NEEDS_A_PLACE } from "../placement.ts";
 import { unitText } from "./exec-lines.ts";
 import type { TimerUnits } from "./unit-files.ts";
-import { UnitReader, checkRunAs, readSetting, serviceFieldsOf } from "./service.ts";
+import { droppedKeys } from "./dropped.ts";
+import { checkRunAs, formerUserOf, serviceFieldsOf } from "./service.ts";
+import { guardsOf } from "./surroundings.ts";
+import { UnitReader, readSetting } from "./unit-reader.ts";
 import { parseCalendarEvent, timeSpanMs, type OnCalendarEvent } from "./on-calendar.ts";
 
 type Note = (text: string) => void;
 /** If a timer becomes several jobs, `suffix` keeps their ids distinct. `delayMs` delays the start of the command. */
 type Trigger = { readonly suffix: string; readonly fields: Fields; readonly delayMs?: number; readonly hasDefaultZone?: boolean };
-type TimerJob = Pick<ImportedJob, "job" | "hasDefaultZone">;
+type TimerJob = Pick<ImportedJob, "job" | "hasDefaultZone" | "formerUser">;
 
 const AT_BOOT = ["OnBootSec", "OnStartupSec", "OnActiveSec"];
 const INTERVALS = ["OnUnitActiveSec", "OnUnitInactiveSec"];
@@ -29,11 +32,12 @@ export function readTimers(timers: readonly TimerUnits[], options: CrontabOption
   const jobs: ImportedJob[] = [];
   const refused: RefusedEntry[] = [];
   const notes = new Set<string>();
+  const services = timers.map(({ serviceName }) => serviceName);
   for (const units of timers) {
     const origin = { line: units.line, text: units.timer.name };
     const own: string[] = [];
     try {
-      jobs.push(...convertTimer(units, options, (text) => own.push(text)).map((each) => ({ ...origin, ...each })));
+      jobs.push(...convertTimer(units, services, options, (text) => own.push(text)).map((each) => ({ ...origin, ...each })));
       for (const text of own) notes.add(`${origin.text}: ${text}`);
     } catch (error) {
       refused.push({ ...origin, reason: reasonIn(error) });
@@ -42,13 +46,19 @@ export function readTimers(timers: readonly TimerUnits[], options: CrontabOption
   return { jobs, refused, notes: [...notes] };
 }
 
-function convertTimer(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOptions, note: Note): TimerJob[] {
+/** `services` are those of all timers in the file. */
+function convertTimer(
+  units: TimerUnits,
+  services: readonly string[],
+  { timezone, prefix, place, runAs }: CrontabOptions,
+  note: Note,
+): TimerJob[] {
   const name = units.timer.name.replace(/\.timer$/, "");
   const timer = new UnitReader(units.timer);
   const triggers = triggersOf(timer, timezone, note);
   const service = new UnitReader(requireService(units, name));
   if (place === undefined && triggers.some(({ suffix }) => suffix === "boot")) throw unreadable(NEEDS_A_PLACE);
-  if (runAs !== undefined) checkRunAs(service, runAs, note);
+  if (runAs !== undefined) checkRunAs(service, runAs);
   const jobId = `${prefix}${idOfName(name)}`;
   const described = [service, timer].map((each) => each.last("Unit", "Description")).find((text) => text !== undefined) ?? "";
   const description = descriptionOf(described.replace(/%[%inNpI]/g, (specifier) => unitText(specifier, service.unit).literal ?? ""));
@@ -56,21 +66,20 @@ function convertTimer(units: TimerUnits, { timezone, prefix, place, runAs }: Cro
   const isShared = triggers.length > 1 && place?.isEveryNode !== true;
   const jobs = triggers.map(({ suffix, fields, delayMs = 0, hasDefaultZone = false }, at) => {
     const wait = delayMs === 0 ? [] : [`sleep ${Math.ceil(delayMs / 1000)}`];
-    const work = serviceFieldsOf(service, [...wait, ...timer.guards()], note);
+    const work = serviceFieldsOf(service, [...wait, ...guardsOf(timer)]);
     const isFirstOfKind = triggers.findIndex((each) => each.suffix === suffix) === at;
     const id = at === 0 ? jobId : `${jobId}-${isFirstOfKind ? suffix : at + 1}`;
     // A job with a delay begins by sleeping, so it needs a longer timeout. It gets no concurrency key, because it would block the timer's
     // other jobs while it sleeps.
     const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: extendTimeout(String(work["timeout"]), delayMs) };
-    return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone };
+    return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone, formerUser: formerUserOf(service) };
   });
   if (jobs.length > 1) {
     const mayOverlap = jobs.some(({ job }) => job.concurrency_key === undefined) ? ", whose runs can overlap" : "";
     note(`its triggers become the jobs ${jobs.map(({ job }) => job.job_id).join(" and ")}${mayOverlap}`);
   }
-  const unused = [...new Set([...timer.unused(), ...service.unused()])];
-  if (unused.length > 0) note(`not imported, so it runs without them: ${unused.join(", ")}`);
-  for (const text of [...timer.tieNotes(), ...service.tieNotes()]) note(text);
+  const dropped = droppedKeys([...timer.unused(), ...service.unused()], { own: [units.timer.name, units.serviceName], others: services });
+  if (dropped.length > 0) note(`not imported: ${dropped.join(", ")}`);
   return jobs;
 }
 

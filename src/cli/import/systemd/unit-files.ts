@@ -34,7 +34,11 @@ export function isUnitText(text: string): boolean {
 
 /** Returns a key's values. An empty value resets the list. */
 export function unitValues({ settings }: SystemdUnit, section: string, key: string): string[] {
-  const values = settings.filter((each) => each.section === section && each.key === key).map(({ value }) => value);
+  // All conditions are one list, and so are all assertions.
+  const family = /^(?:Condition|Assert)/.exec(key)?.[0];
+  const counts = (each: UnitSetting): boolean =>
+    each.key === key || (family !== undefined && each.value === "" && each.key.startsWith(family));
+  const values = settings.filter((each) => each.section === section && counts(each)).map(({ value }) => value);
   return values.slice(values.lastIndexOf("") + 1);
 }
 
@@ -140,10 +144,17 @@ async function serviceOnDisk(unit: SystemdUnit, folders: readonly string[], read
   return path === undefined ? undefined : withDropIns({ ...unit, settings: parseSettings(await read(path), 0) }, folders, read);
 }
 
+/** The drop-ins of a-b.service are also in a-.service.d and service.d. The most specific name comes first. */
+function dropInNames(name: string): string[] {
+  const kind = name.slice(name.lastIndexOf(".") + 1);
+  const prefixes = [...name.replace(/@.*/, "").matchAll(/-/g)].map(({ index }) => `${name.slice(0, index + 1)}.${kind}`);
+  return [name, templateOf(name), ...prefixes.toReversed(), kind];
+}
+
 /** Drop-ins are applied in name order. If two have the same name, the folder with higher precedence wins. */
 async function withDropIns(unit: SystemdUnit, folders: readonly string[], read: ReadText): Promise<SystemdUnit> {
   const paths = new Map<string, string>();
-  for (const folder of folders.flatMap((each) => [unit.name, templateOf(unit.name)].map((name) => join(each, `${name}.d`)))) {
+  for (const folder of folders.flatMap((each) => dropInNames(unit.name).map((name) => join(each, `${name}.d`)))) {
     if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) continue;
     for (const name of readdirSync(folder)) if (name.endsWith(".conf") && !paths.has(name)) paths.set(name, join(folder, name));
   }
