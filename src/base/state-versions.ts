@@ -117,6 +117,8 @@ export const introducedIn = {
   strictSkip: 8,
   /** A job's due times wait through a change while no node can run it. */
   changesWithoutNode: 8,
+  /** A worker's offer says as whom it runs commands. */
+  shellUsers: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

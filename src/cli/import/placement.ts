@@ -11,11 +11,8 @@ import { listIn, recordIn, textIn, type Fields } from "./unknown-values.ts";
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 
 export const NEEDS_A_PLACE = "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG";
-/** Notes that are omitted if a placement flag is given. */
-export const placeAdvice = {
-  ofelia: "it needs the machine that ofelia ran on; on a cluster, import with --node NAME",
-  dkron: "it runs on every member, because its tags have no count; for one node, add --one-node",
-} as const;
+/** This note is omitted if a placement flag is given. */
+export const DKRON_PLACE_ADVICE = "it runs on every member, because its tags have no count; for one node, add --one-node";
 const NODE_TAG = "node:";
 
 export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): ImportPlace | undefined {
@@ -62,16 +59,6 @@ export function runsOnEveryNode(job: Fields): boolean {
 export function recursWithOverlap(job: Fields): boolean {
   const isRecurring = ["cron", "every", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
   return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
-}
-
-/** Warns that runs pile up while their node is down (H9), which cron users won't expect. Every-node jobs aren't affected (H26c). */
-export function pileUpNotes(jobs: readonly Fields[]): string[] {
-  const count = jobs.filter((job) => recursWithOverlap(job) && requiredTags(job).length > 0 && !runsOnEveryNode(job)).length;
-  if (count === 0) return [];
-  const [which, their] = count === 1 ? ["1 job allows", "its"] : [`${count} jobs allow`, "their"];
-  const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
-  const cure = "To prevent that, add --overlap queue. Then only the newest run waits, and older waiting runs are skipped";
-  return [`${which} overlapping runs. ${effect}. ${cure}`];
 }
 
 /** The lock file follows the options, of which those in the inner group take a value. A number is a file descriptor. */

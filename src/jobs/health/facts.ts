@@ -96,6 +96,8 @@ export type HealthFacts = {
   /** Why workflows have lately been unable to create a child. */
   readonly deniedCalls?: readonly { readonly namespace: string; readonly text: string }[];
   readonly mixedRates?: readonly { readonly namespace: string; readonly jobType: string; readonly rate: string }[];
+  /** The last holiday of each calendar that a job uses. */
+  readonly calendarEnds?: readonly { readonly name: string; readonly date: string }[];
   /** The longest hold in each namespace. */
   readonly holds?: readonly { readonly namespace: string; readonly jobId: string; readonly sinceMs: number }[];
   readonly outdatedSets?: readonly OutdatedSet[];

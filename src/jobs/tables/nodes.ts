@@ -10,8 +10,8 @@ import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { StoredHalt } from "./groups.ts";
 
 /** What a node has for jobs that say what they need, and which types it runs: any, while it has not said. */
-export type NodeOffer = ResourcesSpec & Pick<WorkerOffer, "bootId" | "withdrawn"> & { readonly types?: readonly string[] | undefined } &
-  MemberSettings;
+export type NodeOffer = ResourcesSpec & Pick<WorkerOffer, "bootId" | "withdrawn" | "shellUser"> & MemberSettings &
+  { readonly types?: readonly string[] | undefined };
 
 /** The settings of a member that the others go by, even while it is down. A member of 0.7.0 publishes none. */
 export type MemberSettings = {
