@@ -37,7 +37,7 @@ function done(status: string) {
 const receipt = Type.Optional(Type.String({ description: "Identifies this request when you ask for a result. Not with if_exists=keep" }));
 export const submitted = Type.Object({ ...done("submitted").properties, receipt });
 export const existing = Type.Object({
-  status: Type.Enum(["kept", "replaced", "unchanged"]), job_id: text, receipt, warning: Type.Optional(text),
+  status: Type.Enum(["kept", "replaced", "unchanged"]), job_id: text, receipt,
 });
 const sums = { cursor: Type.String({ pattern: "^[0-9]+$" }), submitted: count, refused: count, existing: Type.Optional(count) };
 const outcome = Type.Enum(["rejected", "unknown"]);

@@ -76,6 +76,8 @@ export interface Backend {
   /** Calls `changed` with all users and tokens, now and whenever one has changed. */
   watchPrincipals(changed: (rows: readonly Principal[]) => void): void;
   loginState(): LoginState;
+  /** Changes whenever this node has applied an erasure of some jobs. */
+  lastErasureId?(): number;
   /** A single node's own time. Without it, the system's clock always applies. */
   readonly time?: {
     /** Undefined unless the node distrusts its machine's clock. */

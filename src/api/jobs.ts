@@ -42,7 +42,6 @@ import { jobGroupRoutes } from "./routes/job-groups.ts";
 import { scheduleSetRoutes } from "./apply/schedule-sets.ts";
 import { signalRoutes } from "./routes/signals.ts";
 import { toNodeTime } from "./job-input/caller-clock.ts";
-import { droppedLabelsWarning } from "./responses/restart-warning.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [
@@ -200,12 +199,10 @@ const writer = new BulkWriter();
 async function submitInMode(
   backend: Backend, { jobId, spec }: Extract<Change, { kind: "create" }>, mode: CreateMode, origin: ChangeOrigin,
 ): Promise<Result> {
-  const warning = mode.restart === true ? await droppedLabelsWarning(backend, jobId, spec, origin) : undefined;
   writer.add(jobId, spec);
   const { index, refused: [refusal], existing } = await submitBatch(backend, writer.take(), mode, origin);
   if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: refusal.field });
-  const accepted = presentAccepted(jobId, mode, existing?.[0], index);
-  const body = warning !== undefined && accepted.status === "replaced" ? { ...accepted, warning } : accepted;
+  const body = presentAccepted(jobId, mode, existing?.[0], index);
   return { status: body.status === "submitted" ? 201 : 200, headers: { "pawl-applied-index": String(index) }, body };
 }
 

@@ -120,7 +120,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const looking = insight(backend, system);
   const followed = new FollowedOutputs(backend, system);
   const removals = new ForcedRemovals(removalCluster(backend), system, warn);
-  const shared = new SharedAnswers(system);
+  const shared = new SharedAnswers(system, backend);
   const documentFor = (host: string) => document.for(routes, `${options.tls === undefined ? "http" : "https"}://${host}`);
   const rows: readonly Route[] = [
     ...jobRoutes(backend, system),

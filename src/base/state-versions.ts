@@ -108,6 +108,9 @@ export const introducedIn = {
   hooksInTurn: 7,
   /** An update gives `large_values` to a job's unfinished runs, and a redrive gives it to a failed job. */
   lateLargeValues: 7,
+
+  /** A set keeps the labels of a change that the leader hadn't applied yet, and is refused if a job would have too many. */
+  keptLabels: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -11,7 +11,7 @@ export type EraseSelection = { readonly [Name in Exclude<keyof EraseRequest, "cu
 export type EraseOutcome = Pick<Erased, "erased" | "refused" | "erasure_id" | "wipe_id" | "left" | "warnings" | "dry_run">;
 
 export type ErasureCalls = {
-  /** Erases one finished job, or all that a selection matches. Rejects if the one job is refused; a selection lists those in `refused`. */
+  /** Erases one finished job, or all that a selection matches. It is complete only if `refused`, `left` and `warnings` are empty. */
   start(selection: EraseSelection): Promise<EraseOutcome>;
   /** The erasures that some member has yet to wipe from its disk. */
   list(): Promise<PendingErasure[]>;

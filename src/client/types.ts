@@ -288,4 +288,6 @@ export type Live = {
   readonly health?: Pick<ClusterHealth, "class" | "problems"> & { readonly problem_count: number };
   /** Nothing starts anywhere. */
   readonly paused: Halt | null;
+  /** When it changes, jobs may have been erased, so drop what you have read. */
+  readonly last_erasure_id?: number;
 };

@@ -112,6 +112,7 @@ export type FaceToCore =
 
 export type CoreToFace =
   | { readonly kind: "opened" }
+  | { readonly kind: "erased"; readonly erasureId: number }
   | { readonly kind: "erase_output"; readonly erasure: OutputErasure }
   | { readonly kind: "ask_alive" | "alive" }
   | { readonly kind: "changed"; readonly outcomes: readonly ChangeOutcome[]; readonly replies?: PackedReplies }

@@ -258,6 +258,18 @@ export class Bulk {
     return input.bytes();
   }
 
+  /** A copy of the batch with other specs. They must have the same schedules and classes. */
+  withSpecs(specs: ReadonlyMap<number, Uint8Array>): Uint8Array {
+    const out = new ByteWriter(2 * this.data.length);
+    out.raw(this.data.subarray(0, this.ends[0]));
+    for (let i = 0; i < this.count; i++) {
+      out.string(this.jobId(i));
+      out.bytes(specs.get(i) ?? this.specJson(i));
+    }
+    out.raw(this.data.subarray(this.ends[this.count]));
+    return out.take();
+  }
+
   /** As hashText() of its id. */
   idHash(i: number): number {
     const at = this.ends[i] as number;

@@ -49,7 +49,7 @@ export type ErasurePlans = {
   readonly plans: readonly ErasurePlan[];
   /** The plans are only some of the relatives, so the same page must be asked for again. */
   readonly isCut?: boolean;
-  readonly left?: readonly { readonly jobId: string; readonly reason: Relation | "past_keep" }[];
+  readonly left?: readonly { readonly jobId: string; readonly reason: Relation | "reused" }[];
   readonly traces?: readonly Trace[];
   readonly warnings?: readonly string[];
   readonly tracesFrom?: number | undefined;

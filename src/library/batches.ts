@@ -14,7 +14,7 @@ import type { JobHandle } from "./types.ts";
 import { COUNTED_FROM, orderKeyOf, type WireFields } from "./fields.ts";
 import { clockHeaders } from "../base/clock-header.ts";
 
-export type CreateReply = Pick<JobHandle, "status" | "receipt"> & { readonly warning?: string };
+export type CreateReply = Pick<JobHandle, "status" | "receipt">;
 
 type Problem = {
   readonly code: ErrorCode;

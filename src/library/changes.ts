@@ -63,10 +63,8 @@ export class JobChanges {
     }
   }
 
-  async replace(job: WireJob, parameters: ReplaceParameters): Promise<CreateReply> {
-    const reply = await this.upsert(job, "replace", parameters);
-    if (reply.warning !== undefined) this.link.warnOnce(`set ${String(job["job_type"])}`, reply.warning);
-    return reply;
+  replace(job: WireJob, parameters: ReplaceParameters): Promise<CreateReply> {
+    return this.upsert(job, "replace", parameters);
   }
 
   keepUnfinished(job: WireJob, parameters: ReplaceParameters = { declare_type: true }): Promise<CreateReply> {

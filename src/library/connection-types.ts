@@ -40,7 +40,7 @@ type NewerCalls = {
   wake(job: JobDefinition, key: JobKey): Promise<boolean>;
   /** Ends the backoff, sleep or delay of the job with this id, without adding a run. Returns false if there is none to end. */
   wake(job: string | JobReference): Promise<boolean>;
-  /** Erases the data of the finished job with this key for good. Rejects if there is none, or if it hasn't finished. */
+  /** Erases the data of the finished job with this key for good. Rejects if there is none, or if any of its data stays. */
   erase(job: JobDefinition, key: JobKey, options?: EraseOptions): Promise<ErasedJobs>;
   /** Erases the finished job with this id, or those in your namespace with a label like "user=42". It can be passed to `map`. */
   erase(job: string | JobReference | { readonly label: string }, options?: EraseOptions | number): Promise<ErasedJobs>;

@@ -1,8 +1,9 @@
-// The job library's error class, and helpers that validate arguments.
+// The job library's error classes, and helpers that validate arguments.
 
 import { nearest } from "../base/didyoumean.ts";
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
+import type { ErasedJobs } from "./retention-types.ts";
 
 /** `result()` rejects with this if the run ended without completing. The message is the run's error. */
 export class JobFailed extends Error {
@@ -19,6 +20,23 @@ export class JobFailed extends Error {
     this.jobId = jobId;
     this.status = status;
     this.executionId = executionId;
+  }
+}
+
+/** `erase()` rejects with this if some data stays. It has erased all that it could, and is safe to repeat. */
+export class ErasureIncomplete extends PawlError implements ErasedJobs {
+  override readonly name = "ErasureIncomplete";
+  readonly erased: ErasedJobs["erased"];
+  readonly refused: ErasedJobs["refused"];
+  readonly left: NonNullable<ErasedJobs["left"]>;
+  readonly warnings: readonly string[];
+
+  constructor(message: string, { erased, refused, left = [], warnings = [] }: ErasedJobs) {
+    super("conflict", message);
+    this.erased = erased;
+    this.refused = refused;
+    this.left = left;
+    this.warnings = warnings;
   }
 }
 

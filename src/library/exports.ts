@@ -3,9 +3,9 @@
 import { shareAcrossCopies } from "../base/brands.ts";
 import { PawlError } from "../base/errors.ts";
 import { GiveUp, Retry, StepError } from "../handler/errors.ts";
-import { JobFailed } from "./errors.ts";
+import { ErasureIncomplete, JobFailed } from "./errors.ts";
 
-export { GiveUp, JobFailed, PawlError, Retry, StepError };
+export { ErasureIncomplete, GiveUp, JobFailed, PawlError, Retry, StepError };
 export type { ErrorCode, Outcome } from "../base/errors.ts";
 export type { RetryOptions } from "../handler/errors.ts";
 export type { StepContext, StepFunctions } from "../handler/step-types.ts";
@@ -31,4 +31,4 @@ export type * from "./schedule-types.ts";
 export type { ErasedJobs, EraseOptions, KeepSettings } from "./retention-types.ts";
 export type * from "./types.ts";
 
-shareAcrossCopies({ JobFailed, PawlError });
+shareAcrossCopies({ ErasureIncomplete, JobFailed, PawlError });

@@ -40,7 +40,7 @@ export async function prepareList(
   if ("then" in options || "thenPayload" in options || "thenLabels" in options) checkGroup(options, list.length);
   const key = "key" in options ? keyText(options.key) : undefined;
   const fields = jobFields(link, job, options);
-  const summaryFields = then && jobFields(link, then, { traceparent: options.traceparent, labels: options.thenLabels });
+  const summaryFields = then && jobFields(link, then, summaryOptions(then, options));
   warnOfUnused(link, job, "list");
   if (then !== undefined) warnOfUnused(link, then, "summary");
   const [summaryPayload, payloads] = await Promise.all([
@@ -61,6 +61,15 @@ export async function prepareList(
   const summary = { ...summaryFields, job_id: await summaryId(namespace, job.type, key, then.type), namespace, payload: summaryPayload };
   if (ids.length === 0) return { items, label, summary };
   return { items, label, summary: { ...summary, misfire: undefined, depends_on: ids.map((id) => ({ job_id: id, on: "completion" })) } };
+}
+
+/** A summary gets its items' results, so the call's labels and `keep` follow them. What the summary sets itself wins. */
+function summaryOptions({ options: own }: JobDefinition, { labels, thenLabels, keep, traceparent }: JobListOptions): EnqueueManyOptions {
+  return {
+    traceparent,
+    labels: (labels ?? thenLabels) && { ...labels, ...own.labels, ...thenLabels },
+    keep: keep && { completed: own.keep?.completed ?? keep.completed, failed: own.keep?.failed ?? keep.failed },
+  };
 }
 
 function checkGroup({ key, then }: JobListOptions, count: number): void {

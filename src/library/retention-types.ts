@@ -10,18 +10,19 @@ export type KeepSettings = {
   readonly failed?: Duration | undefined;
 };
 
-/** `erased` has the ids of the jobs and their hooks. `refused` has the jobs with the label that weren't erased, such as unfinished ones. */
+/** `erased` has the ids of the jobs, their descendants and their hooks. Only a dry run returns anything else. */
 export type ErasedJobs = {
   readonly erased: readonly string[];
+  /** The jobs that can't be erased now, such as unfinished ones. */
   readonly refused: readonly { readonly id: string; readonly message: string }[];
-  /** The jobs that keep their data, and that `thorough` would take. Absent if there are none. */
-  readonly left?: readonly { readonly id: string; readonly reason: "child" | "parent" | "item" | "summary" | "past_keep" }[];
-  /** Why the erasure may be incomplete. */
+  /** The jobs that may be other people's too. `thorough` takes all but those whose id was "reused". */
+  readonly left?: readonly { readonly id: string; readonly reason: "child" | "parent" | "item" | "summary" | "past_keep" | "reused" }[];
+  /** Why more data may stay. */
   readonly warnings?: readonly string[];
 };
 
 export type EraseOptions = {
-  /** Also erases the jobs' relatives, and jobs that had the label until their `keep` passed. */
+  /** Also erases the jobs' parents and summaries, which may serve other people too. */
   readonly thorough?: boolean | undefined;
   /** Changes nothing, and returns what would be erased, refused and left. */
   readonly dryRun?: boolean | undefined;

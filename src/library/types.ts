@@ -228,13 +228,13 @@ type SummaryPayload<Payload> = {
   readonly thenPayload: Payload;
 };
 
-/** Options for `enqueueMany` with a summary job, which runs after all the items. Job settings apply only to the items. */
+/** Options for `enqueueMany` with a summary job, which runs after all the items. Of the job settings, it gets `labels` and `keep`. */
 export type JobGroupOptions<Summary extends JobDefinition> = OneOffOptions & {
   /** Names the group. Repeating the call adds only what is missing, and a different list is refused. */
   readonly key: JobKey;
   /** The job that runs once all items have ended, whatever their outcome. It finds them in `ctx.upstream`. */
   readonly then: Summary;
-  /** The summary's labels. It doesn't get those of the items. */
+  /** Further labels for the summary. */
   readonly thenLabels?: Readonly<Record<string, string>> | undefined;
 } & ({ key: string } extends PayloadOf<Summary>
     ? Partial<SummaryPayload<PayloadOf<Summary>>>

@@ -18,9 +18,7 @@ export const erasureLimits = {
   jobsPerRequest: 100,
   /** One request lists this many relatives, and erases this many. */
   relativesMax: 5_000,
-  /** Unless it is thorough, it reads this many jobs of groups to find the summary of an item whose group is unknown. */
-  groupJobsSearchedMax: 5_000,
-  /** A page or an alert searches for it only among this many links, segments and jobs of groups. */
+  /** To find an item's summary, a page or an alert searches only this many links, segments and jobs of groups. */
   groupJobsShownMax: 256,
   relativesPerEntry: 500,
   /** A search for parents that have no record reads this many rows, and this many jobs near each child. */

@@ -42,6 +42,8 @@ import { ByteWriter } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
 import { signalCommand, withCallsJudged } from "./workflow-changes.ts";
+import { labelsAfterSet, relabeled, withParentsKeep } from "./inherited.ts";
+import { withLabels } from "../jobs/families/inheritance.ts";
 import { eraseFields } from "../jobs/erasure-commands.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -60,8 +62,8 @@ export function planChange(
   if (change.kind === "create_many") {
     const bulk = new Bulk(change.batch);
     fillDueTimes(state, bulk, nowMs);
-    const settle = mayReplace(bulk.mode) ? planReplacements(state, book, bulk, nowMs, servedSinceMs) : undefined;
-    return { settle, command: { kind: "createMany", key, batch: change.batch } };
+    const { settle, batch = change.batch } = mayReplace(bulk.mode) ? planReplacements(state, book, bulk, nowMs, servedSinceMs) : {};
+    return { settle, command: { kind: "createMany", key, batch } };
   }
   if (change.kind === "confirm_clock") return { settle: undefined, command: { kind: "clock", toMs: nowMs } };
   if (change.kind === "set") {
@@ -100,7 +102,7 @@ export function planChange(
   }
   if (change.kind === "pod") return { settle: undefined, command: { kind: "pod", key, text: JSON.stringify(change.write) } };
   if (change.kind === "store_steps") {
-    const [{ session = 0, declaresLargeValues }, writes] = [change, withCallsJudged(state, change.writes)];
+    const [{ session = 0, declaresLargeValues }, writes] = [change, withCallsJudged(state, change.writes).map((each) => withParentsKeep(state, each))];
     return { settle: undefined, command: { kind: "storeSteps", key, session, writes, declaresLargeValues } };
   }
   if (change.kind === "signal") {
@@ -222,19 +224,25 @@ function fillDueTimes(state: State, bulk: Bulk, nowMs: number): void {
   }
 }
 
-/** Returns the items that settle the recurring jobs that a batch replaces. Also keeps new due times after the last ones fired. */
-function planReplacements(state: State, book: ScheduleBook, bulk: Bulk, nowMs: number, servedSinceMs: Served): Uint8Array | undefined {
-  const out = new ByteWriter();
+/** `settle` has the items that settle the recurring jobs that a batch replaces. `batch` is set if some jobs keep labels. */
+type Replacements = { readonly settle?: Uint8Array | undefined; readonly batch?: Uint8Array | undefined };
+
+/** Also keeps new due times after the last ones fired. */
+function planReplacements(state: State, book: ScheduleBook, bulk: Bulk, nowMs: number, servedSinceMs: Served): Replacements {
+  const [out, specs] = [new ByteWriter(), new Map<number, Uint8Array>()];
   for (let i = 0; i < bulk.count; i++) {
     const spec = bulk.settings(i);
     const target = findTarget(state, bulk.jobId(i), spec);
     if (target === undefined || isKept(state, target, bulk.mode)) continue;
+    const labels = labelsAfterSet(state, target, spec);
+    const specJson = labels === undefined ? bulk.specJson(i) : withLabels(bulk.specJson(i), labels);
+    if (labels !== undefined) specs.set(i, specJson);
     if (target.lastAtMs >= nowMs) bulk.setDueMs(i, firstDue(withDays(state, spec.schedule), target.lastAtMs, bulk.idHash(i)));
-    if (out.length >= limits.copiesSettledMaxBytes || !changesRecurring(state, target, bulk.specJson(i))) continue;
-    const items = settleItems(state, book, target.job, nowMs, servedSinceMs, bulk.specJson(i));
+    if (out.length >= limits.copiesSettledMaxBytes || !changesRecurring(state, target, specJson)) continue;
+    const items = settleItems(state, book, target.job, nowMs, servedSinceMs, specJson);
     if (items !== undefined) out.raw(items);
   }
-  return out.length === 0 ? undefined : out.take();
+  return { settle: out.length === 0 ? undefined : out.take(), batch: specs.size === 0 ? undefined : relabeled(bulk, specs) };
 }
 
 type SharedDue = (anchorMs: number, idHash: number) => number;

@@ -15,19 +15,17 @@ export const eraseRequest = input({
   job_type: given("Narrows the selection"),
   cursor: given("From the previous response, to go on with the same selection", 2_048),
   now: Type.Optional(Type.Boolean({ description: "Wipe the disks now, instead of gathering erasures for half a day" })),
-  thorough: Type.Optional(
-    Type.Boolean({ description: "Also erase the jobs' relatives, and jobs that had the label until their keep passed" }),
-  ),
+  thorough: Type.Optional(Type.Boolean({ description: "Also erase the jobs' parents and summaries, which may serve other people too" })),
   dry_run: Type.Optional(Type.Boolean({ description: "Change nothing, and respond with what would be erased, refused and left" })),
 });
 
 export const erased = Type.Object({
-  status: Type.Literal("erased"),
+  status: Type.Literal("erased", { description: "The erasure is complete only if no page has anything in refused, left or warnings" }),
   erased: Type.Array(text, { description: "The ids of the jobs that this request erased, with their hooks" }),
   refused: Type.Array(jobRefusal),
   left: Type.Optional(
-    Type.Array(Type.Object({ job_id: text, reason: Type.Enum(["child", "parent", "item", "summary", "past_keep"]) }), {
-      description: "The jobs that keep their data, and that `thorough` would take. Absent if there are none",
+    Type.Array(Type.Object({ job_id: text, reason: Type.Enum(["child", "parent", "item", "summary", "past_keep", "reused"]) }), {
+      description: "The jobs that keep their data. `thorough` takes all but those whose id was `reused`. Absent if there are none",
     }),
   ),
   warnings: Type.Optional(Type.Array(text, { description: "Why the erasure may be incomplete" })),
@@ -35,7 +33,7 @@ export const erased = Type.Object({
   erasure_id: Type.Union([Type.Integer(), Type.Null()], {
     description: "Listed until every member has wiped it. Null if nothing was erased, unless `now` found an earlier erasure",
   }),
-  wipe_id: Type.Optional(Type.Integer({ description: "The wipe for a `now` that found nothing. It is listed as an erasure of no jobs" })),
+  wipe_id: Type.Optional(Type.Integer({ description: "The wipe that clears expired jobs if nothing was erased. It is listed as an erasure" })),
   cursor: Type.Union([text, Type.Null()], { description: "Unless it is null, send the request again with this cursor" }),
 });
 

@@ -13,7 +13,7 @@ import { NOT_FETCHED, detailedEvents } from "../worker/alerts/context.ts";
 import type { FailedEvent, FailedRun, AlertFindings, Investigate, ReportedJob } from "../worker/alerts/context.ts";
 import { tailOf } from "../worker/alerts/output-tail.ts";
 import { newestReplays } from "../worker/output/replays.ts";
-import { memberIds, type FoundOutput, type OutputSources } from "./outputsearch.ts";
+import { isOutputRemoved, memberIds, type FoundOutput, type OutputSources } from "./outputsearch.ts";
 
 export type AlertSettings = Pick<AlertFindings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
 
@@ -38,9 +38,8 @@ export function investigator(sources: OutputSources, settings: AlertSettings, sy
   };
 }
 
-/** The event's own count is a last resort: it leaves out sleeps, and includes the attempts of replaced runs. */
-function attemptOf({ event, attempts = 1 }: FailedEvent, execution: ExecutionView | undefined): number {
-  if (execution === undefined) return attempts;
+/** The event's own count won't do: it leaves out sleeps, and includes the attempts of replaced runs. */
+function attemptOf({ event }: FailedEvent, execution: ExecutionView): number {
   // A job that keeps failing is reported while its run still has attempts left (H28l).
   const wasRetried = event === "failed" && (execution.status === "running" || execution.status === "completed");
   return Math.max(1, execution.attempt - Number(wasRetried));
@@ -95,6 +94,9 @@ class Investigation {
     // A job that was created after the failure is a different job with the same id. Its namespace may differ, so omit the output.
     if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
     if (job.spec.namespace !== namespace) return { ...run, outputError: OTHER_NAMESPACE };
+    // Removed output stays on the disks until a wipe, and only the run says that it is removed (H35).
+    if (execution === undefined) return { ...run, outputError: NOT_FETCHED };
+    if (isOutputRemoved(execution)) return { ...run, outputError: execution.removal === "erased" ? "was erased" : "is no longer kept" };
     return { ...run, ...(await this.outputOf(executionId, attemptOf(event, execution), run.nodeId)) };
   }
 

@@ -94,6 +94,7 @@ export class CoreLink {
   private toWorkers: (messages: readonly ToWorker[]) => void = () => undefined;
   private heardOfWorker: (executionId: string, token: number) => void = () => undefined;
   private calls: { take(reply: CallReply): void; heard(token: number): void } | undefined;
+  private erasureId = 0;
   private outputErased = Promise.resolve();
   private self = "";
   private logins: LoginState = { epoch: epochOf(""), adminLogouts: "" };
@@ -184,6 +185,8 @@ export class CoreLink {
         return this.answer(this.texts, message.id, message.text);
       case "logs":
         return this.answer(this.logs, message.id, message);
+      case "erased":
+        return void (this.erasureId = message.erasureId);
       case "erase_output":
         return void (this.outputErased = this.outputErased.then(() => this.eraseOutput(message.erasure)));
       case "find_logs":
@@ -294,6 +297,7 @@ export class CoreLink {
       metrics: async () => (await this.coreMetrics()) + (await faceMetrics()),
       time: this.time,
       loginState: () => this.logins,
+      lastErasureId: () => this.erasureId,
       watchPrincipals: (changed) => {
         this.principalWatchers.add(changed);
         changed(this.principals);

@@ -62,7 +62,7 @@ test("an error is shared by concurrent callers but not cached, and the cache req
 test("large responses are cached too, up to a total size", async () => {
   const computed: string[] = [];
   const long = "x".repeat(limits.sharedAnswersMaxBytes / 8);
-  const row = new SharedAnswers({ monotonicMs: () => 0 }).of(
+  const row = new SharedAnswers({ monotonicMs: () => 0 }, {}).of(
     route({
       method: "GET",
       path: "/long",

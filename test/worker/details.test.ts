@@ -133,7 +133,7 @@ test("a message is late a minute after it was due, but not for waiting out its i
 
 type Cluster = {
   readonly ranOn?: string;
-  readonly execution?: { readonly attempt: number; readonly status: string };
+  readonly execution?: { readonly attempt: number; readonly status: string; readonly removal?: string };
   readonly job?: { readonly namespace?: string; readonly createdAtMs?: number };
   /** The stored output on each member. A member that isn't listed never responds. */
   readonly kept?: Readonly<Record<string, readonly OutputPart[] | "away">>;
@@ -202,6 +202,13 @@ test("no output is fetched of another namespace, of an earlier job with the same
   for (const cluster of [{ job: { namespace: "billing" } }, { job: { createdAtMs: atMs + 1 } }, { includesOutput: false }]) {
     const [run, ...queried] = await fetchDetails({ ...cluster, kept });
     assert.deepEqual([run?.nodeId, run?.output, queried], ["b", undefined, []]);
+  }
+});
+
+test("H35c: no output is fetched of a run that was erased, or is past its keep", async () => {
+  for (const removal of ["erased", "expired"]) {
+    const [run, ...queried] = await fetchDetails({ kept: { b: written }, execution: { attempt: 2, status: "failed", removal } });
+    assert.deepEqual([run?.output, queried], [undefined, []]);
   }
 });
 

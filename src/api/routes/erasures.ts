@@ -59,16 +59,17 @@ async function erasePage(backend: Backend, request: Request, selected: Selected)
   const { answer } = await read(backend, "itself", { kind: "erasure_plans", jobIds: selected.jobIds, scope: scopeOf(request, selected) });
   const { jobs, refused, isCut } = choose(answer.plans, request);
   const refusal = refused.find(({ job_id: id }) => id === body.job_id);
+  // A job that has expired can't be found, but may still be in the files.
+  if (refusal?.code === "not_found" && body.dry_run !== true) await planWipe(backend, request);
   if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: "job_id" });
   const next = answer.tracesFrom === undefined ? selected.cursor : `traces:${answer.tracesFrom}`;
   const cursor = isCut || answer.isCut ? (body.cursor ?? FIRST_PAGE) : next;
   const erased = jobs.map(({ jobId }) => jobId);
   const reply = { status: "erased" as const, erased, refused, ...gapsIn(answer, new Set(erased)), erasure_id: null, cursor };
   if (body.dry_run === true) return { ...reply, dry_run: true };
-  const isUrgent = body.now === true;
-  if (jobs.length === 0) return isUrgent && cursor === null ? { ...reply, ...(await hurry(backend, request)) } : reply;
+  if (jobs.length === 0) return cursor === null ? { ...reply, ...(await planWipe(backend, request)) } : reply;
   const traces = answer.traces?.length ? { traces: answer.traces } : {};
-  return { ...reply, erasure_id: (await backend.change({ kind: "erase", jobs, isUrgent, ...traces }, origin)).index };
+  return { ...reply, erasure_id: (await backend.change({ kind: "erase", jobs, isUrgent: body.now === true, ...traces }, origin)).index };
 }
 
 function scopeOf({ body, caller }: Request, { erasedIds, tracesFrom }: Selected): ErasureScope {
@@ -84,20 +85,22 @@ function gapsIn({ plans, left = [], warnings = [] }: ErasurePlans, erased: Reado
   return { ...(staying.size > 0 && { left: [...staying.values()] }), ...(all.length > 0 && { warnings: all }) };
 }
 
-type Hurried = Partial<Pick<schemas.Erased, "erasure_id" | "wipe_id">>;
+type PlannedWipe = Partial<Pick<schemas.Erased, "erasure_id" | "wipe_id">>;
 
 /** The jobs may match no more because they were erased earlier, or have expired. Callers may repeat this until `erasure_id` is null. */
-async function hurry(backend: Backend, { caller, origin }: Request): Promise<Hurried> {
+async function planWipe(backend: Backend, { body, caller, origin }: Request): Promise<PlannedWipe> {
   const allowed = caller.rights.where("jobs:erase");
   // An Idempotency-Key gets a caller this far without the permission.
   if (allowed?.size === 0) return {};
   const pending = visibleTo(caller, (await read(backend, "itself", { kind: "erasures" })).answer.erasures);
-  const newest = pending.findLast(({ jobs }) => jobs > 0);
-  const change = { kind: "erase", jobs: [], isUrgent: true } as const;
-  if (newest !== undefined && (!newest.isWiping || pending.at(-1)?.isUrgent !== true)) await backend.change(change, origin);
-  if (newest !== undefined) return { erasure_id: newest.index };
-  const wipe = pending.at(-1) ?? (await backend.change({ ...change, wipesAlone: true, askedIn: allowed && [...allowed] }, origin));
-  return { wipe_id: wipe.index };
+  const [last, isUrgent] = [pending.at(-1), body.now === true];
+  const change = { kind: "erase", jobs: [], isUrgent } as const;
+  const earlier = isUrgent ? pending.findLast(({ jobs }) => jobs > 0) : undefined;
+  // A wipe that has begun may have passed what has expired since.
+  if (earlier === undefined && (last === undefined || (last.isWiping && !(isUrgent && last.isUrgent === true))))
+    return { wipe_id: (await backend.change({ ...change, wipesAlone: true, askedIn: allowed && [...allowed] }, origin)).index };
+  if (isUrgent && (earlier?.isWiping === false || last?.isUrgent !== true)) await backend.change(change, origin);
+  return earlier === undefined ? { wipe_id: (last as ErasureView).index } : { erasure_id: earlier.index };
 }
 
 function visibleTo({ rights }: Request["caller"], erasures: readonly ErasureView[]): readonly ErasureView[] {

@@ -228,6 +228,7 @@ class StatsPoller {
       at: formatInstant(atMs),
       started_per_second: passedS > 0 ? Math.max(0, Math.round((10 * (figures.started - (last?.started ?? 0))) / passedS) / 10) : null,
       ...presentLive(cluster, this.namespaces),
+      last_erasure_id: this.backend.lastErasureId?.(),
     };
   }
 

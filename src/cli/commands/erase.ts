@@ -2,9 +2,10 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { formatCount } from "../../base/values.ts";
-import type { EraseOutcome } from "../../client/erasures.ts";
+import type { EraseSelection } from "../../client/erasures.ts";
 import type { Client } from "../../client/index.ts";
+import { erasureGaps } from "../../protocol/erasure-gaps.ts";
+import { count } from "../../descriptions/humanize.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
@@ -22,7 +23,7 @@ export function addErase(job: Command, context: Context): void {
     .description("erase the payloads, results, errors and output of finished jobs permanently")
     .addOption(filterOption("label", "jobs", "with this label").argParser(once("--label")))
     .addOption(filterOption("prefix").argParser(once("--prefix")))
-    .option("--thorough", "also erase their relatives, and jobs that had the label until their keep passed")
+    .option("--thorough", "also erase their parents and summaries, which may serve other people too")
     .option("--dry-run", "list what would be erased and left, and change nothing")
     .option("--now", "wipe the members' disks now instead of within a day, and wait for that")
     .action((id: string | undefined, _: unknown, command: Command) => erase(id, command.optsWithGlobals<EraseOptions>(), context));
@@ -36,50 +37,31 @@ async function erase(id: string | undefined, options: EraseOptions, context: Con
   const { out, io } = context;
   const { label, prefix, now, thorough, dryRun } = options;
   if ((id ?? label ?? prefix) === undefined) throw new PawlError("invalid", "name a job, or give --label or --prefix");
-  if (label !== undefined && labelList(label).length > 1) io.stderr.write(`warning: an erasure takes ${plain(label)} as one label\n`);
   const client = context.connect(options);
-  const outcome = await client.erasures.start({ job_id: id, ...filterOf(options, filtersFor.erasures), now, thorough, dry_run: dryRun });
-  const { erased, refused, erasure_id: erasureId, wipe_id: wipeId } = outcome;
-  if (!options.json) out.line(`${dryRun ? "would erase" : "erased"} ${jobCount(erased.length)}`);
+  const selection = { job_id: id, ...filterOf(options, filtersFor.erasures), thorough };
+  if (label !== undefined && labelList(label).length > 1) await checkIsOneLabel(client, selection);
+  const outcome = await client.erasures.start({ ...selection, now, dry_run: dryRun });
+  const { erased, erasure_id: erasureId, wipe_id: wipeId = erasureId } = outcome;
+  const gaps = erasureGaps(outcome, "add --thorough");
+  if (!options.json) out.line(`${dryRun ? "would erase" : "erased"} ${count(erased.length, "job")}`);
   if (!options.json && dryRun) for (const jobId of erased) out.line(`  ${plain(jobId)}`);
-  for (const { message } of refused) io.stderr.write(`not erased: ${plain(message)}\n`);
-  reportGaps(outcome, context);
-  if (now === true && erasureId !== null) await untilWiped(client, erasureId, context);
-  if (wipeId !== undefined) await followWipe(client, wipeId, options, context);
-  else if (erasureId === null && !dryRun) await noteEarlier(client, context);
+  for (const gap of gaps) io.stderr.write(`not erased: ${plain(gap)}\n`);
+  if (now === true && wipeId !== null) await untilWiped(client, wipeId, context);
   if (options.json) out.json(outcome);
-  else if (erasureId !== null) {
+  else if (wipeId !== null) {
     out.line(
       now === true ? "every member has wiped its disk" : "members wipe their disks within a day; `pawl job erasures` shows who hasn't",
     );
     out.line(REMAINS);
   }
-  if (refused.length > 0) throw new PawlError("conflict", `${formatCount(refused.length)} of the selected jobs couldn't be erased`);
+  if (gaps.length > 0) throw new PawlError("conflict", `the erasure ${dryRun ? "would be" : "is"} incomplete`);
 }
 
-function jobCount(count: number): string {
-  return `${formatCount(count)} ${count === 1 ? "job" : "jobs"}`;
-}
-
-function reportGaps({ left = [], warnings = [] }: EraseOutcome, { io }: Context): void {
-  for (const { job_id: id, reason } of left)
-    io.stderr.write(`left: ${plain(id)} (${reason === "past_keep" ? "past its keep" : plain(reason)})\n`);
-  if (left.length > 0) io.stderr.write(`warning: this leaves the data of ${jobCount(left.length)}; to erase that too, add --thorough\n`);
-  for (const warning of warnings) io.stderr.write(`warning: ${plain(warning)}\n`);
-}
-
-/** An earlier request, perhaps one whose response was lost, may have erased the jobs. That must not look like a finished wipe. */
-async function noteEarlier(client: Client, { io }: Context): Promise<void> {
-  if ((await client.erasures.list()).length === 0) return;
-  io.stderr.write("an earlier erasure, which may have had these jobs, isn't wiped yet; see `pawl job erasures`\n");
-}
-
-/** Scripts rely on a plain erasure of nothing to end at once. */
-async function followWipe(client: Client, wipeId: number, { thorough, json }: EraseOptions, context: Context): Promise<void> {
-  if (thorough) await untilWiped(client, wipeId, context);
-  if (json) return;
-  if (thorough) context.out.line("every member has wiped its disk");
-  else context.io.stderr.write("members are still wiping what has expired; see `pawl job erasures`, or add --thorough to wait\n");
+/** Other commands take such a text as several labels. Here it would match nothing, and so pass for a complete erasure. */
+async function checkIsOneLabel(client: Client, selection: EraseSelection): Promise<void> {
+  const found = await client.erasures.start({ ...selection, dry_run: true });
+  if (found.erased.length + found.refused.length + (found.left?.length ?? 0) > 0) return;
+  throw new PawlError("invalid", `an erasure takes one label, and no job has ${plain(selection.label ?? "")} as one`);
 }
 
 async function untilWiped(client: Client, erasureId: number, { io }: Context): Promise<void> {

@@ -1,6 +1,6 @@
 // Finds everything that belongs to a finished job, for its erasure (H35), and hides the notes that are erased but not yet wiped.
 
-import { hookId, hookNames } from "../../base/abilities.ts";
+import { hookedJobId, hookId, hookNames } from "../../base/abilities.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
 import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
@@ -9,6 +9,7 @@ import type { HistoryRow } from "../../jobs/history.ts";
 import { isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
+import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
@@ -44,7 +45,7 @@ export async function planErasure(sources: ErasureSources, jobId: string): Promi
   const refuse = (message: string): ErasurePlan => ({ jobId, namespace, jobs: [], refusal: { code: "conflict", message } });
   if (namespace === undefined) return { jobId, namespace, jobs: [] };
   const broken = new Set<string>();
-  const own = await planJob(sources, jobId, namespace, broken);
+  const own = undecidedWork(state, jobId) ?? (await planJob(sources, jobId, namespace, broken));
   if (typeof own === "string") return refuse(own);
   // A hook that isn't archived has no row to list, and one that outlives its run's record has no run to name it.
   const named = own.runs.flatMap(([, sequence]) => hookNames.map((name) => hookId(jobId, name, sequence)));
@@ -52,13 +53,21 @@ export async function planErasure(sources: ErasureSources, jobId: string): Promi
   const jobs = [own];
   for (const id of new Set([...named, ...listed])) {
     if (namespaceOf(state, id) !== namespace) continue;
-    const hook = await planJob(sources, id, namespace, broken);
+    const hook = undecidedWork(state, id) ?? (await planJob(sources, id, namespace, broken));
     if (typeof hook === "string") return refuse(`its hook ${hook}`);
     jobs.push(hook);
   }
   const isTooLong = jobs.reduce((sum, { runs }) => sum + runs.length, 0) > erasureLimits.runsMax;
   if (isTooLong) return refuse(`${jobId} has more than the ${erasureLimits.runsMax} runs that can be erased`);
   return { jobId, namespace, jobs, ...(broken.size > 0 && { warning: GAP }) };
+}
+
+/** An erasure takes the dead letter, and with it the only way to finish or undo what the run has done. */
+function undecidedWork(state: State, jobId: string): string | undefined {
+  const letter = erasureProblem(state, jobId) === undefined ? findDeadLetter(state, jobId) : undefined;
+  if (letter !== undefined && hookedJobId(jobId) !== undefined) return `${jobId} has failed; redrive it or set it aside first`;
+  if (!letter?.steps?.count) return undefined;
+  return `${jobId} failed with stored steps, whose work may have to be undone; resume it, cancel it permanently, or set it aside first`;
 }
 
 /** It names no job, so that a request and its pages say it once. */

@@ -1,7 +1,6 @@
-// Finds the jobs that an erasure's selection misses: relatives, and jobs whose labels went with their `keep` (H50). A thorough erasure
-// takes them, and any other reports them. An erased job matches no label, so the relatives that stay get a trace of that label.
+// Finds the jobs that an erasure's selection misses: relatives, and jobs whose labels went with their `keep` (H50). It takes those that
+// belong to the selection alone, and names the others. An erased job matches no label, so the relatives that stay get a trace of that label.
 
-import { PawlError } from "../../base/errors.ts";
 import { mayHaveUnlabeled } from "../../jobs/apply/applyleftovers.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
 import { settingsOf } from "../../jobs/definition.ts";
@@ -14,17 +13,14 @@ import { planErasure, type ErasureSources } from "./erasure-plans.ts";
 import { RelativeSearch, type Kin } from "./families/erasure-relatives.ts";
 import { lookUp, type Job } from "./families/stored-jobs.ts";
 
-type Traced = Kin & { readonly place: number };
+type Traced = Kin & { readonly place: number; readonly isReused?: true };
 type Relative = Kin & { readonly plan?: ErasurePlan };
+type Relatives = { readonly relatives: Relative[]; readonly reused: Set<string>; readonly isCut: boolean; readonly hasLostParent: boolean };
 
 const LOST = "some finished jobs have lost their bodies, so no label finds them; erase those by id or prefix";
-const UNSEARCHED =
-  "this member lacks some bodies or history, so it may have missed relatives and jobs past their keep; see `pawl cluster bodies`";
 const NO_PARENT = "the history that leads to some jobs' parents was lost, or left out by a restore; erase those parents by id";
 const UNLABELED = "a label can't find jobs whose keep passed while a member ran 0.5.0, and there may be some; erase those by id or prefix";
-const UNSEARCHED_GROUPS =
-  "if these jobs are items of groups, their summaries may not be listed; a thorough erasure of their ids takes them";
-const TOO_MANY = "these jobs have more relatives than can be listed; a thorough erasure of their ids takes them all";
+const TOO_MANY = "these jobs have more relatives than can be listed";
 
 /** Throws PawlError("history_incomplete") if this node lacks one of the records or bodies. */
 export async function planErasures(sources: ErasureSources, jobIds: readonly string[], scope?: ErasureScope): Promise<ErasurePlans> {
@@ -32,73 +28,95 @@ export async function planErasures(sources: ErasureSources, jobIds: readonly str
   const plans: ErasurePlan[] = [];
   for (const jobId of jobIds) plans.push(await planErasure(sources, jobId));
   if (scope === undefined) return { plans };
-  const warnings = new Set<string>();
-  // A search that only fills `left` must not hold up the erasure.
-  const warnIfMissing = (error: unknown): undefined => {
-    if (scope.isThorough || !(error instanceof PawlError) || error.code !== "history_incomplete") throw error;
-    warnings.add(UNSEARCHED);
-  };
-  const { traced = [], tracesFrom } = (await findTraced(sources, scope).catch(warnIfMissing)) ?? {};
-  if (scope.isThorough) for (const each of traced) plans.push(withTrace(await planErasure(sources, each.jobId), each));
-  const kin = new Map<string, Kin>(traced.map((each) => [each.jobId, each]));
+  const { traced, tracesFrom } = await findTraced(sources, scope);
+  const taken = traced.filter((each) => !each.isReused && isTaken(each, scope));
+  for (const each of taken) plans.push(withTrace(await planErasure(sources, each.jobId), each));
+  const kin = new Map<string, Kin>(taken.map((each) => [each.jobId, each]));
   const starts = [...plans.flatMap(({ jobId, jobs }) => (jobs.length > 0 ? [jobId] : [])), ...scope.erasedIds];
   const from = starts.map((jobId) => kin.get(jobId) ?? { jobId });
-  const { relatives = [], isCut = false } = (await findRelatives(sources, scope, from, warnings).catch(warnIfMissing)) ?? {};
+  const { relatives, reused, isCut, hasLostParent } = await findRelatives(sources, scope, from);
   const theirs = relatives.flatMap(({ plan }) => plan ?? []);
   // The selected jobs go last, because only they lead to the others.
   if (isCut && !scope.isDryRun && theirs.some(({ jobs }) => jobs.length > 0)) return { plans: theirs, isCut };
-  const staying = relatives.filter(({ plan }) => !plan?.jobs.length);
-  if (scope.label !== undefined && mayHaveUnlabeled(state)) warnings.add(UNLABELED);
-  const hasLost = scope.label !== undefined && state.segments.list().some(({ lost }) => lost.length > 0);
+  for (const { jobId, isReused } of traced) if (isReused) reused.add(jobId);
+  const shared = [...traced, ...relatives].filter((each) => !isTaken(each, scope));
+  const isLabelsLastPage = scope.label !== undefined && scope.tracesFrom !== undefined && tracesFrom === undefined;
+  const warnings = [
+    hasLostParent && NO_PARENT,
+    isLabelsLastPage && mayHaveUnlabeled(state) && UNLABELED,
+    isLabelsLastPage && (await hasLostLabels(sources, scope)) && LOST,
+    isCut && TOO_MANY,
+  ];
   return {
     plans: [...theirs, ...plans],
-    left: scope.isThorough ? [] : [...traced, ...staying].map(({ jobId, relation }) => ({ jobId, reason: relation ?? "past_keep" })),
-    traces: staying.flatMap((each) => traceOfRelative(state, each, scope) ?? []),
-    warnings: [...warnings, ...(hasLost ? [LOST] : []), ...(isCut ? [TOO_MANY] : [])],
+    left: [
+      ...[...reused].map((jobId) => ({ jobId, reason: "reused" as const })),
+      ...shared.map(({ jobId, relation }) => ({ jobId, reason: relation as Relation })),
+    ],
+    traces: relatives.flatMap((each) => (each.plan?.jobs.length ? [] : (traceOfRelative(state, each, scope) ?? []))),
+    warnings: warnings.filter((each) => each !== false),
     tracesFrom,
   };
 }
 
-async function findRelatives(
-  sources: ErasureSources,
-  scope: ErasureScope,
-  starts: Kin[],
-  warnings: Set<string>,
-): Promise<{ relatives: Relative[]; isCut: boolean }> {
+/** A parent or summary may serve other people too. */
+function isTaken({ relation }: Kin, { isThorough }: ErasureScope): boolean {
+  return isThorough || (relation !== "parent" && relation !== "summary");
+}
+
+async function findRelatives(sources: ErasureSources, scope: ErasureScope, starts: Kin[]): Promise<Relatives> {
   const { state, read } = sources;
-  const search = new RelativeSearch(sources, starts, scope.isThorough);
-  const [seen, relatives] = [new Set(starts.map(({ jobId }) => jobId)), [] as Relative[]];
-  const reused = new Set<string>();
+  const search = new RelativeSearch(sources, starts);
+  const [seen, relatives, reused] = [new Set(starts.map(({ jobId }) => jobId)), [] as Relative[], new Set<string>()];
+  const found = (isCut: boolean): Relatives => ({ relatives, reused: new Set([...reused].filter((id) => !seen.has(id))), isCut, hasLostParent: search.hasLostParent });
   let looked = 0;
   let room = scope.isDryRun ? Number.POSITIVE_INFINITY : erasureLimits.relativesPerEntry;
   for (const from of starts) {
-    const namespace = lookUp(state, from.jobId)?.spec.namespace;
-    if (namespace === undefined || scope.namespaces?.includes(namespace) === false) continue;
+    const own = lookUp(state, from.jobId);
+    if (own === undefined || !isWithin(own, scope)) continue;
+    const keepsChildren = !isTaken(from, scope) && own.ended?.removal !== "erased";
     for (const each of await search.next(from)) {
-      if (seen.has(each.jobId)) continue;
+      if (seen.has(each.jobId) || (keepsChildren && each.relation === "child")) continue;
       if (++looked % JOBS_PER_STEP === 0) await read.runToEnd(() => true);
       if (!each.isReused) seen.add(each.jobId);
       const job = lookUp(state, each.jobId);
       // A relative that the selection matches has its own turn, on this page or another.
-      if (job?.spec.namespace !== namespace || isSelected(state, job, scope)) continue;
+      if (job?.spec.namespace !== own.spec.namespace || isSelected(state, job, scope)) continue;
       if (!each.isReused) starts.push(each);
       if (job.ended?.removal === "erased") continue;
       if (each.isReused && reused.size < erasureLimits.relativesMax) reused.add(each.jobId);
       if (each.isReused) continue;
-      if (room === 0 || relatives.length === erasureLimits.relativesMax) return { relatives, isCut: true };
-      const plan = scope.isThorough ? await planErasure(sources, each.jobId) : undefined;
+      if (room === 0 || relatives.length === erasureLimits.relativesMax) return found(true);
+      const plan = isTaken(each, scope) ? await planErasure(sources, each.jobId) : undefined;
       relatives.push(plan ? { ...each, plan } : each);
       if (plan?.jobs.length) room--;
     }
   }
-  if (search.hasLostParent) warnings.add(NO_PARENT);
-  if (search.summaries.hasSkippedGroups) warnings.add(UNSEARCHED_GROUPS);
-  for (const id of reused)
-    if (!seen.has(id)) warnings.add(`${id} is related only through an id that was used again, so it stays; check it, and erase it by id`);
-  return { relatives, isCut: false };
+  return found(false);
+}
+
+/** Whether a job that the selection could match has lost its labels with its body, and isn't erased yet. */
+async function hasLostLabels({ state, read }: ErasureSources, scope: ErasureScope): Promise<boolean> {
+  const ranges = state.segments.list().flatMap(({ lost }) => lost);
+  const mayMatch = (job: Job | undefined): boolean =>
+    job?.ended !== undefined && removalOf(state, job.ended) === "lost" && isWithin(job, scope) && fitsOutline(job, scope);
+  let isFound = false;
+  await read.runToEnd(() => {
+    const range = ranges.pop();
+    if (range === undefined) return true;
+    const jobIds = state.segments.idsFrom(range.from).slice(0, range.to - range.from);
+    const from = range.from + Math.max(1, jobIds.length);
+    if (from < range.to) ranges.push({ ...range, from });
+    return (isFound = jobIds.some((jobId) => mayMatch(lookUp(state, jobId))));
+  });
+  return isFound;
 }
 
 const JOBS_PER_STEP = 32;
+
+function isWithin({ spec }: Job, { namespaces }: ErasureScope): boolean {
+  return namespaces?.includes(spec.namespace) !== false;
+}
 
 function fitsOutline({ definition, spec }: Job, { prefix = "", jobType = spec.class.jobType }: ErasureScope): boolean {
   return definition.jobId.startsWith(prefix) && spec.class.jobType === jobType;
@@ -155,10 +173,9 @@ async function findTraced(
   return { traced, tracesFrom };
 }
 
-/** Last first. A dropped body has no trace until this member has rewritten its file (H49). */
+/** Last first. The label itself finds a dropped body that has no trace yet (H49), and that of an earlier job with some id. */
 function tracedPlaces(state: State, number: number, label: string): number[] {
-  const segment = state.segments.get(number);
-  const terms = segment === undefined ? [] : [traceTerm(state, label), ...(segment.dropped ? [termOf("label", label)] : [])];
+  const terms = state.segments.get(number) === undefined ? [] : [traceTerm(state, label), termOf("label", label)];
   const places = terms.flatMap((term) => {
     const found = state.bodies.placesWith(number, term);
     if (found === undefined) throw bodiesIncomplete();
@@ -168,16 +185,16 @@ function tracedPlaces(state: State, number: number, label: string): number[] {
 }
 
 function confirmed(state: State, place: number, label: string, scope: ErasureScope): Traced[] {
-  if (state.segments.get(segmentOf(place)) === undefined) return [];
+  if (state.segments.get(segmentOf(place)) === undefined || state.erasures.hasPlace(place)) return [];
   const entry = state.bodies.body(place);
   if (entry === undefined) throw bodiesIncomplete();
   const [{ jobId }, digests] = [entry, digestsIn(leftOfDropped(state, entry))];
   const job = lookUp(state, jobId);
-  if (job === undefined || job.ended?.removal === "erased" || scope.namespaces?.includes(job.spec.namespace) === false) return [];
-  if (job.ended?.place === place || job.ended?.outline?.body === place) {
-    const isMissed = removalOf(state, job.ended) !== undefined && fitsOutline(job, scope);
-    return isMissed && digests.includes(traceDigest(state, jobId, label)) ? [{ jobId, place }] : [];
-  }
+  if (job === undefined || job.ended?.removal === "erased" || !isWithin(job, scope)) return [];
+  const hadLabel = fitsOutline(job, scope) && digests.includes(traceDigest(state, jobId, label));
+  if (job.ended?.place === place || job.ended?.outline?.body === place)
+    return hadLabel && removalOf(state, job.ended) !== undefined ? [{ jobId, place }] : [];
+  if (hadLabel) return isSelected(state, job, scope) ? [] : [{ jobId, place, isReused: true }];
   const relation = relations.find((each) => digests.includes(relativeDigest(state, job, each, scope)));
   return relation === undefined ? [] : [{ jobId, place, relation }];
 }

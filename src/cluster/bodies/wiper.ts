@@ -67,8 +67,9 @@ export class Wiper {
     await this.wipeOutput(erasures);
     while (checkpointer.index < upTo) await this.rewriter.checkpoint();
     const segment = log.segmentSpan.newest;
-    // A wipe without jobs is asked for only to clear what `keep` and expiry have left.
-    await this.wipeState(erasures.some(({ jobIds }) => jobIds.length === 0) ? "all" : erasures.flatMap(({ jobIds }) => jobIds));
+    // Nothing says whose jobs have expired, so every wipe clears what all of them have left.
+    const isWhole = state.historyFromDay > 0 || erasures.some(({ jobIds }) => jobIds.length === 0);
+    await this.wipeState(isWhole ? "all" : erasures.flatMap(({ jobIds }) => jobIds));
     await this.waitForMembers(segment);
     if (log.segmentSpan.oldest <= segment) await this.rollLog();
     await log.idle();

@@ -14,6 +14,7 @@ export class FaceFeed {
   private logins: LoginState | undefined;
   private scopedTypes = "";
   private types = "";
+  private erasureId = 0;
 
   constructor(post: (message: CoreToFace) => void) {
     this.post = post;
@@ -27,6 +28,7 @@ export class FaceFeed {
       this.logins = { epoch, adminLogouts };
       this.post({ kind: "logins", logins: this.logins });
     }
+    if (state.erasures.newestIndex > this.erasureId) this.post({ kind: "erased", erasureId: (this.erasureId = state.erasures.newestIndex) });
     this.principals.look(state);
     const types = state.settings.get(settingNames.types);
     const scoped = state.settings.get(settingNames.scopedTypes);

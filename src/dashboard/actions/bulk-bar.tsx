@@ -7,6 +7,7 @@ import { selectionOf, type Filters } from "./bulk-operations.ts";
 import type { ListedJob } from "../app/types.ts";
 import { ActionButton } from "./buttons.tsx";
 import { BulkButton, BulkDialog } from "./bulk-dialog.tsx";
+import { EraseSelectedButton } from "../jobs/erase-dialog.tsx";
 import { nodeNowMs } from "../app/node-time.ts";
 
 /** Up to this many jobs can be changed quickly with individual requests. */
@@ -60,6 +61,11 @@ export function BulkBar({ picked, jobs, isMore, filters, pick, again, begun }: B
         ) : (
           <SelectedActions jobs={chosen} after={after} />
         )}
+        <EraseSelectedButton
+          jobs={isAllMatching && isMore ? undefined : chosen}
+          filters={isAllMatching || isAllShown ? filters : undefined}
+          after={after}
+        />
         <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Set())}>
           Clear
         </button>

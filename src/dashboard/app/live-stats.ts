@@ -30,8 +30,10 @@ type LeaderStatus = { readonly leaderId: string | null; readonly paused: Halt | 
 export const leaderStatus = signal<LeaderStatus | undefined>(undefined);
 /** When the connection was lost, or undefined while connected. */
 export const lostSinceMs = signal<number | undefined>(undefined);
-/** Counts reconnections. Queries refetch whenever it changes. */
+/** Counts reconnections and erasures. Queries refetch whenever it changes. */
 export const refreshCount = signal(0);
+/** Whatever holds on to fetched data must drop it when this changes. */
+export const erasureCount = signal(0);
 export const nowMs = signal(Date.now());
 
 let heardMs = Date.now();
@@ -107,7 +109,13 @@ export function heardAtMs(): number {
   return lostSinceMs.value ?? heardMs;
 }
 
+export function noteErasure(): void {
+  erasureCount.value++;
+  refreshCount.value++;
+}
+
 function onFrame(frame: Live): void {
+  if (live.value !== undefined && frame.last_erasure_id !== live.value.last_erasure_id) noteErasure();
   updateStatus(frame.leader_id, frame.paused ?? null, isMajority(frame.members));
   live.value = { ...frame, leader_id: leaderStatus.value?.leaderId ?? null };
 }

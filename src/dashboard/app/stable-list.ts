@@ -2,7 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { nowMs } from "./live-stats.ts";
+import { erasureCount, nowMs } from "./live-stats.ts";
 import { nodeNowMs } from "./node-time.ts";
 
 export type StableList<T> = {
@@ -27,11 +27,23 @@ export function useStableList<T>(
     if (isNew) setHeld({ key, rows: items });
   }, [isNew, key, items]);
   const latest = new Map(items?.map((item) => [idOf(item), item]));
+  useAfterErasure(items, () => setHeld((was) => was && items && { ...was, rows: was.rows.flatMap((row) => latest.get(idOf(row)) ?? []) }));
   const rows = isNew ? items : held?.key === key ? held.rows.map((row) => latest.get(idOf(row)) ?? row) : undefined;
   const known = new Set(rows?.map(idOf));
   const fresh = items?.filter((item) => !known.has(idOf(item))).length ?? 0;
   const gone = new Set(items === undefined ? [] : [...known].filter((id) => !latest.has(id)));
   return { rows, fresh, gone, show: () => items !== undefined && setHeld({ key, rows: items }) };
+}
+
+/** Calls `drop` after an erasure, and again when the items next change. A row that has left them may be one that was erased. */
+function useAfterErasure(items: unknown, drop: () => void): void {
+  const count = erasureCount.value;
+  const seen = useRef({ count, isAwaited: false });
+  useEffect(() => {
+    const isAwaited = seen.current.count !== count;
+    if (isAwaited || seen.current.isAwaited) drop();
+    seen.current = { count, isAwaited };
+  }, [count, items]);
 }
 
 /**
@@ -66,6 +78,11 @@ export function useFreeze(): { readonly isStill: boolean; readonly box: RefObjec
 /** Returns up-to-date rows, but keeps the same set and order while `isStill` is true. */
 export function useFrozenRows<T>(items: readonly T[] | undefined, isStill: boolean, idOf: (item: T) => string): readonly T[] | undefined {
   const shown = useRef<readonly T[] | undefined>(undefined);
+  const [, redraw] = useState<object>();
+  useAfterErasure(items, () => {
+    shown.current = items;
+    redraw({});
+  });
   if (items !== undefined) {
     const latest = new Map(items.map((item) => [idOf(item), item]));
     shown.current = isStill && shown.current !== undefined ? shown.current.map((row) => latest.get(idOf(row)) ?? row) : items;

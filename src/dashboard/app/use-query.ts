@@ -5,7 +5,7 @@ import { computed } from "@preact/signals";
 import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Problem, fetchApi, isNetworkError, allowCached, errorMessage, type FetchResult } from "./api.ts";
-import { refreshCount } from "./live-stats.ts";
+import { erasureCount, refreshCount } from "./live-stats.ts";
 import { visit } from "./router.ts";
 import { me } from "./session.ts";
 
@@ -29,6 +29,8 @@ queryClient.mount();
 // Never show what was fetched for another user, or with other grants.
 const viewer = computed(() => JSON.stringify([me.value?.name, me.value?.grants]));
 viewer.subscribe(() => queryClient.clear());
+// Back must not show what was erased meanwhile.
+erasureCount.subscribe(() => queryClient.removeQueries({ type: "inactive" }));
 
 type QueryState<T> = {
   readonly path: string | undefined;

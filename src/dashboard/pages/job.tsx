@@ -1,6 +1,6 @@
 // The page for one job: its status, upcoming and recent runs, dependencies, timeline and definition. A one-off job has another layout.
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import type { Action } from "../actions/actions.ts";
 import { actionsOf, isOneOff } from "../actions/offered-actions.ts";
@@ -25,6 +25,7 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { nameOf } from "../app/job-names.ts";
 import { useDeadLetter } from "../runs/use-run.ts";
 import { OneOffJob } from "./one-off-job.tsx";
+import { noteErasure } from "../app/live-stats.ts";
 import { EraseButton } from "../jobs/erase-dialog.tsx";
 
 const RUNS = 24;
@@ -42,6 +43,7 @@ export function Job() {
   const recent = useRecentRuns(job, history);
   const letter = useDeadLetter(job?.trigger_repeats === "steps" && job.actions?.includes("redrive") && !isOneOff(job) ? id : undefined);
   useJobZone(job);
+  useRemovalNotice(job);
   const trail = <Link path={["jobs"]}>Jobs</Link>;
   if (job === undefined || (graph ?? chain.error) === undefined) {
     const what = result.status === 404 ? "This job doesn't exist, or was deleted" : "This job";
@@ -84,7 +86,7 @@ export function Job() {
             <JobDefinition job={job} />
           </Section>
           <DidItRun id={id} />
-          <EraseButton job={job} again={again} />
+          <EraseButton job={job} />
           <Commands id={id} actions={actions} others={others} />
         </div>
       </div>
@@ -106,6 +108,15 @@ function useRevisions(path: string, job: Definition | undefined): QueryResult<Re
     if (result.body !== undefined) result.again();
   }, [job?.revision, job?.status]);
   return result;
+}
+
+/** The live stream doesn't report the end of a `keep`, and some users may not read it. */
+function useRemovalNotice(job: Definition | undefined): void {
+  const before = useRef(job);
+  useEffect(() => {
+    if (before.current !== undefined && job?.removed !== before.current.removed) noteErasure();
+    before.current = job;
+  }, [job]);
 }
 
 function hasTimes({ schedule }: Definition): boolean {

@@ -81,7 +81,7 @@ export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
           <SkippedRuns job={job} again={again} />
           <Managed name={job.managed_by} drift={revisions.body?.managed} />
           <Details job={job} run={run} expiresAt={letter.body?.expires_at} />
-          <EraseButton job={job} again={again} />
+          <EraseButton job={job} />
           <Commands id={id} actions={actions} others={commandsFor(id, run)} />
         </div>
       </div>

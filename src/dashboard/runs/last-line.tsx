@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Problem, fetchApi } from "../app/api.ts";
 import { lastLineOf, type OutputPiece } from "./describe.ts";
+import { erasureCount } from "../app/live-stats.ts";
 import { me, rights } from "../app/session.ts";
 
 const CACHE_MAX = 200;
@@ -27,14 +28,14 @@ export function wantsLine(error: string | null | undefined): boolean {
 }
 
 export function LastLine({ id, error, attempt, lead }: LastLineProps): ComponentChildren {
-  return id && wantsLine(error) ? <Line key={id} id={id} attempt={attempt} lead={lead} /> : null;
+  return id && wantsLine(error) ? <Line key={`${id} ${erasureCount.value}`} id={id} attempt={attempt} lead={lead} /> : null;
 }
 
 type LineProps = { readonly id: string; readonly attempt: number | undefined; readonly lead: ComponentChildren };
 
 function Line({ id, attempt, lead }: LineProps): ComponentChildren {
   // Cache per user, since the next user of this tab may not be allowed to read the output.
-  const key = `${me.value?.name} ${id} ${attempt}`;
+  const key = `${me.value?.name} ${erasureCount.value} ${id} ${attempt}`;
   const [line, setLine] = useState(cache.get(key));
   const span = useRef<HTMLSpanElement>(null);
   useEffect(() => {

@@ -2,6 +2,7 @@
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { Problem, errorMessage, fetchApi } from "../app/api.ts";
+import { erasureCount } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import { Empty } from "../ui/page-layout.tsx";
@@ -60,7 +61,7 @@ function useOutput(path: string): Output {
       clearTimeout(timer);
       stream?.close();
     };
-  }, [path]);
+  }, [path, erasureCount.value]);
   return output;
 }
 

@@ -43,6 +43,8 @@ import { unblock, waiveHooks } from "../families/hooks.ts";
 import { withEarlierBody } from "../earlier-revisions.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";
+import { keptLabels, withLabels } from "../families/inheritance.ts";
+import { limits } from "../../limits.ts";
 import { forgetTarget } from "./target-waits.ts";
 
 /** The existing job with the requested id. `job` is 0 if the job has finished. `ended` is set if the job has finished or was deleted. */
@@ -152,10 +154,25 @@ function isStale(state: State, { added: { jobId, nextDueMs, fields }, spec, mode
   return current(state, ref, fields.specJson, !keepsSchedule(state, target, spec)) !== undefined;
 }
 
-function upsert(state: State, request: Request, index: number): Outcome {
-  const target = findTarget(state, request.added.jobId, request.spec);
-  if (target === undefined) return create(state, request, index);
-  if (isKept(state, target, request.mode)) return identityProblem(request.added.jobId, target.spec, request.spec) ?? keep(state);
+/** The leader has added the labels that it saw. An entry that it hadn't applied yet may have brought others. */
+function withKeptLabels(state: State, { job, spec: old }: UpsertTarget, request: Request): Request {
+  const { added, spec } = request;
+  const labels = supports(state, "keptLabels") && !state.jobs.has(job, jobFlags.deleted) ? keptLabels(old, spec) : undefined;
+  if (labels === undefined) return request;
+  const fields = { ...added.fields, specJson: withLabels(added.fields.specJson, labels) };
+  return { ...request, spec: { ...spec, labels }, added: { ...added, fields } };
+}
+
+function labelsProblem(state: State, spec: SpecSettings): Reply | undefined {
+  if (Object.keys(spec.labels).length <= limits.labelsMax || !supports(state, "keptLabels")) return undefined;
+  return refusedField("labels", `a job can have ${limits.labelsMax} labels, including those that it keeps; remove some with an update`);
+}
+
+function upsert(state: State, asked: Request, index: number): Outcome {
+  const target = findTarget(state, asked.added.jobId, asked.spec);
+  if (target === undefined) return labelsProblem(state, asked.spec) ?? create(state, asked, index);
+  if (isKept(state, target, asked.mode)) return identityProblem(asked.added.jobId, target.spec, asked.spec) ?? keep(state);
+  const request = withKeptLabels(state, target, asked);
   const outcome = outcomeWithoutChange(state, target, request.added.fields.specJson) ?? roomProblem(state, target, request);
   if (outcome !== undefined) return outcome;
   const [isRestart, isUnique] = [request.mode?.restart === true, request.mode?.ifExists === "keep_unfinished"];
@@ -221,7 +238,8 @@ function kindProblem(...specs: readonly SpecSettings[]): Reply | undefined {
 }
 
 function roomProblem(state: State, target: UpsertTarget, { added, spec }: Request): Reply | undefined {
-  if (target.job === 0) return additionProblem(state, added, 0);
+  const crowded = labelsProblem(state, spec);
+  if (crowded !== undefined || target.job === 0) return crowded ?? additionProblem(state, added, 0);
   const { nextDueMs, fields, runsMax } = added;
   const isRescheduled = !keepsSchedule(state, target, spec);
   return (

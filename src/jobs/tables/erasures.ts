@@ -37,6 +37,8 @@ export class Erasures {
   readonly rows = new Map<number, Erasure>();
   /** How many jobs and runs the rows name. A row without jobs counts as one. */
   size = 0;
+  /** The last entry that this process knows to have erased jobs. Caches of what was read before it must go. */
+  newestIndex = 0;
   private readonly erasedAtMs = new Map<string, number>();
   private readonly places = new Set<number>();
   private readonly ordinals = new Set<number>();
@@ -77,6 +79,7 @@ export class Erasures {
   private lay(erasure: Erasure): void {
     this.size += sizeOf(erasure) - sizeOf(this.rows.get(erasure.index));
     this.rows.set(erasure.index, erasure);
+    if (erasure.jobIds.length > 0) this.newestIndex = Math.max(this.newestIndex, erasure.index);
     for (const jobId of erasure.jobIds) this.erasedAtMs.set(jobId, Math.max(erasure.atMs, this.erasedAtMs.get(jobId) ?? 0));
     for (const [place] of erasure.bodies) this.places.add(place);
     for (const ordinal of erasure.ordinals) this.ordinals.add(ordinal);

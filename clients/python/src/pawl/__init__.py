@@ -6,7 +6,7 @@ from ._calls import WorkOutcome
 from ._client import Client
 from ._definition import JobDefinition, define_job, define_workflow
 from ._details import CurrentStep, DeadLetterDetails, HookDetails, JobDetails
-from ._erasures import ErasedJobs
+from ._erasures import ErasedJobs, ErasureIncomplete
 from ._errors import JobFailed, OutcomeUnknown, PawlError, Rejected
 from ._groups import GroupHandle, GroupMember, GroupSnapshot
 from ._job import job
@@ -27,5 +27,5 @@ __all__ = [
     "define_workflow", "ReceivedSignal", "types", "GroupHandle", "GroupMember", "GroupSnapshot", "Schedule", "ScheduleChanges",
     "JobSet", "JobSetChange", "JobSetCounts", "JobSetEntry", "JobSetRefusal", "QueueHandle", "QueuePause", "QueueSnapshot",
     "ReleasedSummaries", "CurrentStep", "DeadLetterDetails", "HookDetails", "JobDetails",
-    "ErasedJobs", "WorkOutcome", "stop_work", "stop_work_async",
+    "ErasedJobs", "ErasureIncomplete", "WorkOutcome", "stop_work", "stop_work_async",
 ]

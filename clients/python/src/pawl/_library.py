@@ -190,7 +190,7 @@ class Pawl:
 
         With `then`, it is a group of up to 1,000: that job runs when all items have ended, and finds them in `attempt.upstream`.
         Its payload is `then_payload`, or else {"key": key}. `options` are those of a one-off job, and apply to the items.
-        The summary gets `then_labels` instead of their labels.
+        The summary gets their `labels` and `keep` too, and `then_labels` besides.
         """
         fields = self._fields(job, options, ONE_OFF_OPTIONS)
         self._warnings.unused(job.type, "list", {"unique": job._is_unique})
@@ -206,6 +206,10 @@ class Pawl:
         items = [{**fields, "payload": payload, **self._identity(job, key, at)} for at, payload in enumerate(written)]
         then_options = {"traceparent": options.get("traceparent"), **({} if then_labels is None else {"labels": then_labels})}
         summary = None if then is None else self._summary(then, then_payload, key, job, items, then_options)
+        if summary is not None:
+            # It gets its items' results, so the call's labels and `keep` follow them. What it sets itself wins.
+            given = setting_fields(options, ONE_OFF_OPTIONS)
+            summary.update({name: {**given[name], **summary.get(name, {})} for name in ("labels", "keep") if name in given})
         label = None if key is UNSET else group_label(then and then.type, written)
         send = partial(self._send_list, items, summary, label)
         replies = send() if key is UNSET else self._lanes.run(self.id_of(job, key), send)
@@ -284,7 +288,7 @@ class Pawl:
     ) -> ErasedJobs:
         """Erases the data of a finished job for good, or of those in your namespace with a `label` like "user=42".
 
-        `thorough` also erases their relatives, and jobs that had the label until their `keep` passed. `dry_run` changes nothing.
+        Raises `ErasureIncomplete` if any data stays. `thorough` also erases their parents and summaries. `dry_run` changes nothing.
         """
         if label is None:
             job_id = self._target_id(job, key)
@@ -443,7 +447,6 @@ class Pawl:
 
     def _handle(self, job: JobDefinition[Any, R], reply: Any, key: Key) -> JobHandle[R]:
         job_id, receipt = reply["job_id"], reply.get("receipt")
-        self._warnings.note_reply(job.type, reply)
         # A random id can only have been taken by an earlier try of the same call.
         status: Any = "submitted" if key is UNSET else reply.get("status", "submitted")
         return JobHandle(job_id, status, receipt, lambda **options: self.result(job_id, of=job, receipt=receipt, **options))

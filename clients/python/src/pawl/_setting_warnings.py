@@ -57,10 +57,6 @@ class SettingWarnings:
             advice = "if their order matters, give them one queue"
             self._once(f"jobs with one concurrency key are in {both}, so they can start in any order; {advice}", "key order")
 
-    def note_reply(self, job_type: str, reply: Mapping[str, Any]) -> None:
-        if "warning" in reply:
-            self._once(reply["warning"], f"set {job_type}")
-
     def _once(self, message: str, topic: str | None = None) -> None:
         if (topic or message) not in self._warned:
             self._warned.add(topic or message)

@@ -8,7 +8,6 @@ import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { findDeadLetter } from "../../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
-import { erasureLimits } from "../../../limits/erasure.ts";
 import { planJob, rowsUnder, type ErasureSources } from "../erasure-plans.ts";
 import { LostParents, redriveChain } from "./lost-parents.ts";
 import { Parents } from "./parents.ts";
@@ -24,15 +23,15 @@ type Found = Kin & { readonly isReused?: boolean };
 export class RelativeSearch {
   /** A lost record hid some job's parent. */
   hasLostParent = false;
-  readonly summaries: GroupSummaries;
+  private readonly summaries: GroupSummaries;
   private readonly sources: ErasureSources;
   private readonly parents: Parents;
   private parked: string[] | undefined;
 
-  constructor(sources: ErasureSources, starts: readonly Kin[], isThorough: boolean) {
+  constructor(sources: ErasureSources, starts: readonly Kin[]) {
     this.sources = sources;
     this.parents = new Parents(sources, new LostParents(sources));
-    this.summaries = new GroupSummaries(sources, starts, isThorough ? Infinity : erasureLimits.groupJobsSearchedMax);
+    this.summaries = new GroupSummaries(sources, starts, Infinity);
   }
 
   /** It never turns around, because a parent's other children and a summary's other items may be other people's. */

@@ -16,8 +16,6 @@ import { lookUp, type Job } from "./stored-jobs.ts";
 
 /** Serves one read. */
 export class GroupSummaries {
-  /** There were too many groups to look through for some job's summary. */
-  hasSkippedGroups = false;
   private readonly sources: ErasureSources;
   private readonly groupJobsMax: number;
   /** By the item's id, from the table and from the index terms that were `searched`. */
@@ -72,7 +70,6 @@ export class GroupSummaries {
       this.searched.add(term);
       const found = await placesWith(state, read, [term], this.groupJobsMax);
       if (found?.isWhole === false) throw bodiesIncomplete();
-      this.hasSkippedGroups ||= found === undefined;
       await this.learn(found?.places ?? [], (place) => {
         const jobId = state.bodies.body(place)?.jobId ?? "";
         if (jobId === "" && state.segments.get(segmentOf(place)) !== undefined) throw bodiesIncomplete();
