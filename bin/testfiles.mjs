@@ -28,7 +28,7 @@ export const parts = {
   browser: [
     "dashboard/pages.",
     "process/oidc.",
-    ...under("dashboard", "forms search runs night timeline-page steps backups space load developer application cache"),
+    ...under("dashboard", "forms search runs night timeline-page steps backups space load developer application cache erasure"),
   ],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
   processes: [

@@ -8,6 +8,7 @@ export type RemovalCause = "keep" | "expiry" | "erasure";
 export const fates = {
   removed: "removed",
   unneeded: "removed once no job needs it",
+  sent: "removed once it is sent",
   rolled: "removed within two days",
   wiped: "removed by the next wipe",
   hidden: "hidden",
@@ -46,6 +47,7 @@ export const dataPlaces: readonly DataPlace[] = [
     ...atOnce,
     keep: "unneeded",
   },
+  { name: "Alerts", holds: "error texts that wait to be sent", rows: ["alert/"], ...atOnce, keep: "sent", expiry: "sent" },
   { name: "New backups", holds: "whatever the places above still have", ...withWipe },
   { name: "History", holds: "error texts", files: "history/", ...withWipe, keep: "stays" },
   { name: "Output", holds: "what attempts logged", files: "output/", ...withWipe, keep: "hidden", expiry: "wiped" },

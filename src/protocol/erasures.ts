@@ -33,7 +33,9 @@ export const erased = Type.Object({
   erasure_id: Type.Union([Type.Integer(), Type.Null()], {
     description: "Listed until every member has wiped it. Null if nothing was erased, unless `now` found an earlier erasure",
   }),
-  wipe_id: Type.Optional(Type.Integer({ description: "The wipe that clears expired jobs if nothing was erased. It is listed as an erasure" })),
+  wipe_id: Type.Optional(
+    Type.Integer({ description: "The wipe that clears expired jobs if nothing was erased. It is listed as an erasure" }),
+  ),
   cursor: Type.Union([text, Type.Null()], { description: "Unless it is null, send the request again with this cursor" }),
 });
 

@@ -19,8 +19,8 @@ async function eraseNow(t: TestContext, pages: object[], polls: number): Promise
   return ran;
 }
 
-test("--now with nothing to erase waits for earlier erasures, and claims no wipe if there are none", async (t) => {
-  assert.deepEqual(await eraseNow(t, [], 0), { code: 0, stdout: "erased 0 jobs\n", stderr: "" });
+test("--now with nothing to erase waits for the wipe, or for earlier erasures", async (t) => {
+  assert.match((await eraseNow(t, [{ wipe_id: 7 }], 2)).stdout, /^erased 0 jobs\nevery member has wiped its disk\n/);
   for (const refused of [[], [unfinished]]) {
     const { code, stdout } = await eraseNow(t, [{ refused, erasure_id: 7 }], 20);
     assert.match(stdout, /^erased 0 jobs\nevery member has wiped its disk\n/);
@@ -41,8 +41,15 @@ test("a job that finishes between two pages is reported as erased, and not as re
   assert.match(stdout, /^erased 1 job\nevery member has wiped its disk\n/);
 });
 
-test("--now with nothing to erase doesn't wait for the wipe", async (t) => {
-  const { env } = await fakeServer(t, { "POST /api/v1/erasures": () => ({ body: { ...nothing, wipe_id: 7 } }) });
-  const { code, stdout, stderr } = await ranWith(["job", "erase", "--label", "user=42", "--now"], { env });
-  assert.deepEqual([code, stdout, stderr.includes("still wiping")], [0, "erased 0 jobs\n", true]);
+test("H50f: whatever stays is named, and fails the command", async (t) => {
+  for (const gap of [{ left: [{ job_id: "b", reason: "parent" }] }, { warnings: ["b was lost"] }]) {
+    const { code, stdout, stderr } = await eraseNow(t, [{ erased: ["a"], erasure_id: 7, ...gap }], 0);
+    assert.deepEqual([code, stdout.split("\n")[0]], [1, "erased 1 job"]);
+    assert.match(stderr, /^not erased: b .*\n.*the erasure is incomplete/);
+  }
+});
+
+test("a list of labels doesn't pass for one that no job has", async (t) => {
+  const { env } = await fakeServer(t, { "POST /api/v1/erasures": () => ({ body: nothing }) });
+  assert.equal((await ranWith(["job", "erase", "--label", "user=42,shop=eu"], { env })).code, 2);
 });

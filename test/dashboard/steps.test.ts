@@ -165,9 +165,9 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.press("Resume");
   await page.sees(/refund ran after label had failed. Resuming won't run label again/);
   await page.press("Cancel");
+  await client.jobs.cancel(saga.id, { final: true });
   await page.press("Erase data");
-  await page.sees(/These relatives keep their data:.* \/ label \(child\)/);
-  await page.tab.getByLabel("Erase its relatives too").check();
+  await page.sees(/These jobs will be erased:.* \/ label/);
   await page.press("Erase 2 jobs");
   await page.sees(/This job's data was erased/);
 

@@ -12,10 +12,10 @@ import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
 import type { ErasurePlans } from "../../src/jobs/erasure-commands.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { BLOCK_JOBS, definitionOf } from "../../src/jobs/tables/definitionrows.ts";
+import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { traceTerm } from "../../src/jobs/traces.ts";
 import { startAbout } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
-import { erasureLimits } from "../../src/limits/erasure.ts";
 import { realSystem } from "../../src/system.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";
@@ -147,7 +147,7 @@ async function pastKeep({ machine }: BodyPlay, label: string): Promise<string[]>
   const scope = { label, erasedIds: [], tracesFrom: 0, isThorough: false, isDryRun: true };
   const answer = await queriesOf(machine).answer({ kind: "erasure_plans", jobIds: [], scope });
   assert.ok(answer.kind === "erasure_plans");
-  return (answer.left ?? []).map(({ jobId }) => jobId).sort();
+  return answer.plans.map(({ jobId }) => jobId).sort();
 }
 
 function usersWithOneTerm({ machine }: BodyPlay): [string, string] {
@@ -215,8 +215,8 @@ test("H50e: an item that was set again and its old summary don't take each other
   play.set(ITEM, play.specOf({ payload: 43 }));
   play.run(ITEM, "completed", "2");
   for (const jobId of [SUMMARY, ITEM]) {
-    const { plans, warnings } = await planned(play, jobId, true);
-    assert.deepEqual([plans.length, /used again/.test(String(warnings))], [1, true]);
+    const { plans, left } = await planned(play, jobId, true);
+    assert.deepEqual([plans.length, left?.map(({ reason }) => reason)], [1, ["reused"]]);
   }
 });
 
@@ -231,21 +231,36 @@ test("a last result without a record outlasts a stranger's erasure, but not its 
   assert.deepEqual(rowsWithSecret(play), []);
 });
 
-test("missing bodies refuse only a thorough erasure", async (t) => {
+test("missing bodies refuse an erasure, which would lose the way to the relatives", async (t) => {
   const play = finishedGroup(5);
   t.mock.method(play.machine.state.bodies, "body", () => undefined);
-  const { plans, warnings } = await planned(play, ITEM);
-  assert.deepEqual([plans[0]?.jobs.length, /may have missed/.test(String(warnings))], [1, true]);
-  await assert.rejects(planned(play, ITEM, true), { code: "history_incomplete" });
+  await assert.rejects(planned(play, ITEM), { code: "history_incomplete" });
 });
 
-test("only a thorough erasure looks through any number of groups", async (t) => {
-  const { groupJobsSearchedMax } = erasureLimits;
-  t.after(() => Object.assign(erasureLimits, { groupJobsSearchedMax }));
-  Object.assign(erasureLimits, { groupJobsSearchedMax: 0 });
-  const play = finishedGroup(5);
-  assert.match(String((await planned(play, ITEM)).warnings), /summaries may not be listed/);
-  assert.equal((await planned(play, ITEM, true)).plans[0]?.jobId, SUMMARY);
+test("H50d: a label's erasure is incomplete while a job that has lost its body isn't erased", async () => {
+  const play = new BodyPlay(7);
+  play.create("a");
+  play.run("a", "completed", "1");
+  await play.pass(HOUR);
+  const from = findEnded(play.machine.state, "a")?.place ?? assert.fail();
+  play.machine.one({ kind: "giveUpHistory", key: undefined, ranges: [{ from, to: from + 1 }], records: [] });
+  const warnings = async (namespace: string): Promise<unknown> => {
+    const scope = { label: "user=42", namespaces: [namespace], erasedIds: [], tracesFrom: 0, isThorough: false, isDryRun: true };
+    const answer = await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope });
+    return answer.kind === "erasure_plans" && answer.warnings?.length;
+  };
+  assert.deepEqual([await warnings("default"), await warnings("other")], [1, 0]);
+  await erase(play, "a");
+  assert.equal(await warnings("default"), 0);
+});
+
+test("H50h: a set keeps labels that the leader hadn't seen, from state version 8 on", async () => {
+  for (const version of [7, 8]) {
+    const play = new BodyPlay(version);
+    play.set("a", play.specOf({ labels: { user: "42" } }));
+    play.set("a", play.specOf({ labels: { plan: "paid" } }));
+    assert.deepEqual((await play.job("a"))?.spec.labels, { ...(version === 8 && { user: "42" }), plan: "paid" });
+  }
 });
 
 test("a member that still copies history shows a child without its ancestors", async () => {
@@ -262,7 +277,7 @@ test("a member that still copies history shows a child without its ancestors", a
 test("H50e: a summary that was erased before an upgrade still leads to its items", async () => {
   const play = finishedGroup(5);
   await erase(play, SUMMARY);
-  assert.deepEqual((await planned(play, SUMMARY)).left, [{ jobId: ITEM, reason: "item" }]);
+  assert.deepEqual((await planned(play, SUMMARY)).plans[0]?.jobId, ITEM);
 });
 
 test("H50e: a parent without a record is found by its row or its dead letter", async () => {
@@ -291,7 +306,7 @@ test("H50e: an erasure warns if lost history hides a parent", async () => {
 
 test("H50d: a label warns of jobs whose keep passed before an upgrade, until they expire", async () => {
   const play = new BodyPlay(5);
-  const scope = { label: "user=42", erasedIds: [], isThorough: false, isDryRun: true };
+  const scope = { label: "user=42", erasedIds: [], tracesFrom: 0, isThorough: false, isDryRun: true };
   const warns = async (): Promise<boolean> =>
     JSON.stringify(await queriesOf(play.machine).answer({ kind: "erasure_plans", jobIds: [], scope })).includes("0.5.0");
   play.create("a", play.specOf({ keep, labels: { user: "42" } }));

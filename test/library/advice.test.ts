@@ -92,16 +92,6 @@ test("getters that JSON drops are named once for each class, in steps, results a
   assert.equal((await app.pawl.runs(agent))[0]?.warning, undefined);
 });
 
-test("a restart that drops labels gives a warning", async () => {
-  await using app = await Application.start([parcel]);
-  const restart = (labels: Record<string, string>): Promise<unknown> => app.pawl.set(parcel, undefined, { key: 1, restart: true, labels });
-  await restart({ user: "42", plan: "free" });
-  await restart({ user: "42", plan: "paid" });
-  assert.equal(app.warnings.length, 0);
-  await restart({ plan: "paid" });
-  assert.match(app.warnings.join(), /^the restart of default:parcel:1 dropped its label user,/);
-});
-
 test("a concurrency key that is used in two queues gives one warning", async () => {
   const save = defineJob("save", { queue: ":documents", run });
   await using app = await Application.start([save]);

@@ -257,8 +257,8 @@ test("a bulk cancel names the summaries that it releases, and takes those that h
   const publish = defineJob("publish", { run: () => undefined });
   await using pawl = await testPawl({ jobs: [publish], now });
   const options = { labels: { user: "ann" }, then: publish };
-  const { summary } = await pawl.enqueueMany(unserved, [1, 2], { ...options, key: "plain" });
-  await pawl.enqueueMany(unserved, [1, 2], { ...options, key: "labelled", thenLabels: options.labels });
+  const { summary } = await pawl.enqueueMany(unserved, [1, 2], { ...options, key: "other", thenLabels: { user: "bob" } });
+  await pawl.enqueueMany(unserved, [1, 2], { ...options, key: "labelled" });
   const { changed, releasedSummaries } = await pawl.jobs().cancel({ labels: options.labels });
   assert.deepEqual([changed, releasedSummaries], [5, { count: 1, ids: [summary.id] }]);
 });

@@ -62,6 +62,21 @@ export const removal: readonly Mutant[] = [
     find: 'relation !== "parent" && ',
     put: "",
   }),
+  mutant("H50f", "an erasure that leaves data succeeds", library, {
+    file: "src/library/erasures.ts",
+    find: "gaps.length > 0 && !options.dryRun",
+    put: "false",
+  }),
+  mutant("H50g", "an erasure takes a dead letter with stored steps", library, {
+    file: "src/cluster/answers/erasure-plans.ts",
+    find: "!letter?.steps?.count",
+    put: "true",
+  }),
+  mutant("H50h", "a finished job loses its labels when it is set again", library, {
+    file: "src/planner/inherited.ts",
+    find: "job === 0 && ended?.outline !== undefined ? settingsOf(wholeDefinition(state, ended)) : spec",
+    put: "spec",
+  }),
   mutant("H50e", "a dry run erases", library, {
     file: "src/api/routes/erasures.ts",
     find: "if (body.dry_run === true)",

@@ -109,6 +109,8 @@ test("after an erasure, no file of any member has the text, and other jobs are w
   for (const kind of ["bodies", "history", "log", "output", "tables", "values"])
     assert.ok(before.includes(kind), `${kind} in ${before.join()}`);
 
+  await assert.rejects(jobs.erase(failed), /stored steps/);
+  await jobs.cancel(failed, { final: true });
   assert.equal((await jobs.erase(failed)).erased.length, 2, "the job and its hook");
   const [run] = await listed(client.executions, { job_id: failed.id });
   assert.deepEqual([run?.error, (await client.jobs.get(failed.id)).removed], ["erased", "erased"]);

@@ -37,7 +37,7 @@ const flow = defineWorkflow("flow", {
   onFailure: (_payload, ctx) => void run(of("hook"), ctx),
 });
 
-/** All but the summary and the child have the label user=42. Every eighth job of the batch stays unfinished, and has no mark. */
+/** All but the child get the label user=42. Every eighth job of the batch stays unfinished, and has no mark. */
 export async function finishEveryKind({ client, nodes }: RealCluster): Promise<Record<string, JobHandle>> {
   await using pawl = connect({ servers: nodes.map(({ api }) => api), token: TOKEN });
   void pawl.work([simple, summary, large, flow]);
@@ -52,7 +52,7 @@ export async function finishEveryKind({ client, nodes }: RealCluster): Promise<R
   for await (const { errors } of client.jobs.import(batch)) assert.deepEqual(errors, []);
   await client.jobs.submit({ job_id: "recurring", ...own, payload: of("recurring"), schedule: { every: "PT1S", max_executions: 2 } });
   await pawl.set(simple, of("edited"), { key: "k", labels, in: "1h" });
-  for (let round = 0; round < 2; round++) await (await pawl.set(simple, of("replaced"), { key: "k", labels })).result();
+  for (let round = 0; round < 2; round++) await (await pawl.set(simple, of("replaced"), { key: "k" })).result();
   // oxlint-disable-next-line unicorn/no-thenable -- the option has this name
   const list = { key: "g", labels, in: "1s", then: summary, thenPayload: of("summary") };
   const group = await pawl.enqueueMany(simple, [of("item"), of("item")], list);
@@ -66,7 +66,7 @@ export async function finishEveryKind({ client, nodes }: RealCluster): Promise<R
   await pawl.enqueue(flow, of("dead"), { key: "dead", labels });
   for (const key of ["workflow", "dead"]) await pawl.signal(flow, key, "go", `mark-${key}-signal`);
   await until("all have finished", 60_000, async () => {
-    const jobs = await listed(client.jobs, {});
+    const jobs = (await listed(client.jobs, {})).filter(({ job_id: id }) => !id.startsWith("alert-"));
     const isOver = jobs.every(({ status, job_type: type }) => type === "noop" || status === "completed" || status === "failed");
     return isOver && jobs.some(({ job_id: id }) => id.includes("~onFailure"));
   });

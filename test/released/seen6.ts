@@ -1,10 +1,22 @@
 // Reads back the data written by fill6.ts, and finishes its work.
 
+import { splitChildId } from "../../src/definition/job-names.ts";
+import type { ErasedJobs } from "../../src/library/index.ts";
 import { until } from "../support/processes.ts";
 import type { DatedNode } from "./dated.ts";
 import { PAST_DAYS, inTime, openDepot, type Depot } from "./fill6.ts";
 import { Filler, WAIT_MAX_MS } from "./filler.ts";
 import { fetchRows, type Row } from "./seen.ts";
+
+/** The jobs that an erasure finds besides those that it selects. Up to 0.7.0 it left them, and now it takes them. */
+async function beyondSelection(filler: Filler, { erased, left = [] }: ErasedJobs): Promise<unknown[]> {
+  const found: unknown[] = [...left];
+  for (const id of erased) {
+    if (splitChildId(id) !== undefined) found.push({ id, reason: "child" });
+    else if ((await filler.send<Row>("GET", `/jobs/${id}`))["removed"] === "expired") found.push({ id, reason: "past_keep" });
+  }
+  return found;
+}
 
 async function readStored(filler: Filler, { pawl, namespace, trip, brief, enqueueGroup }: Depot): Promise<Row> {
   const seen: Record<string, unknown> = {};
@@ -21,8 +33,8 @@ async function readStored(filler: Filler, { pawl, namespace, trip, brief, enqueu
     ...seen,
     runs,
     completed: (await pawl.jobs().counts({ completed: true })).completed,
-    traced: (await pawl.erase({ label: "user=ann" }, { dryRun: true })).left ?? [],
-    relatives: (await pawl.erase(trip, "parent", { dryRun: true })).left ?? [],
+    traced: await beyondSelection(filler, await pawl.erase({ label: "user=ann" }, { dryRun: true })),
+    relatives: await beyondSelection(filler, await pawl.erase(trip, "parent", { dryRun: true })),
     final: (await pawl.enqueue(trip, "failing", { key: "failing-final" })).status,
     repeated: (await enqueueGroup("kept-brief", { keep: { completed: brief } })).items.map(({ status }) => status),
   };

@@ -73,10 +73,6 @@ class AdviceTest(unittest.TestCase):
         self.assertEqual(self.pawl.jobs(scrape).redrive(steps="resume", large_values=True).changed, 1)
         self.assertEqual(job.result(), 70_000)
 
-    def test_a_restart_that_drops_labels_gives_a_warning(self):
-        self.pawl.set(parcel, key="a", labels={"user": "42"})
-        self.assertIn("dropped its label user", self.only_warning(lambda: self.pawl.set(parcel, key="a", restart=True)))
-
     def test_a_concurrency_key_in_two_queues_gives_one_warning(self):
         queues = ":a", "default:a", ":b", ":c"
         message = self.only_warning(lambda: [self.pawl.enqueue(mail, concurrency_key="k", queue=each) for each in queues])

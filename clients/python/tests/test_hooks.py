@@ -87,8 +87,9 @@ class Hooks(unittest.TestCase):
 
     def test_a_bulk_cancel_names_the_summaries_that_it_releases(self):
         labels = {"case": "summary"}
-        plain = jobs.enqueue_many(mail, [Order(1)], key="plain", in_="1d", labels=labels, then=errors)
-        jobs.enqueue_many(mail, [Order(1)], key="labelled", in_="1d", labels=labels, then=errors, then_labels=labels)
+        plain = jobs.enqueue_many(mail, [Order(1)], key="plain", in_="1d", labels=labels, then=errors, then_labels={"case": "other"})
+        own = jobs.enqueue_many(mail, [Order(1)], key="labelled", in_="1d", labels=labels, keep={"completed": "1h"}, then=errors)
+        self.assertEqual(jobs.client.jobs.get(own.summary.id)["keep"]["completed"], "PT1H")
         change = jobs.jobs().cancel(labels=labels)
         jobs.advance("1s")
         self.assertEqual((change.changed, change.released_summaries.ids), (3, [plain.summary.id]))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import pickle
 import os
 import tempfile
 import threading
@@ -111,18 +112,21 @@ class RequestsTest(unittest.TestCase):
         jobs, requests = self.connect(CREATED, *pages)
         jobs.enqueue(count, 1, keep={"completed": "1h", "failed": timedelta(days=1)})
         self.assertEqual(json.loads(requests[0].body)["keep"], {"completed": "PT3600S", "failed": "PT86400S"})
-        self.assertEqual(jobs.erase(label="user=42"), pawl.ErasedJobs(["a", "b"], {"c": "c hasn't finished"}))
+        with self.assertRaisesRegex(pawl.ErasureIncomplete, "c hasn't finished") as caught:
+            jobs.erase(label="user=42")
+        error = pickle.loads(pickle.dumps(caught.exception))
+        self.assertEqual((error.code, error.erased, error.refused), ("conflict", ["a", "b"], {"c": "c hasn't finished"}))
         self.assertEqual(json.loads(requests[2].body), {"label": "user=42", "namespace": "shop", "cursor": "next", "thorough": False, "dry_run": False})
         self.assertEqual((jobs.erase("b").erased, json.loads(requests[3].body)), (["b"], {"job_id": "b", "thorough": False, "dry_run": False}))
         self.assertRaisesRegex(pawl.Rejected, "name and a value", jobs.erase, label="user")
 
-    def test_an_erasure_reports_what_it_leaves(self):
-        left = [{"job_id": "b", "reason": "past_keep"}, {"job_id": "c", "reason": "summary"}]
+    def test_an_erasure_fails_if_it_leaves_anything(self):
+        left = [{"job_id": "b", "reason": "parent"}, {"job_id": "c", "reason": "summary"}]
         pages = [{"erased": ["a"], "left": left, "cursor": "next"}, {"erased": ["b"], "cursor": None}]
         jobs, requests = self.connect(*((200, {"refused": [], **page}) for page in pages))
-        with self.assertLogs("pawl", "WARNING"):
-            result = jobs.erase(label="user=42")
-        self.assertEqual(result.left, {"c": "summary"})
+        with self.assertRaisesRegex(pawl.ErasureIncomplete, "thorough=True") as caught:
+            jobs.erase(label="user=42")
+        self.assertEqual(caught.exception.left, {"c": "summary"})
         self.assertEqual(jobs.erase("b", thorough=True, dry_run=True), pawl.ErasedJobs(["b"], {}))
         self.assertEqual(json.loads(requests[2].body), {"job_id": "b", "thorough": True, "dry_run": True})
 

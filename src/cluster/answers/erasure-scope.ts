@@ -68,7 +68,12 @@ async function findRelatives(sources: ErasureSources, scope: ErasureScope, start
   const { state, read } = sources;
   const search = new RelativeSearch(sources, starts);
   const [seen, relatives, reused] = [new Set(starts.map(({ jobId }) => jobId)), [] as Relative[], new Set<string>()];
-  const found = (isCut: boolean): Relatives => ({ relatives, reused: new Set([...reused].filter((id) => !seen.has(id))), isCut, hasLostParent: search.hasLostParent });
+  const found = (isCut: boolean): Relatives => ({
+    relatives,
+    reused: new Set([...reused].filter((id) => !seen.has(id))),
+    isCut,
+    hasLostParent: search.hasLostParent,
+  });
   let looked = 0;
   let room = scope.isDryRun ? Number.POSITIVE_INFINITY : erasureLimits.relativesPerEntry;
   for (const from of starts) {

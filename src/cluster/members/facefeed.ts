@@ -28,7 +28,8 @@ export class FaceFeed {
       this.logins = { epoch, adminLogouts };
       this.post({ kind: "logins", logins: this.logins });
     }
-    if (state.erasures.newestIndex > this.erasureId) this.post({ kind: "erased", erasureId: (this.erasureId = state.erasures.newestIndex) });
+    if (state.erasures.newestIndex > this.erasureId)
+      this.post({ kind: "erased", erasureId: (this.erasureId = state.erasures.newestIndex) });
     this.principals.look(state);
     const types = state.settings.get(settingNames.types);
     const scoped = state.settings.get(settingNames.scopedTypes);

@@ -140,7 +140,9 @@ function report(outcome: Outcome): void {
 /** One job that is refused doesn't stop the others. A job that one selection leaves, another may take. */
 async function erase({ name, selections }: Target, options: EraseSelection): Promise<Outcome> {
   const send = async <T,>({ body }: { readonly body?: unknown }): Promise<T> =>
-    options.dry_run ? (await fetchApi<T>("/erasures", { method: "POST", body })).body : change(`Erasing ${name}`, "POST", "/erasures", body);
+    options.dry_run
+      ? (await fetchApi<T>("/erasures", { method: "POST", body })).body
+      : change(`Erasing ${name}`, "POST", "/erasures", body);
   const all: Pick<EraseOutcome, keyof Outcome>[] = [];
   for (const selection of selections) {
     const refusal = (thrown: unknown): Pick<Outcome, "erased" | "refused"> => {

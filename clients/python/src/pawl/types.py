@@ -1637,7 +1637,6 @@ class _JobsSubmitResponseRequired(TypedDict):
 
 class _JobsSubmitResponseOptional(TypedDict, total=False):
     receipt: str
-    warning: str
     managed_by: str
 
 
@@ -2094,7 +2093,7 @@ class ExecutionsRedriveResponse(_ExecutionsRedriveResponseRequired, _ExecutionsR
 
 class ErasuresStartResponseLeftItem(TypedDict):
     job_id: str
-    reason: Literal["child", "parent", "item", "summary", "past_keep"]
+    reason: Literal["child", "parent", "item", "summary", "past_keep", "reused"]
 
 
 class _ErasuresStartResponseRequired(TypedDict):
