@@ -102,7 +102,8 @@ export function planChange(
   }
   if (change.kind === "pod") return { settle: undefined, command: { kind: "pod", key, text: JSON.stringify(change.write) } };
   if (change.kind === "store_steps") {
-    const [{ session = 0, declaresLargeValues }, writes] = [change, withCallsJudged(state, change.writes).map((each) => withParentsKeep(state, each))];
+    const { session = 0, declaresLargeValues } = change;
+    const writes = withCallsJudged(state, change.writes).map((write) => withParentsKeep(state, write));
     return { settle: undefined, command: { kind: "storeSteps", key, session, writes, declaresLargeValues } };
   }
   if (change.kind === "signal") {

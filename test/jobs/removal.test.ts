@@ -202,7 +202,7 @@ async function planned({ machine }: BodyPlay, jobId: string, isThorough = false)
 }
 
 async function erase(play: BodyPlay, jobId: string): Promise<void> {
-  play.machine.one({ kind: "erase", key: undefined, jobs: (await planned(play, jobId)).plans[0]?.jobs ?? [], isUrgent: false });
+  play.machine.one({ kind: "erase", key: undefined, jobs: (await planned(play, jobId)).plans.at(-1)?.jobs ?? [], isUrgent: false });
 }
 
 function loseHistory({ machine }: BodyPlay): void {

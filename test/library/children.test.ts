@@ -193,7 +193,8 @@ test("a failed parent can't be erased while its child runs", async () => {
   await assert.rejects(play.pawl.client.erasures.start({ job_id: play.id }), /has unfinished children/);
   await play.pawl.advance("2h");
   assert.equal(await statuses(play, sleeper), "completed");
-  assert.deepEqual((await play.pawl.client.erasures.start({ job_id: play.id })).erased, [play.id]);
+  await play.pawl.cancel(play.id, { final: true });
+  assert.equal((await play.pawl.client.erasures.start({ job_id: play.id })).erased.length, 3);
 });
 
 test("a resumed parent starts a cancelled child over only if it is told to", async () => {

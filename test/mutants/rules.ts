@@ -56,7 +56,7 @@ export const timelines: readonly string[] = [
   ...lettered("H47", "g"),
   ...lettered("H48", "g"),
   ...lettered("H49", "i"),
-  ...lettered("H50", "e"),
+  ...lettered("H50", "h"),
   ...lettered("H51", "e"),
   ...lettered("H52", "d"),
   ...lettered("H54", "c"),

@@ -1,5 +1,5 @@
 // Finds the jobs that an erasure's selection misses: relatives, and jobs whose labels went with their `keep` (H50). It takes those that
-// belong to the selection alone, and names the others. An erased job matches no label, so the relatives that stay get a trace of that label.
+// belong to the selection alone, and names the others. An erased job matches no label, so the relatives that stay get a trace of it.
 
 import { mayHaveUnlabeled } from "../../jobs/apply/applyleftovers.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
