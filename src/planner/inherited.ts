@@ -17,6 +17,9 @@ import { limits } from "../limits.ts";
 
 type Labels = JobSpec["labels"];
 
+/** The room that an entry has for one change. */
+const BATCH_MAX_BYTES = limits.bulkChunkGrowthMax * limits.bulkChunkMaxBytes;
+
 /** Returns undefined if the wanted labels are all. Throws PawlError("history_incomplete") if the old body isn't here yet. */
 export function labelsAfterSet(state: State, { job, ended, spec }: UpsertTarget, wanted: SpecSettings): Labels | undefined {
   if (state.jobs.has(job, jobFlags.deleted)) return undefined;
@@ -29,7 +32,7 @@ export function labelsAfterSet(state: State, { job, ended, spec }: UpsertTarget,
 /** A copy of the batch with these specs, which have more labels. */
 export function relabeled(bulk: Bulk, specs: ReadonlyMap<number, Uint8Array>): Uint8Array {
   const batch = bulk.withSpecs(specs);
-  if (batch.length <= limits.entryMaxBytes) return batch;
+  if (batch.length <= BATCH_MAX_BYTES) return batch;
   throw new PawlError("too_large", "the batch is too large with the labels that its jobs keep; send fewer jobs at once");
 }
 

@@ -191,7 +191,7 @@ test("summarizing again warns once an item's result is gone", async (t) => {
   await pawl.group(item, "a").summarize();
   await pawl.advance("1m");
   assert.equal(warn.mock.callCount(), 0);
-  await pawl.erase("default:item:a:0");
+  await assert.rejects(pawl.erase("default:item:a:0"), { name: "ErasureIncomplete", erased: ["default:item:a:0"] });
   await pawl.group(item, "a").summarize();
   assert.match(String(warn.mock.calls.at(-1)?.arguments), /without the results of 1 of its 2 items/);
 });

@@ -88,7 +88,11 @@ test("H50g: work that may still have to be undone is refused, until somebody has
     ...once,
     run: (_: void, { step }) => step("charge", () => 1).then(() => assert.fail("no stock")),
   });
-  const refund = defineJob("refund", { ...once, run: (_: void) => assert.fail("no stock"), onFailure: () => assert.fail("no bank") });
+  const refund = defineJob("refund", {
+    ...once,
+    run: (_payload: void) => assert.fail("no stock"),
+    onFailure: () => assert.fail("no bank"),
+  });
   await using pawl = await testPawl({ jobs: [order, refund], now });
   const { id } = await pawl.enqueue(order, undefined, { key: "charged", labels });
   await pawl.enqueue(refund, undefined, { key: "hooked", labels });

@@ -276,6 +276,7 @@ export const moves = {
     apply(model) {
       const { job } = model;
       if (job === undefined || !(job.isDeleted || isFinished(model)) || model.runs.length > 0) return "refused";
+      if (job.deadLetter?.hasSteps) return "refused";
       job.deadLetter = undefined;
       job.wasErased = true;
       job.outcome &&= { ...job.outcome, isErased: true };

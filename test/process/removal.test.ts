@@ -8,7 +8,6 @@ import { test, type TestContext } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { dataPlaces, type RemovalCause } from "../../src/jobs/data-places.ts";
 import { connect, type JobHandle } from "../../src/library/index.ts";
-import { listed } from "../support/listed.ts";
 import { layOut, ran, root, TOKEN, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { unpackedBackup, unpackedBodies, unpackedFiles } from "../support/stored-text.ts";
 import { finishEveryKind, MARK, marks } from "./removal-jobs.ts";

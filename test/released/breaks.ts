@@ -17,4 +17,5 @@ export type Break = {
 // oxfmt-ignore
 export const breaks: readonly Break[] = [
   { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=6", now: "max_state_version=7" } },
+  { step: "remove a label by leaving it out", gone: "POST /api/v1/jobs returns warning" },
 ];
