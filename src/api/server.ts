@@ -121,7 +121,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const looking = insight(backend, system);
   const followed = new FollowedOutputs(backend, system);
   const removals = { forced: new ForcedRemovals(removalCluster(backend), system, warn), drains: new RemovalDrains(backend, system) };
-  const shared = new SharedAnswers(system);
+  const shared = new SharedAnswers(system, backend);
   const documentFor = (host: string) => document.for(routes, `${options.tls === undefined ? "http" : "https"}://${host}`);
   const rows: readonly Route[] = [
     ...jobRoutes(backend, system),

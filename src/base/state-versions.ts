@@ -119,6 +119,8 @@ export const introducedIn = {
   changesWithoutNode: 8,
   /** A worker's offer says as whom it runs commands. */
   shellUsers: 8,
+  /** A set keeps the labels of a change that the leader hadn't applied yet, and is refused if a job would have too many. */
+  keptLabels: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

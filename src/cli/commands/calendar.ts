@@ -14,6 +14,7 @@ import type { EventChoice } from "../import/icalendar/choice.ts";
 import { readWholeText } from "../import/source.ts";
 import { counted, plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";
+import { advice } from "../../base/values.ts";
 
 const examples = `
 Examples:
@@ -89,7 +90,7 @@ async function importDays(context: Context, name: string, file: string, options:
   const coming = dates.filter(({ date }) => date >= today && date < inAYear);
   for (const { date, name: own = "" } of coming.slice(0, HOLIDAYS_LISTED)) out.line(`  ${date} ${plain(own)}`.trimEnd());
   if (coming.length > HOLIDAYS_LISTED)
-    out.line(`  and ${coming.length - HOLIDAYS_LISTED} more within a year; see \`pawl calendar get ${name}\``);
+    out.line(`  and ${coming.length - HOLIDAYS_LISTED} more within a year; see ${advice`calendar get ${name}`}`);
   if (set.never_due !== undefined) {
     const { count, job_ids: ids } = set.never_due;
     const jobs = `${ids.map(plain).join(", ")}${count > ids.length ? ` and ${count - ids.length} more` : ""}`;

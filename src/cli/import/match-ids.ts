@@ -1,7 +1,7 @@
 // Queries the cluster before an import, to match the file with the jobs that already exist, and with the nodes that would run it.
 
 import { ignoreErrors } from "../../base/fallbacks.ts";
-import { joinWithAnd } from "../../base/values.ts";
+import { advice, joinWithAnd } from "../../base/values.ts";
 import type { Client, Job } from "../../client/index.ts";
 import { KEEP_BACKGROUND } from "../../definition/background.ts";
 import { mailVariables } from "./crontab/variables.ts";
@@ -65,7 +65,7 @@ function asStored(each: ImportedJob, stored: Job | undefined, isUpdate: boolean)
 function whyMoved({ job }: ImportedJob, stored: Job | undefined): string | undefined {
   const [here, there] = [nodeIn(tagsOf(job)), nodeIn(tagsOf(stored ?? {}))];
   if (here === undefined || there === undefined || here === there) return undefined;
-  const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: \`pawl job update ${job.job_id} --node ${here}\``;
+  const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: ${advice`job update ${job.job_id} --node ${here}`}`;
   return `${job.job_id} already runs on ${there}. ${hint}`;
 }
 
