@@ -65,7 +65,7 @@ function asStored(each: ImportedJob, stored: Job | undefined, isUpdate: boolean)
 function whyMoved({ job }: ImportedJob, stored: Job | undefined): string | undefined {
   const [here, there] = [nodeIn(tagsOf(job)), nodeIn(tagsOf(stored ?? {}))];
   if (here === undefined || there === undefined || here === there) return undefined;
-  const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: ${advice`job update ${job.job_id} --node ${here}`}`;
+  const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: ${advice`job update ${job.job_id ?? ""} --node ${here}`}`;
   return `${job.job_id} already runs on ${there}. ${hint}`;
 }
 
