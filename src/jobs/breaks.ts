@@ -52,10 +52,6 @@ export function pausesWithoutNode(state: State, job: number): boolean {
   return everyNode !== true && !state.jobs.has(job, jobFlags.follows) && (!state.jobs.has(job, jobFlags.oneShot) || dropsOldRuns(misfire));
 }
 
-export function isWithoutNode(state: State, job: number): boolean {
-  return pausesWithoutNode(state, job) && hasNoNode(state, state.classOf(job).spec);
-}
-
 /** Whether the job's overdue runs stay pending when the job is changed. For a copy, `after` is the parent's new definition. */
 export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
   // A job that is due isn't paused, so resuming it changes nothing.
@@ -66,7 +62,8 @@ export function waitsThrough(state: State, job: number, after: SpecAfter | undef
   if (isDependent) return after !== undefined && isHalted(state, job) && supports(state, "lifeCycleRules");
   const isAway = isNodeAway(state, job);
   if (after === undefined || !supports(state, "changesDuringBreaks")) return false;
-  const lacksNode = supports(state, "changesWithoutNode") && isWithoutNode(state, job);
+  const mayPause = supports(state, "changesWithoutNode") && pausesWithoutNode(state, job);
+  const lacksNode = mayPause && hasNoNode(state, state.classOf(job).spec);
   if (!(isAway || lacksNode || isInPausedQueue(state, job))) return false;
   if (after === "unchanged") return true;
   const copy = state.everyNode.copies.get(job);

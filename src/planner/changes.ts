@@ -35,7 +35,7 @@ import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { SkipAwareWriter } from "./skips.ts";
 import { skipCommand } from "./upcoming.ts";
 import { lastDueOfCopies } from "../jobs/apply/conversion.ts";
-import { isInPausedQueue, isNodeAway, isWithoutNode, waitsThrough, afterAction } from "../jobs/breaks.ts";
+import { isInPausedQueue, isNodeAway, waitsThrough, afterAction } from "../jobs/breaks.ts";
 import type { SpecAfter } from "../jobs/breaks.ts";
 import { servedOnNodeSince } from "../jobs/everynode.ts";
 import { ByteWriter } from "../base/bytes.ts";
@@ -340,8 +340,7 @@ export function settleItems(
   const owing = new Owing(state, book, writer, job, nowMs);
   const fire = (atMs: number, nextMs: number): void => owing.fire(atMs, nextMs);
   // A run that is queued during a break would start whenever the break ends, however stale it is by then.
-  const isInBreak = (): boolean => isInPausedQueue(state, job) || isWithoutNode(state, job);
-  const isMissed = isNodeAway(state, job) || (dropsOldRuns(spec.misfire) && isInBreak());
+  const isMissed = isNodeAway(state, job) || (dropsOldRuns(spec.misfire) && isInPausedQueue(state, job));
   while (dueMs !== 0 && dueMs <= nowMs && writer.count < limits.missedPerChangeMax) {
     if (dueMs <= unsureUntilMs) unsureItem(state, book, writer, job, dueMs);
     else if (writer.isSkipped(job, dueMs)) writer.skip(job, dueMs);
