@@ -267,10 +267,11 @@ async function onDirectory<T>(config: Config, system: System, run: (use: DiskUse
   }
 }
 
-function heirOf({ node, peer, api, cluster }: Config, { tokenFloor, catchUp, paused, acceptDamage }: CarryOptions, system: System): Heir {
+function heirOf(config: Config, { tokenFloor, catchUp, paused, acceptDamage }: CarryOptions, system: System): Heir {
+  const { node, peer, api, cluster } = config;
   const own = cluster.members.find(({ id }) => id === node.id);
   const self = { id: node.id, peer: formatAddress(own?.peer ?? peer), api: own?.api ?? formatAddress(api) };
   const letter = (): string => Math.floor(system.random() * 36).toString(36);
   const clusterId = RESTORED_PREFIX + Array.from({ length: CLUSTER_ID_CHARS - RESTORED_PREFIX.length }, letter).join("");
-  return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused, acceptDamage };
+  return { self, clusterId, atMs: system.wallMs(), tokenFloor, catchUp, paused, acceptDamage, isAlone: isSoleMember(config) };
 }

@@ -190,3 +190,12 @@ test("a node that is too busy to read its output files says so to the member tha
   await settled();
   assert.deepEqual(core.told, [{ kind: "logs_found", peer: "n2", id: 7, parts: undefined, isAway: true }]);
 });
+
+test("a secret that arrives just before the cluster key waits for it", async () => {
+  const { core, link, backend } = linked();
+  link.serve(runnerWith([]).runner, new OutputStore(), new Vault());
+  const sealed = backend.encrypt("default", "db", "password-1234");
+  await settled();
+  core.emit("message", { kind: "cluster_keys", keys: ["k".repeat(43)] });
+  assert.ok(backend.canDecrypt("default", "db", await sealed));
+});

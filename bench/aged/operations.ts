@@ -109,7 +109,7 @@ export async function restore(from: string, dataDir: string, env: Rig["env"]): P
   const [pawl, beforeMs] = [join(env["AGED_BUILD"] as string, "bin", "pawl"), endedChildrenMs()];
   const flags = ["--config", join(dirname(dataDir), "cluster.toml"), "--node-id", "bench-1", "--data-dir", dataDir];
   const options = { env: { ...env, TMPDIR: tmpdir() }, timeout: COPY_MAX_HOURS * 3_600_000 };
-  const { stderr } = await promisify(execFile)(process.execPath, [pawl, "restore", join(from, "latest"), ...flags], options);
+  const { stderr } = await promisify(execFile)(process.execPath, [pawl, "restore", "--running", join(from, "latest"), ...flags], options);
   if (stderr.includes("warning: rows")) throw new Error(stderr);
   return endedChildrenMs() - beforeMs;
 }

@@ -108,6 +108,9 @@ export const introducedIn = {
   hooksInTurn: 7,
   /** An update gives `large_values` to a job's unfinished runs, and a redrive gives it to a failed job. */
   lateLargeValues: 7,
+
+  /** The recovery of a sole member keeps its waiting at-most-once runs, and its jobs on hold. */
+  wholeRecoveries: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -29,6 +29,11 @@ export function tokenFloorAt(wallMs: number): number {
   return Math.max(0, Math.floor((wallMs - FLOOR_FROM_MS) / 1000)) * 2 ** 20;
 }
 
+/** A time by which a token floor must have been derived. */
+export function timeOfTokenFloor(floor: number): number {
+  return FLOOR_FROM_MS + (Math.floor(floor / 2 ** 20) + 1) * 1000;
+}
+
 /** Token floors below this leave room for execution numbers and for tokens that stay exact. */
 export const TOKEN_FLOOR_END = 2 ** 52;
 

@@ -344,6 +344,7 @@ function encodeUpkeep(out: ByteWriter, command: Upkeep): void {
   out.f64(command.atMs);
   out.u8(command.catchUp ? 1 : 0);
   out.f64(command.tokenFloor);
+  if (command.isWhole === true) out.u8(1);
 }
 
 type Long = Extract<Command, { kind: "begin" | "step" | "finish" }>;
@@ -428,7 +429,8 @@ export function takeRestored(input: ByteReader): RestoredCommand {
   const reason = input.u8() === 1 ? "forced" : "restore";
   const clusterId = input.string();
   const atMs = input.f64();
-  return { kind: "restored", reason, clusterId, atMs, catchUp: input.u8() === 1, tokenFloor: input.f64() };
+  const [catchUp, tokenFloor] = [input.u8() === 1, input.f64()];
+  return { kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor, ...(input.left > 0 && { isWhole: input.u8() === 1 }) };
 }
 
 export function takeActor(input: ByteReader): { readonly actor: Actor; readonly event: AuditTold } {

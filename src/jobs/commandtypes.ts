@@ -266,6 +266,8 @@ export type RestoredCommand = {
   readonly atMs: number;
   readonly catchUp: boolean;
   readonly tokenFloor: number;
+  /** The state has everything that the old cluster did, because this node was its only voter. From state version 8 on. */
+  readonly isWhole?: boolean;
 };
 
 export type StartNew = {

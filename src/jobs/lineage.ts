@@ -22,6 +22,14 @@ export function endBranch(state: State, index: number): void {
     state.settings.put(settingNames.branches, JSON.stringify({ ...branchEnds(state), [branchOf(state)]: index }));
 }
 
+/** A cluster that this one was restored or recovered from, at `untilMs`. */
+export type Predecessor = { readonly clusterId: string; readonly untilMs: number; readonly reason: "restore" | "forced" };
+
+/** Oldest first. Restores and recoveries by 0.7.0 and earlier recorded none. */
+export function predecessorsOf({ settings }: Pick<State, "settings">): readonly Predecessor[] {
+  return JSON.parse(settings.get(settingNames.predecessors) || "[]") as Predecessor[];
+}
+
 /** Call this once a restore or recovery has raised the token counter. */
 export function noteInheritedTokens(state: State): void {
   if (supports(state, "lineage")) state.settings.put(settingNames.inheritedTokens, String(state.tokenCounter));

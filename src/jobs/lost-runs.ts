@@ -4,9 +4,10 @@
 
 import { rangeAt, union, type Ranges } from "../base/ranges.ts";
 import { supports } from "../base/state-versions.ts";
+import { timeOfTokenFloor } from "../base/token.ts";
 import { limits } from "../limits.ts";
 import { decodeAbout, encodeAbout, ownPlaces, withoutValues, type About } from "./about.ts";
-import { branchOf } from "./lineage.ts";
+import { branchOf, predecessorsOf } from "./lineage.ts";
 import type { State } from "./state.ts";
 import { coldKeys } from "./tables/cold.ts";
 import { storedEnded } from "./tables/endedrows.ts";
@@ -15,6 +16,14 @@ import { settingNames } from "./tables/settings.ts";
 /** Spares erasures a look at the runs that come after this restore. */
 export function noteLostRuns(state: State): void {
   if (supports(state, "erasures")) state.settings.put(settingNames.lostRuns, String(state.lastSequence));
+}
+
+/** No record that a restore left behind ended after this time. It is 0 without a restore. */
+export function restoredByMs(state: State): number {
+  const { settings } = state;
+  const restoredMs = predecessorsOf(state).findLast(({ reason }) => reason === "restore")?.untilMs;
+  if (restoredMs !== undefined || branchOf(state) === 0 || settings.get(settingNames.lostRuns) === "") return restoredMs ?? 0;
+  return timeOfTokenFloor(Number(settings.get(settingNames.inheritedTokens)));
 }
 
 export function givenUpRecords({ settings }: State): Ranges {

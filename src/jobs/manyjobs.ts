@@ -46,8 +46,6 @@ export type DueTimesView = {
   readonly times: readonly number[];
   readonly count: number;
   readonly isMore: boolean;
-  /** Some of the job's records were lost, so some of these times may have run. */
-  readonly hasGap?: boolean;
 };
 
 /** `left` counts the jobs not yet scanned. For a backfill it counts due times, and for a redrive it counts dead letters. */

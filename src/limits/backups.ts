@@ -11,4 +11,6 @@ export const backupLimits = {
   backupGraceMaxMs: 3_600_000,
   /** With more finished jobs, the recovery of a cluster doesn't stop to check every row. */
   recoveryCheckedJobsMax: 200_000,
+  /** How many earlier cluster ids a restored or recovered cluster remembers, so that their backups age out. */
+  predecessorsMax: 16,
 } as const;

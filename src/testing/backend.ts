@@ -69,7 +69,7 @@ export function simulatedBackend({ cluster, executors, workerTypes, vault, isOve
       executors.get(jobType)?.validate(payload, isAlert);
     },
     // A fixed nonce is safe, because the ciphertext never leaves the simulation.
-    encrypt: (namespace, name, value) => vault.encrypt(namespace, name, value, NONCE),
+    encrypt: async (namespace, name, value) => vault.encrypt(namespace, name, value, NONCE),
     reencrypted: () => undefined,
     canDecrypt: (namespace, name, ciphertext) => vault.decrypt(namespace, name, ciphertext) !== undefined,
     clusterKeys: () => vault.clusterKeys,

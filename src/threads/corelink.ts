@@ -305,7 +305,10 @@ export class CoreLink {
         if (own?.isOff !== true || !this.offered.includes(jobType)) own?.validate(payload, isAlert);
         else own.check?.(payload, isAlert);
       },
-      encrypt: (namespace, name, value) => this.vault.encrypt(namespace, name, value, randomBytes(NONCE_BYTES)),
+      encrypt: async (namespace, name, value) => {
+        await this.vault.awaitKey(this.system);
+        return this.vault.encrypt(namespace, name, value, randomBytes(NONCE_BYTES));
+      },
       reencrypted: (namespace, name, sealed) => {
         const value = this.vault.isNewest(sealed) ? undefined : this.vault.decrypt(namespace, name, sealed);
         return value === undefined ? undefined : this.vault.encrypt(namespace, name, value, randomBytes(NONCE_BYTES));

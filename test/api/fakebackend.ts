@@ -392,13 +392,17 @@ export class FakeBackend implements Backend {
     if (typeof url !== "string") throw new PawlError("unprocessable", "payload.url: is required", { field: "payload.url" });
   }
 
-  encrypt(namespace: string, name: string, value: string): string {
+  async encrypt(namespace: string, name: string, value: string): Promise<string> {
+    return this.seal(namespace, name, value);
+  }
+
+  private seal(namespace: string, name: string, value: string): string {
     return this.vault.encrypt(namespace, name, value, new Uint8Array(12).fill(++this.sealed));
   }
 
   reencrypted(namespace: string, name: string, sealed: string): string | undefined {
     const value = this.vault.isNewest(sealed) ? undefined : this.vault.decrypt(namespace, name, sealed);
-    return value === undefined ? undefined : this.encrypt(namespace, name, value);
+    return value === undefined ? undefined : this.seal(namespace, name, value);
   }
 
   canDecrypt(namespace: string, name: string, sealed: string): boolean {

@@ -177,9 +177,9 @@ test("a backup with a stale row isn't intact; a restore refuses it, and it passe
   });
   const { code, stderr } = await ranWith(["backup", "verify", path]);
   assert.deepEqual([code, /isn't intact/.test(stderr)], [74, true], stderr);
-  await expect(dataDir, `restore ${path} --replace`, 74, /Nothing was changed.*--accept-damage/);
+  await expect(dataDir, `restore ${path} --running --replace`, 74, /Nothing was changed.*--accept-damage/);
   assert.equal(await rowsAfterScrub(dataDir), ROWS);
-  await expect(dataDir, `restore ${path} --accept-damage --json --data-dir ${dataDir}2`, 0, /"rows_match": ?false/);
+  await expect(dataDir, `restore ${path} --running --accept-damage --json --data-dir ${dataDir}2`, 0, /"rows_match": ?false/);
   assert.equal(await rowsAfterScrub(`${dataDir}2`), ROWS);
 });
 

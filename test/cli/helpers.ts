@@ -39,6 +39,8 @@ export type RunOptions = {
   readonly isTTY?: boolean;
   readonly columns?: number;
   readonly input?: string;
+  /** Makes standard input a terminal, with these keys. */
+  readonly typed?: string;
   readonly encoding?: BufferEncoding;
   readonly parts?: Partial<ProcessParts>;
   readonly system?: System;
@@ -55,14 +57,15 @@ export async function ranWith(argv: readonly string[], options: RunOptions = {})
     said.stdout += typeof part === "string" ? part : Buffer.from(part).toString("latin1");
     done?.();
   };
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from(options.typed ?? input, encoding);
+  }
   const io = {
     stdout: { isTTY, columns: options.columns, write },
     stderr: { isTTY, write: (text: string, done?: () => void) => ((said.stderr += text), done?.()) },
     env: { HOME: "/nonexistent", PAWL_SERVICE_ROOT: "/nonexistent", ...env },
     system,
-    input: async function* () {
-      yield Buffer.from(input, encoding);
-    },
+    input: () => Object.assign(pieces(), options.typed !== undefined && { isTTY: true, setRawMode: () => undefined }),
   };
   const none = (): void => undefined;
   const code = await (options.program ?? run)(argv, io, { onSignal: none, onInputEnd: none, exitNow: none, ...parts });

@@ -15,7 +15,7 @@ import { hourly, spec } from "../jobs/machine.ts";
 import { atOnce } from "../storage/bench.ts";
 import { Kept } from "../cluster/kept.ts";
 import { fakeServer, folder, NOW_MS, ranWith } from "./helpers.ts";
-import type { FakeServer } from "./helpers.ts";
+import type { FakeServer, Ran } from "./helpers.ts";
 
 const capacity = { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax };
 
@@ -47,37 +47,51 @@ async function logOf(dataDir: string): Promise<unknown> {
   return { hardState, lastIndex };
 }
 
+test("restore changes nothing until it knows whether the cluster may run jobs", async (t) => {
+  const { dir, dataDir, flags } = placed(t);
+  const restore = ["restore", await backupIn(dir), ...flags];
+  for (const more of [[], ["--paused", "--running"]]) {
+    const { code, stderr } = await ranWith([...restore, ...more]);
+    assert.deepEqual([code, /--paused.*--running|--running.*--paused/.test(stderr), existsSync(dataDir)], [2, true, false], stderr);
+  }
+  const answering = (typed: string): Promise<Ran> => ranWith([...restore, "--replace"], { isTTY: true, typed });
+  assert.deepEqual([(await answering("\r")).code, existsSync(dataDir)], [2, false]);
+  assert.match((await answering("paused\r")).stdout, /no runs start until/);
+  const running = await ranWith([...restore, "--data-dir", `${dataDir}2`], { isTTY: true, typed: "running\r" });
+  assert.deepEqual([running.code, /no runs start/.test(running.stdout)], [0, false]);
+});
+
 test("restore makes an empty directory that of a node which has not started, and refuses any other", async (t) => {
   const { dir, dataDir, flags } = placed(t);
   const file = await backupIn(dir);
   mkdirSync(join(dataDir, "history"), { recursive: true });
-  const strange = await ranWith(["restore", file, ...flags]);
+  const strange = await ranWith(["restore", "--running", file, ...flags]);
   assert.deepEqual([strange.code, /is not empty \(it contains history/.test(strange.stderr)], [1, true], strange.stderr);
   const { dataDir: empty, flags: others, dir: elsewhere } = placed(t);
   mkdirSync(join(empty, "lost+found"), { recursive: true });
-  const missing = await ranWith(["restore", join(dir, "none"), ...others]);
+  const missing = await ranWith(["restore", "--running", join(dir, "none"), ...others]);
   assert.deepEqual([missing.code, readStandstill(empty)], [74, undefined], missing.stderr);
   const late = join(elsewhere, "late");
   mkdirSync(late);
-  const behind = await ranWith(["restore", await backupIn(late, NOW_MS + 1), ...others]);
+  const behind = await ranWith(["restore", "--running", await backupIn(late, NOW_MS + 1), ...others]);
   assert.deepEqual([behind.code, /clock is behind/.test(behind.stderr)], [1, true], behind.stderr);
   assert.equal(readStandstill(empty), undefined);
-  assert.equal((await ranWith(["restore", file, "--token-floor", "9223372036854775807", ...others])).code, 2);
+  assert.equal((await ranWith(["restore", "--running", file, "--token-floor", "9223372036854775807", ...others])).code, 2);
   assert.throws(() => checkStandstill(empty), /a restore was started here and didn't finish; run `pawl restore` again/);
-  const again = await ranWith(["restore", file, "--json", "--token-floor", "99999999999999999", ...others]);
+  const again = await ranWith(["restore", "--running", file, "--json", "--token-floor", "99999999999999999", ...others]);
   assert.equal(again.code, 0, again.stderr);
   const { jobs, executions, tokens_above: above, cluster_id: from } = JSON.parse(again.stdout);
   assert.deepEqual([jobs, executions, from], [2, { go_on: 1, unknown: 1, cancelled: 0 }, "old"]);
   assert.ok(BigInt(above) >= 99999999999999999n);
   assert.equal(readStandstill(empty), undefined);
   assert.equal(readFileSync(join(empty, "identity.json"), "utf8"), '{"cluster":"test","node":"a","incarnation":0}\n');
-  const twice = await ranWith(["restore", file, ...others]);
+  const twice = await ranWith(["restore", "--running", file, ...others]);
   assert.deepEqual([twice.code, /is not empty/.test(twice.stderr)], [1, true]);
 });
 
 test("restore works on a machine that was added later, whose settings say to join", async (t) => {
   const { dir, dataDir, flags } = placed(t);
-  const { code, stderr } = await ranWith(["restore", await backupIn(dir), ...flags], { env: { PAWL_CLUSTER_JOIN: "true" } });
+  const { code, stderr } = await ranWith(["restore", "--running", await backupIn(dir), ...flags], { env: { PAWL_CLUSTER_JOIN: "true" } });
   assert.equal(code, 0, stderr);
   assert.equal(claimIdentity(dataDir, "test", "a", NOW_MS).joined, true);
 });
@@ -85,9 +99,9 @@ test("restore works on a machine that was added later, whose settings say to joi
 test("a restore that left an installed state behind is done again from nothing", async (t) => {
   const { dir, dataDir, flags } = placed(t);
   const file = await backupIn(dir);
-  assert.equal((await ranWith(["restore", file, ...flags])).code, 0);
+  assert.equal((await ranWith(["restore", "--running", file, ...flags])).code, 0);
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "cut", by: "restore" });
-  const again = await ranWith(["restore", file, ...flags]);
+  const again = await ranWith(["restore", "--running", file, ...flags]);
   assert.deepEqual([again.code, readStandstill(dataDir)], [0, undefined], again.stderr);
 });
 
@@ -99,7 +113,7 @@ test("restore --replace keeps the old data, even if it was interrupted while mov
   mkdirSync(aside);
   renameSync(join(dataDir, "log-1"), join(aside, "log-1"));
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "cut", by: "restore", aside: "replaced-begun" });
-  const restore = ["restore", await backupIn(dir), "--replace", ...flags];
+  const restore = ["restore", "--running", await backupIn(dir), "--replace", ...flags];
   assert.match((await ranWith([...restore, "--token-floor", "9223372036854775807"])).stderr, /The old data is in .*replaced-begun/);
   assert.match((await ranWith(restore)).stdout, /old data: in .*replaced-begun.*with --resync/s);
   for (const name of ["log-1", "state-1"]) assert.equal(readFileSync(join(aside, name, "row"), "utf8"), name);
@@ -123,7 +137,7 @@ test("recover tells, and changes nothing without --yes; without a node, or on da
   const recover = ["recover", "--force-new-cluster", ...flags];
   const none = await ranWith(recover);
   assert.deepEqual([none.code, /contains no node data/.test(none.stderr), existsSync(dataDir)], [2, true, false], none.stderr);
-  assert.equal((await ranWith(["restore", await backupIn(dir), ...flags])).code, 0);
+  assert.equal((await ranWith(["restore", "--running", await backupIn(dir), ...flags])).code, 0);
   const before = await logOf(dataDir);
   const told = await ranWith(recover);
   assert.deepEqual([told.code, await logOf(dataDir)], [1, before], told.stderr);

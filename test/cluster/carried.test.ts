@@ -11,6 +11,7 @@ import type { ErrorCode } from "../../src/base/errors.ts";
 import { tokenFloorAt } from "../../src/base/token.ts";
 import type { Heir } from "../../src/cluster/recovery/heir.ts";
 import { beginBlank } from "../../src/cluster/recovery/offlineblank.ts";
+import { predecessorsOf } from "../../src/jobs/lineage.ts";
 import { restoreBackup } from "../../src/cluster/recovery/offlinerestore.ts";
 import { Tally } from "../../src/cluster/recovery/outlook.ts";
 import { Remains } from "../../src/cluster/recovery/remains.ts";
@@ -24,7 +25,7 @@ import type { Message } from "../../src/raft/types.ts";
 import { openLog } from "../../src/storage/log.ts";
 import type { Disk } from "../../src/storage/disk.ts";
 import type { RaftLog } from "../../src/storage/log.ts";
-import { hourly, HOUR, NOON, plainClass, spec } from "../jobs/machine.ts";
+import { fieldsOf, hourly, HOUR, NOON, plainClass, spec } from "../jobs/machine.ts";
 import { atOnce, finished, randomOf, simBench } from "../storage/bench.ts";
 import { SimStorage } from "../support/simdisk.ts";
 import type { SimDisk } from "../support/simdisk.ts";
@@ -81,6 +82,7 @@ test("H15: a backup begins a cluster of one voter, whose past is unknown and who
   const { state, voters, hard, close } = await started(disk);
   assert.deepEqual([voters, hard], [[[["d"]]], { term: 4, vote: "d", commit: index + 2 }]);
   assert.deepEqual([state.clusterId, state.idSpace, state.unsureUntilMs, state.tokenCounter], ["new-d", "space", BEGIN_MS, tokenCounter]);
+  assert.deepEqual(predecessorsOf(state), [{ clusterId: "old", untilMs: BEGIN_MS, reason: "restore" }]);
   await close();
   await assert.rejects(restored(disk, heir), refusedAs("exists", /restore into an empty data directory/));
 });
@@ -183,6 +185,27 @@ test("by force: the whole log counts, the node is the only voter of another clus
   assert.deepEqual([after, hard], [[[["a"]]], { term: 4, vote: "a", commit: lastIndex + 2 }]);
   assert.deepEqual([state.clusterId, state.unsureUntilMs, state.nodes.find("c") === undefined], ["new-a", 0, false]);
   assert.equal(state.tokenCounter, tokenFloorAt(BEGIN_MS));
+});
+
+test("H15: by force, a waiting at-most-once run goes on only on a sole voter at version 8, with all of its rows", async () => {
+  const cases = [[8, "a", false, 1], [7, "a", false, 2], [8, "b", false, 2], [8, "a", true, 2]] as const;
+  for (const [version, voter, acceptDamage, unknown] of cases) {
+    const disk = simBench().disk();
+    const kept = await Kept.open(disk);
+    await kept.found(jobSpec);
+    await kept.entry([{ kind: "raiseVersion", to: version }]);
+    await kept.entry([{ kind: "create", key: undefined, jobId: "waits", nextDueMs: NOON, ...fieldsOf(jobSpec("at_most_once")) }]);
+    await kept.fire("waits", NOON + HOUR, 0);
+    await kept.checkpoint([...new Set(["a", voter])]);
+    await kept.stored.close();
+    const remains = await Remains.open(useOf(disk), heirOf("a", { atMs: BEGIN_MS, acceptDamage }));
+    assert.deepEqual([remains.outlook.unknown, remains.outlook.goOn], [unknown, 3 - unknown], `${version} ${voter} ${acceptDamage}`);
+    await remains.force();
+    await remains.close();
+    const { state, close } = await started(disk);
+    assert.deepEqual(predecessorsOf(state), [{ clusterId: "old", untilMs: BEGIN_MS, reason: "forced" }]);
+    await close();
+  }
 });
 
 test("by force: nothing to go on from, and a clock that is behind, are refused", async () => {

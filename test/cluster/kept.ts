@@ -79,10 +79,10 @@ export class Kept {
     return this.entry([{ kind: "plan", items }]);
   }
 
-  checkpoint(): Promise<void> {
+  checkpoint(voters = ["a", "b", "c"]): Promise<void> {
     const { store, state, history, log } = this.stored;
-    const places = new Map(["a", "b", "c"].map((id) => [id, encodePlace({ peer: `${id}:1`, api: `${id}:2` })]));
-    const bytes = encodeMembership({ voters: [["a", "b", "c"]], learners: [], places });
+    const places = new Map(voters.map((id) => [id, encodePlace({ peer: `${id}:1`, api: `${id}:2` })]));
+    const bytes = encodeMembership({ voters: [voters], learners: [], places });
     const at = { appliedIndex: state.appliedIndex, appliedTerm: this.term, scalars: state.encodeScalars(), position: log.position() };
     return finished((done) => takeCheckpoint(store, history, { ...at, membership: { index: 0, bytes } }, done));
   }

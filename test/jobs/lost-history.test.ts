@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { tokenFloorAt } from "../../src/base/token.ts";
 import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
@@ -10,9 +11,10 @@ import { HistoryStore } from "../../src/storage/history.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { realSystem } from "../../src/system.ts";
 import { coldOf } from "../cluster/answering.ts";
+import { Leader } from "../planner/leader.ts";
 import { Crashable } from "../storage/bench.ts";
 import { BodyPlay } from "./bodyplay.ts";
-import { everySecond, NOON, SECOND, spec } from "./machine.ts";
+import { everySecond, NOON, plainClass, SECOND, spec } from "./machine.ts";
 
 /** The job "tick" has run six times, once a second. */
 function withLostRuns(from: number, to: number): { play: BodyPlay; queries: Queries; history: HistoryStore } {
@@ -49,11 +51,42 @@ test("a job's list of runs goes on beyond the lost ones", async () => {
   }
 });
 
-test("a backfill sees the runs before a gap, and warns of those in it", async () => {
-  const { queries } = withLostRuns(3, 5);
-  const answer = await queries.answer({ kind: "due_times", jobId: "tick", fromMs: NOON + SECOND, toMs: Infinity, isAll: false });
+/** In seconds after noon. */
+async function backfilled(queries: Queries, from: number, to = Infinity, isAll = false): Promise<number[] | undefined> {
+  const answer = await queries.answer({ kind: "due_times", jobId: "tick", fromMs: NOON + from * SECOND, toMs: NOON + to * SECOND, isAll });
   assert.ok(answer.kind === "due_times");
-  assert.deepEqual([answer.found?.times, answer.found?.hasGap], [[NOON + 3 * SECOND, NOON + 4 * SECOND], true]);
+  return answer.found?.times.map((atMs) => (atMs - NOON) / SECOND);
+}
+
+test("a backfill refuses times whose records may be lost, and names the first safe one", async () => {
+  const { queries } = withLostRuns(3, 5);
+  for (const to of [3, Infinity]) await assert.rejects(backfilled(queries, 1, to), { field: "from", message: /start at \S+T12:00:05/ });
+  assert.deepEqual([await backfilled(queries, 1, 2), await backfilled(queries, 5)], [[], []]);
+  assert.deepEqual(await backfilled(queries, 3, 4, true), [3, 4]);
+});
+
+test("H15: after a restore, a backfill runs the times that are unknown or missed, and refuses those before the backup", async () => {
+  for (const catchUp of [false, true]) {
+    const leader = new Leader();
+    const { machine } = leader;
+    machine.create("tick", spec(everySecond, { misfire: { ...plainClass.misfire, policy: "skip", withinMs: SECOND } }), NOON + SECOND);
+    const session = machine.up("n");
+    for (let run = 1; run <= 3; run++) {
+      leader.pass(SECOND);
+      machine.fire("tick", machine.clockMs + SECOND, session);
+      machine.result(machine.only("tick"), "completed");
+    }
+    leader.pass(20 * SECOND);
+    const atMs = machine.clockMs;
+    machine.entry([{ kind: "restored", reason: "restore", clusterId: "r-1", atMs, catchUp, tokenFloor: tokenFloorAt(atMs) }]);
+    leader.elect();
+    leader.settle();
+    const history = HistoryStore.open(new Crashable(1).disk.files, 0, { ...noHistory, nextOrdinal: 4 });
+    for (const row of machine.history.slice(3)) history.append(row);
+    const queries = new Queries(machine.state, history, coldOf(machine), realSystem);
+    await assert.rejects(backfilled(queries, 1), { code: "unprocessable", message: /start at \S+T12:00:04/ });
+    assert.deepEqual(await backfilled(queries, 4, 6), [4, 5, 6]);
+  }
 });
 
 test("an erasure takes the results of lost runs, and warns about the runs before them", async () => {

@@ -297,7 +297,7 @@ test("a backfill ends with its job, and scheduled times beyond the limit are onl
   assert.equal((await cluster.finish(number)).reason, "its job was deleted");
   cluster.machine.state.historyFromDay = Math.floor(NOON / (24 * HOUR));
   cluster.machine.create("job-2", spec(hourly), NOON + HOUR);
-  await assert.rejects(cluster.missing("job-2", NOON - 100 * HOUR, NOON), /the history starts at 2026-11-21T00:00:00.000Z/);
+  await assert.rejects(cluster.missing("job-2", NOON - 100 * HOUR, NOON), /start at 2026-11-21T00:00:00.000Z/);
   cluster.machine.create("once", spec({ kind: "at", atMs: NOON + HOUR }), NOON + HOUR);
   await assert.rejects(cluster.missing("once", NOON, NOON), /no schedule/);
 });

@@ -136,7 +136,7 @@ test("scheduled backups to a folder", async (t) => {
     const [originals, { last_backup: last }] = [files(), await client.backups.get()];
     await node.kill("SIGKILL");
     rmSync(node.dataDir, { recursive: true });
-    assert.equal((await ran(["restore", last?.location ?? "", "--config", node.configFile])).code, 0);
+    assert.equal((await ran(["restore", "--running", last?.location ?? "", "--config", node.configFile])).code, 0);
     await start(cluster, env);
     assert.equal((await client.jobs.get("newest")).status, "scheduled");
     expect(await pawl("backup schedule --keep 1"), 0, /paused since the restore[^]*--resume/);

@@ -167,7 +167,7 @@ async function restore({ cluster: { nodes, folder, client }, first }: AuthFixtur
   copyFileSync(join(first.dataDir, "cluster.key"), key);
   await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
   for (const { dataDir } of nodes) rmSync(dataDir, { recursive: true });
-  const { code, stdout, stderr } = await ran(["restore", backup, "--config", first.configFile, "--cluster-key", key], 60_000);
+  const { code, stdout, stderr } = await ran(["restore", "--running", backup, "--config", first.configFile, "--cluster-key", key], 60_000);
   assert.equal(code, 0, stderr);
   first.start();
   await first.ready();

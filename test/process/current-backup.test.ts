@@ -38,14 +38,14 @@ test("a backup needs a majority and a permission, and its restore the right key"
   const stale = JSON.parse(await pawl("backup ~/stale.pawl --stale --json")) as { taken_at: string };
   assert.ok(Date.parse(stale.taken_at) <= lostAtMs, stale.taken_at);
 
-  const restore = "restore ~/stale.pawl --replace --config ~/a.toml --cluster-key";
+  const restore = "restore ~/stale.pawl --running --replace --config ~/a.toml --cluster-key";
   assert.match(await pawl(`${restore} ~/data-b/cluster.key`, 2), /in use/);
   await a.kill("SIGKILL");
   const before = readdirSync(a.dataDir);
   writeFileSync(join(folder, "wrong.key"), "k".repeat(43));
   assert.match(await pawl(`${restore} ~/wrong.key`, 2), /isn't the cluster key of this backup/);
   assert.deepEqual(readdirSync(a.dataDir), before);
-  assert.match(await pawl("restore ~/stale.pawl --config ~/a.toml --data-dir ~/keyless"), /secrets: 1, unreadable/);
+  assert.match(await pawl("restore ~/stale.pawl --running --config ~/a.toml --data-dir ~/keyless"), /secrets: 1, unreadable/);
   const [, aside = ""] =
     /old data: in (.*);.*\nsecrets: 1, and the cluster key matches/.exec(await pawl(`${restore} ~/data-b/cluster.key`)) ?? [];
   for (const name of ["log-1", "cluster.key", "identity.json"]) assert.ok(existsSync(join(aside, name)), name);

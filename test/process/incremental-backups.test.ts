@@ -51,7 +51,7 @@ test("incremental backups share closed segments, forget what was erased, and res
 
   await node.kill("SIGTERM");
   rmSync(objectsWith("of-bob", saved)[0] ?? "");
-  const restore = `restore ${saved}/latest --replace --config ${node.configFile}`;
+  const restore = `restore ${saved}/latest --running --replace --config ${node.configFile}`;
   for (const line of [`backup verify ${saved}/latest`, restore]) await expect(line, 74, /lacks .*--give-up-bodies/);
   await expect(`${restore} --give-up-bodies`, 0, /given up: .*1/);
   node.start();

@@ -139,7 +139,7 @@ test("large values on a cluster", async (t) => {
   await t.test("H47d: a hook gets 12 MiB of values", () => largestHook(rig));
   await t.test("H47d: the backup with that hook can be restored", async (inner) => {
     const { configFile } = (await layOut(inner, ["z"])).nodes[0] as RealNode;
-    const { code, stderr } = await ran(["restore", join(cluster.folder, "backup"), "--config", configFile], timeout);
+    const { code, stderr } = await ran(["restore", "--running", join(cluster.folder, "backup"), "--config", configFile], timeout);
     assert.equal(code, 0, stderr);
   });
 });

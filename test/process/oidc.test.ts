@@ -157,7 +157,7 @@ async function afterRestore({ nodes, folder, first, env, client }: Fixture): Pro
   assert.equal((await ran(["backup", backup, "--server", nodes[1]?.api ?? "", "--token-file", join(folder, "admin.token")])).code, 0);
   await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
   rmSync(first.dataDir, { recursive: true });
-  assert.equal((await ran(["restore", backup, "--config", first.configFile], 60_000)).code, 0);
+  assert.equal((await ran(["restore", "--running", backup, "--config", first.configFile], 60_000)).code, 0);
   first.start(env);
   await first.ready();
   assert.deepEqual((await client.users.get("anna")).grants, ["viewer@*"]);

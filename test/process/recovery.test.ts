@@ -135,11 +135,11 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
   const other = await layOut(t, ["n1"]);
   const [n1] = other.nodes as [RealNode];
-  assert.match(await pawl(["restore", bad, ...onNode(n1)], 74), /bad\.pawl, byte \d+: /);
+  assert.match(await pawl(["restore", "--running", bad, ...onNode(n1)], 74), /bad\.pawl, byte \d+: /);
   const key = join(nodes[0]?.dataDir ?? "", "cluster.key");
-  const restored = await pawl(["restore", file, "--cluster-key", key, ...onNode(n1)]);
+  const restored = await pawl(["restore", "--running", file, "--cluster-key", key, ...onNode(n1)]);
   assert.match(restored, /jobs: \d+.*recorded as unknown \(restore\) and not started.*tokens will be above \d+.*pawl resync/s);
-  assert.match(await pawl(["restore", file, ...onNode(n1)], 1), /is not empty \(it contains/);
+  assert.match(await pawl(["restore", "--running", file, ...onNode(n1)], 1), /is not empty \(it contains/);
   n1.start();
   await n1.ready();
   assert.notEqual((await other.client.cluster.status()).cluster_id, told.cluster_id);
@@ -153,6 +153,10 @@ test("a backup of a running cluster begins another one elsewhere, which does not
   const beats = await executionsOf(other, "beat");
   assert.ok(beats.some(({ status, reason }) => status === "unknown" && reason === "restore"));
   assert.ok(beats.every(({ status, reason }) => status !== "missed" || reason !== "misfire"), "no misfire policy applied to the past");
+  const backfill = (from: string) => other.client.jobs.backfill("beat", { from, dry_run: true });
+  const unsureFrom = beats.find(({ execution_id: id, status }) => id === null && status === "unknown")?.scheduled_at ?? assert.fail();
+  await assert.rejects(backfill(new Date(Date.parse(unsureFrom) - 60_000).toISOString()), /wasn't in the backup; start at /);
+  await backfill(unsureFrom);
 });
 
 test("what is left of a cluster goes on by force, and refuses the others", async (t) => {

@@ -21,7 +21,7 @@ test("a node that is killed while it joins a restored cluster goes on, and can i
   await pawl("backup", backup, "--server", a.api, "--token-file", join(folder, "admin.token"));
   await killAll();
   for (const { dataDir } of nodes) rmSync(dataDir, { recursive: true });
-  await pawl("restore", backup, "--config", a.configFile);
+  await pawl("restore", "--running", backup, "--config", a.configFile);
 
   const joining = (b.process = new Pawl(["start", "--config", b.configFile, "--join"]));
   joining.child.stdout?.on("data", () => /loading the state at index [1-9]/.test(joining.stdout) && joining.child.kill("SIGKILL"));

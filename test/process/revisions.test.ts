@@ -126,7 +126,7 @@ test("revisions on a real node", async (t) => {
     assert.equal((await ranWith(["backup", backup], admin)).code, 0);
     await node.kill("SIGKILL");
     rmSync(node.dataDir, { recursive: true });
-    assert.equal((await ran(["restore", backup, "--config", node.configFile])).code, 0);
+    assert.equal((await ran(["restore", "--running", backup, "--config", node.configFile])).code, 0);
     node.start();
     await node.ready();
     assert.deepEqual(await jobs.revisions("report"), before);

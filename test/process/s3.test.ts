@@ -109,7 +109,7 @@ test("commands trust the storage's private CA, wherever it is named", async (t) 
   writeFileSync(s3Env, `AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b\nAWS_CA_BUNDLE=${caFile}\n`);
   const cases = [
     ["backup ls s3://ops", {}, /^pawl: .*isn't from a trusted CA.*--ca-file, AWS_CA_BUNDLE, or http\.ca_file/],
-    [`restore s3://ops/latest --config ${config}`, {}, /no scheduled backups/],
+    [`restore s3://ops/latest --running --config ${config}`, {}, /no scheduled backups/],
     [`backup ls s3://ops --ca-file ${caFile}`, {}, /no scheduled backups/],
     [`backup ls s3://ops --s3-env ${s3Env}`, {}, /no scheduled backups/],
     ["backup verify s3://ops/latest", { AWS_CA_BUNDLE: caFile }, /no scheduled backups/],

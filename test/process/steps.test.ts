@@ -58,7 +58,8 @@ test("sleeping orders keep their steps and keys through a restore and a deployme
   assert.equal((await ran(["backup", file, "--server", a.api, "--token-file", join(old.folder, "admin.token")])).code, 0);
   await until("the node has drawn its key", 10_000, () => existsSync(join(a.dataDir, "cluster.key")));
   await a.kill("SIGKILL");
-  assert.equal((await ran(["restore", file, "--cluster-key", join(a.dataDir, "cluster.key"), "--config", b.configFile])).code, 0);
+  const key = join(a.dataDir, "cluster.key");
+  assert.equal((await ran(["restore", "--running", file, "--cluster-key", key, "--config", b.configFile])).code, 0);
   b.start();
   await b.ready();
   shop.deploy("w", [b], 2);

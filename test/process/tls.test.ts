@@ -152,7 +152,7 @@ test("a certificate that was revoked before a backup is refused by the restored 
     rmSync(node.dataDir, { recursive: true });
     place(certificates, node);
   }
-  await pawl("restore", backup, "--config", a.configFile);
+  await pawl("restore", "--running", backup, "--config", a.configFile);
   a.start();
   await until("it leads itself", 30_000, async () => (await healthyMembers(client)) === 1);
   const peer = /id = "b"\npeer = "(.*)"/.exec(readFileSync(b.configFile, "utf8"))?.[1] ?? "";

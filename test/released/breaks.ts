@@ -17,4 +17,5 @@ export type Break = {
 // oxfmt-ignore
 export const breaks: readonly Break[] = [
   { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=6", now: "max_state_version=7" } },
+  { step: "without `--paused`", edit: { file: "docs/backup.md", was: "latest --replace", now: "latest --running --replace" } },
 ];

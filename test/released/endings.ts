@@ -93,7 +93,7 @@ export async function openEnding(node: DatedNode, ending: Ending): Promise<reado
   if (ending === "backup") {
     // Version 1 has no cluster key.
     const key = [at(`stopped/${ids.alone}/cluster.key`)].filter(existsSync).flatMap((file) => ["--cluster-key", file]);
-    await succeed(node, "restore", at("backup/alone.pawl"), ...key, "--config", node.configFile);
+    await succeed(node, "restore", "--running", at("backup/alone.pawl"), ...key, "--config", node.configFile);
   }
   await node.start(restoredAtMs + MINUTE_MS);
   return [JSON.parse(readFileSync(at("seen.json"), "utf8")), await takeSnapshot(node)];

@@ -106,7 +106,7 @@ async function restore(rig: Rig, first: RealNode, backup: string): Promise<void>
   copyFileSync(join(first.dataDir, "cluster.key"), key);
   await Promise.all(rig.nodes.map((node) => node.kill("SIGKILL")));
   rmSync(first.dataDir, { recursive: true });
-  const { code, stderr } = await ran(["restore", backup, "--config", first.configFile, "--cluster-key", key], PATIENCE_MS);
+  const { code, stderr } = await ran(["restore", "--running", backup, "--config", first.configFile, "--cluster-key", key], PATIENCE_MS);
   assert.equal(code, 0, stderr);
 }
 

@@ -128,7 +128,8 @@ async function save(backend: Backend, { credentials, node }: ScheduleRequest, sp
   try {
     if (credentials !== undefined) {
       const value = JSON.stringify({ accessKeyId: credentials.access_key_id, secretAccessKey: credentials.secret_access_key });
-      await backend.change({ ...secretChange, sealed: backend.encrypt(SYSTEM_NAMESPACE, BACKUP_SECRET, value) }, step("credentials"));
+      const sealed = await backend.encrypt(SYSTEM_NAMESPACE, BACKUP_SECRET, value);
+      await backend.change({ ...secretChange, sealed }, step("credentials"));
       isStarted = true;
     }
     const patch = { schedule: spec.schedule, class: spec.class, payload: spec.payload };

@@ -97,11 +97,10 @@ async function beginBackfill(backend: Backend, system: System, { body, param, or
   }
   const change = { kind: "backfill", jobId, times, fromMs, toMs, most, isDry, uid } as const;
   const { jobId: id = "", index } = await backend.change(change, origin);
-  const warning = found.hasGap ? `some history of ${jobId} was lost, so this may repeat runs that had completed` : undefined;
   return {
     status: 202,
     headers: { "pawl-applied-index": String(index) },
-    body: { ...presentOperation(await getOperation(backend, id, "itself")), warning },
+    body: presentOperation(await getOperation(backend, id, "itself")),
   };
 }
 

@@ -64,7 +64,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
         const { namespace = query.namespace ?? defaultNamespace(caller, "secrets:write"), value } = body;
         const name = param("secret");
         checkValue(value);
-        const sealed = backend.encrypt(namespace, name, value);
+        const sealed = await backend.encrypt(namespace, name, value);
         const { index } = await backend.change({ kind: "secret", namespace, name, sealed }, withKeyedHash(backend, origin));
         const revision = (await findSecret(backend, origin, namespace, name))?.revision ?? 0;
         return { body: { name, namespace, revision }, headers: { "pawl-applied-index": String(index) } };

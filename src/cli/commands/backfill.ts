@@ -72,7 +72,6 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   const client = context.connect(options);
   if (id === undefined) return backfillMany(period, client, options, context);
   const operation = await client.jobs.backfill(id, period);
-  if (operation.warning !== undefined) context.io.stderr.write(`warning: ${plain(operation.warning)}\n`);
   const isPaused = operation.status === "running" && (await client.jobs.get(id)).status === "paused";
   if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after \`pawl job resume ${plain(id)}\`\n`);
   await follow(operation, client, options, context);

@@ -7,6 +7,7 @@ import { tokenText } from "../../base/token.ts";
 import type { Config } from "../../config/config.ts";
 import { PRICE_OF_DAMAGE } from "../../config/damage-advice.ts";
 import type { Outlook, RecoveryCheck, Remains, RestoreReport } from "../../offline.ts";
+import { promptVisible } from "../auth/password-prompt.ts";
 import type { Context } from "../context.ts";
 import { addDirectory, configOf, floorOf, floorOption } from "../directory.ts";
 import type { DirectoryOptions } from "../directory.ts";
@@ -17,7 +18,7 @@ import { progress } from "../progress.ts";
 type CarryOptions = DirectoryOptions & { readonly tokenFloor?: string; readonly acceptDamage?: boolean };
 type RestoreOptions = CarryOptions & S3Flags & {
   readonly catchUp?: boolean; readonly paused?: boolean; readonly clusterKey?: string; readonly replace?: boolean;
-  readonly giveUpBodies?: boolean;
+  readonly giveUpBodies?: boolean; readonly running?: boolean;
 };
 type RecoverOptions = CarryOptions & { readonly forceNewCluster?: boolean; readonly yes?: boolean; readonly dryRun?: boolean };
 
@@ -31,6 +32,7 @@ export function addRecovery(program: Command, context: Context): void {
     .option("--replace", "move the node's current data to replaced-TIME/ in its data directory")
     .option("--catch-up", "treat runs due since the backup as missed during downtime, even if they may have run")
     .option("--paused", "start no runs until `pawl cluster resume`, so you can inspect a copy while the original is running")
+    .option("--running", "run jobs as soon as the node starts, because the original cluster is gone; you must choose this or --paused")
     .option("--cluster-key <file>", "the original cluster's cluster.key; without it, you must set all secrets again")
     .option("--give-up-bodies", "restore an incremental backup without those shared bodies that are missing or damaged")
     .option(...acceptOption)
@@ -49,10 +51,11 @@ export function addRecovery(program: Command, context: Context): void {
 async function restore(file: string, options: RestoreOptions, context: Context): Promise<void> {
   const config = configOf(options, context);
   const { io, out } = context;
+  const paused = await startsPaused(options, context);
   const offline = await import("../../offline.ts");
   const { withBackup } = await import("../operations/stored-backups.ts");
   const shown = progress(io, "restoring");
-  const { paused, clusterKey, replace, acceptDamage, giveUpBodies, catchUp = false } = options;
+  const { clusterKey, replace, acceptDamage, giveUpBodies, catchUp = false } = options;
   const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey, replace, acceptDamage, giveUpBodies };
   const done = await withBackup(file, { ...options, httpCaFile: config.http.caFile }, io, async (source, location) => {
     return { ...(await offline.restore(config, source, carry, io.system, shown.at)), location };
@@ -73,8 +76,19 @@ async function restore(file: string, options: RestoreOptions, context: Context):
     out.line("these counts include the backup job, with its run and any S3 key");
     out.line("scheduled backups are paused until you run `pawl backup schedule --resume`");
   }
-  if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
+  if (paused) out.line("no runs start until you run `pawl cluster resume`");
   tellNext(config, context);
+}
+
+/** Pawl can't tell a test copy from a replacement. A running copy repeats every job, and a paused replacement runs none. */
+async function startsPaused({ paused = false, running = false, json }: RestoreOptions, { io }: Context): Promise<boolean> {
+  if (paused !== running) return paused;
+  if (paused) throw new PawlError("invalid", "use either --paused or --running");
+  const question = "If the original cluster still runs, a running copy repeats its jobs. Start this one paused or running? ";
+  const answer = json !== true && io.stdout.isTTY === true ? (await promptVisible(io, question))?.trim().toLowerCase() : undefined;
+  if (answer === "paused" || answer === "running") return answer === "paused";
+  const choice = "Add --paused to start none until `pawl cluster resume`, as for a test, or --running if the original cluster is gone";
+  throw new PawlError("invalid", `nothing was changed, because Pawl can't tell whether this cluster should run jobs. ${choice}`);
 }
 
 function warnOfRows({ io }: Context): void {

@@ -32,7 +32,8 @@ export function startsEmpty(facts: DeployFacts, goal: Goal): boolean {
 
 export function emptyStartWarning(folder: string, clusterId: string, [first = "", ...others]: Goal["planned"]): string {
   const deploy = `pawl cluster deploy ${shellQuote(folder)}`;
-  const restore = `pawl restore s3://BUCKET/FOLDER/latest --replace --s3-env s3.env --cluster-key cluster.key --config ${places.settings}`;
+  const files = `--s3-env s3.env --cluster-key cluster.key --config ${places.settings}`;
+  const restore = `pawl restore s3://BUCKET/FOLDER/latest --running --replace ${files}`;
   return [
     `warning: no machine has the data of the cluster ${clusterId}, so this starts an empty one, without jobs, secrets or tokens.`,
     "To restore a backup instead (see docs/backup.md):",

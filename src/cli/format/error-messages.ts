@@ -39,6 +39,7 @@ const byReason: Readonly<Record<string, Reword>> = {
 /** These name a parameter of the API, which is stable. */
 const byCode: Readonly<Record<string, Reword>> = {
   has_dependants: (message) => message.replace("dependants=cancel", "--dependants"),
+  unprocessable: (message) => message.replace(/ with "only": "all"$/, " with --rerun"),
   no_quorum: (message) => message.replace(/,[^,]*\?consistency=stale/, ""),
 } satisfies Partial<Record<ErrorCode, Reword>>;
 

@@ -48,7 +48,6 @@ export function createBackfiller(client: Client, context: Context): Backfiller {
     let operation: Operation | undefined;
     try {
       operation = await begin(...args);
-      if (operation.warning !== undefined) io.stderr.write(`warning: ${plain(operation.warning)}\n`);
       const {
         done,
         began_at: beganAt,

@@ -8,13 +8,15 @@
 import { ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Ranges } from "../../base/ranges.ts";
+import { supports } from "../../base/state-versions.ts";
 import { TOKEN_FLOOR_END, tokenFloorAt } from "../../base/token.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
 import type { Command, RestoredCommand } from "../../jobs/command.ts";
-import { PAUSED_BY_RESTORE } from "../../jobs/lineage.ts";
-import type { Capacity } from "../../jobs/state.ts";
+import { PAUSED_BY_RESTORE, predecessorsOf } from "../../jobs/lineage.ts";
+import type { Capacity, State } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { MemberAddresses } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
 import { RAISE_TO_SERVED } from "../../migrations/outdated-state.ts";
 import { encodeMembership } from "../../raft/membership.ts";
 import type { Entry } from "../../raft/types.ts";
@@ -35,13 +37,18 @@ export type Heir = {
   readonly lostBodies?: Ranges;
   /** Takes rows as they are, even if they differ from their checkpoint. */
   readonly acceptDamage?: boolean | undefined;
+  /** Its settings name no other member. That counts only if the log has no membership. */
+  readonly isAlone?: boolean;
 };
 
 /** A disk that no node uses. */
 export type DiskUse = { readonly disk: Disk; readonly soon: Soon; readonly capacity: Capacity };
 
+/** What the new cluster begins with. */
+type Inheritance = Pick<RestoredCommand, "reason" | "isWhole"> & { readonly state: Pick<State, "clusterId" | "settings" | "version"> };
+
 /** Two entries, at `index` and the next one, after which the cluster is another one and this node its only voter. */
-export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: number, term: number): Entry[] {
+export function beginning(heir: Heir, { state, reason, isWhole = false }: Inheritance, index: number, term: number): Entry[] {
   const { self, clusterId, atMs, catchUp, paused } = heir;
   const places = new Map([[self.id, encodePlace({ peer: self.peer, api: self.api })]]);
   const membership = encodeMembership({ voters: [[self.id]], learners: [], places });
@@ -52,9 +59,13 @@ export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: 
   beginEntry(out, { clockMs: atMs, elapsedMs: 0 });
   // First, because the restore itself may finish jobs.
   if (heir.lostBodies?.length) out.raw(encodeCommand({ kind: "giveUpBodies", key: undefined, ranges: heir.lostBodies }));
-  out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor }));
+  const whole = isWhole && supports(state, "wholeRecoveries") && { isWhole };
+  out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor, ...whole }));
   // The leader raises it further: a service's hold isn't in this command's environment.
   out.raw(encodeCommand(RAISE_TO_SERVED));
+  const predecessors = [...predecessorsOf(state), { clusterId: state.clusterId, untilMs: atMs, reason }];
+  const text = JSON.stringify(predecessors.slice(-limits.predecessorsMax));
+  out.raw(encodeCommand({ kind: "put", key: undefined, name: settingNames.predecessors, text }));
   if (paused === true) out.raw(encodeCommand(haltOf("restored with --paused", atMs)));
   return [
     { index, term, kind: "membership", data: membership },

@@ -72,7 +72,7 @@ export async function restoreBackup(
   const term = verified.appliedTerm + 1;
   const lacksBodies = backup.header.withoutBodies === true;
   const lostBodies = lacksBodies ? [{ from: 0, to: Number.MAX_SAFE_INTEGER }] : lost.flatMap(({ places }) => places);
-  const entries = beginning({ ...heir, lostBodies }, "restore", verified.appliedIndex + 1, term);
+  const entries = beginning({ ...heir, lostBodies }, { state, reason: "restore" }, verified.appliedIndex + 1, term);
   await new Promise<void>((resolve, reject) => disk.files.sync(bodies.flush(), (error) => (error ? reject(error) : resolve())));
   await install(log, stage, verified, { ...noHistory, bodies: bodies.marks() }, { term, vote: heir.self.id, entries });
   await log.close();

@@ -46,7 +46,10 @@ export class Remains {
     this.newestMs = state.clockMs;
     this.clusterId = state.clusterId;
     this.voters = votersOf(stored);
-    this.entries = beginning(heir, "forced", this.lastIndex + 1, this.term + 1);
+    // Nothing was committed without a sole voter. But accepted damage may have cost a waiting run its steps.
+    const isSole = this.voters?.every((id) => id === heir.self.id) ?? heir.isAlone === true;
+    const isWhole = isSole && heir.acceptDamage !== true;
+    this.entries = beginning(heir, { state, reason: "forced", isWhole }, this.lastIndex + 1, this.term + 1);
     this.outlook = outlookOf(state, this.entries);
   }
 

@@ -40,10 +40,11 @@ export function applyRestored(state: State, body: ByteReader, index: number): vo
   // Execution ids are Idempotency-Keys at the jobs' targets: one that the earlier cluster gave must not come again for another run.
   state.lastSequence = Math.max(state.lastSequence, Math.floor(command.tokenFloor / TOKENS_PER_SEQUENCE));
   if (command.reason === "restore") pauseBackups(state);
-  endAttempts(state, command.reason);
+  const isWhole = command.isWhole === true && supports(state, "wholeRecoveries");
+  endAttempts(state, command.reason, isWhole);
   closeSessions(state);
   // The requests that ended these holds may have been lost, and nobody would send them again.
-  for (const job of state.holds.jobs.keys()) state.holds.drop(job);
+  if (!isWhole) for (const job of state.holds.jobs.keys()) state.holds.drop(job);
   if (command.reason === "restore" && !command.catchUp) makeUnsure(state, command.atMs);
 }
 
@@ -64,10 +65,11 @@ function pauseBackups(state: State): void {
 }
 
 /** What was live is tried again with a newer token where its policy allows another attempt; else nobody knows how it ended. */
-function endAttempts(state: State, reason: RestoredCommand["reason"]): void {
+function endAttempts(state: State, reason: RestoredCommand["reason"], isWhole: boolean): void {
   const { live, watcher } = state;
   for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
     const occupies = state.occupies(slot);
+    if (isWhole && !occupies) continue;
     if (occupies) watcher.stopped(live.sequence[slot] as number, live.token[slot] as number, live.session[slot] as number, "void");
     if (live.state[slot] === liveState.cancelling) endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${reason}`);
     // Also one that waits here may have been started there: a second start of a job that runs at most once is never allowed.

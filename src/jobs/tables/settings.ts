@@ -36,6 +36,8 @@ export const settingNames = {
   scopedTypes: "scoped-types",
   /** Where each restore or recovery cut off the log (lineage.ts). */
   branches: "branches",
+  /** The clusters that this one was restored or recovered from (lineage.ts). */
+  predecessors: "predecessors",
   /** The value of the fencing token counter right after the last restore or recovery. */
   inheritedTokens: "inherited-tokens",
   /** The last run that a restore or damage may have left without a record (lost-runs.ts). */

@@ -5,7 +5,10 @@
 import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
 import { digest } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
 import { orElse } from "../../base/values.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
 
 const CIPHER = "aes-256-gcm";
 export const NONCE_BYTES = 12;
@@ -19,6 +22,7 @@ export class Vault {
   private keys: readonly Key[] = [];
   /** The current cluster key, then earlier ones. Empty until this node has the current key. */
   clusterKeys: readonly string[] = [];
+  private opening = new AbortController();
 
   take(clusterKeys: readonly string[]): void {
     this.clusterKeys = clusterKeys;
@@ -26,6 +30,14 @@ export class Vault {
       id: digest(key).slice(0, 8),
       bytes: new Uint8Array(hkdfSync("sha256", key, "", "pawl secrets", 32)),
     }));
+    if (!this.isOpen) return;
+    this.opening.abort();
+    this.opening = new AbortController();
+  }
+
+  /** A node is ready a moment before it has the key. Also resolves if none arrives in time. */
+  async awaitKey(system: System): Promise<void> {
+    if (!this.isOpen) await pause(system, limits.clusterKeyWaitMs, this.opening.signal);
   }
 
   get isOpen(): boolean {
