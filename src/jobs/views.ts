@@ -33,6 +33,7 @@ import type { CopiesView } from "./views/copyviews.ts";
 import type { AwaitedJob, ResultAnswer, ResultQuestion, StepInProgress } from "./results.ts";
 import type { AttemptView, StepLogView, Usage } from "./views/attemptviews.ts";
 import type { BackupStatus } from "./backups.ts";
+import type { Predecessor } from "./lineage.ts";
 import type { HealthReport, NodeSettings } from "./health/facts.ts";
 import type { OfferedActions, RepeatedWork } from "../definition/actions.ts";
 import type { PlaceFilter } from "./places.ts";
@@ -519,7 +520,7 @@ export type Answer =
   | { readonly kind: "dead_letters"; readonly page: Page<DeadLetterView>; readonly count: number }
   | ({ readonly kind: "failures"; readonly count: number } & FailureSummary)
   | { readonly kind: "alerts"; readonly alerts: readonly AlertView[] }
-  | { readonly kind: "backups"; readonly status: BackupStatus | undefined }
+  | { readonly kind: "backups"; readonly status: BackupStatus | undefined; readonly predecessors?: readonly Predecessor[] }
   | ManagedAnswer | ResultAnswer | EndedAnswer | HoldsAnswer
   | { readonly kind: "operations"; readonly operations: readonly OperationView[] }
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }

@@ -42,7 +42,7 @@ async function write(host: BackupHost, context: RunContext, options: Partial<Sto
   const { to, keep, bodies, incremental } = payload as BackupPayload;
   const digests: KnownDigests = knownDigests.get(host) ?? new Map();
   knownDigests.set(host, digests);
-  const { status } = (await read(backend, "itself", { kind: "backups" })).answer;
+  const { status, predecessors } = (await read(backend, "itself", { kind: "backups" })).answer;
   const lastResult = status && lastResultAt(status.spec, status.last);
   const { result, warnings } = await withStore(to, { ...options, system, signal }, (store) =>
     takeBackup(store, {
@@ -50,6 +50,7 @@ async function write(host: BackupHost, context: RunContext, options: Partial<Sto
       keep,
       revision: status?.revision ?? 0,
       last: lastResult && status.last && { node: status.last.node, result: lastResult },
+      predecessors,
       system,
       signal,
       incremental: incremental && { timeoutMs, digests },

@@ -109,6 +109,11 @@ export const backups: readonly Mutant[] = [
     find: "> (backups[0]?.index ?? 0)",
     put: "> 0",
   }),
+  mutant("H32d", "a test copy prunes the backups of its running original", stores, {
+    file: "src/storage/backups/catalog.ts",
+    find: "backup.takenAtMs > untilMs",
+    put: "untilMs < 0",
+  }),
   mutant("H32e", "pruning ignores another attempt's marker", stores, {
     file: "src/storage/backups/unshared.ts",
     find: "> system.wallMs())) return false",
@@ -116,8 +121,8 @@ export const backups: readonly Mutant[] = [
   }),
   mutant("H32e", "pruning takes an object that another backup names", stores, {
     file: "src/storage/backups/unshared.ts",
-    find: "    if (named.has(name)) continue;\n    await remove",
-    put: "    await remove",
+    find: "    if (named.has(name)) continue;\n    await refusals",
+    put: "    await refusals",
   }),
   mutant("H32f", "an attempt doesn't look whether its objects are still there", stores, {
     file: "src/storage/backups/sharing.ts",

@@ -6,7 +6,7 @@ import { utf8Bytes } from "../../src/base/bytes.ts";
 import { firstPlaceOf, segmentOf } from "../../src/jobs/bodies.ts";
 import { listBackups, objectsOf, sourceIn } from "../../src/storage/backups/catalog.ts";
 import { takeBackup, type BackupAttempt, type TakenBackup } from "../../src/storage/backups/scheduled.ts";
-import type { BackupStore } from "../../src/storage/backups/store.ts";
+import { ArchivedError, DeniedError, type BackupStore } from "../../src/storage/backups/store.ts";
 import { encodeFrame } from "../../src/storage/bodies/bodyframe.ts";
 import { lostObjects } from "../../src/storage/copies/backup-objects.ts";
 import { NOW_MS, stillSystem } from "../cli/helpers.ts";
@@ -20,11 +20,12 @@ type Variant = {
   readonly laterMs?: number;
   readonly clusterId?: string;
   readonly onRead?: () => void;
+  readonly predecessors?: BackupAttempt["predecessors"];
 };
 
 /** Keeps one backup by default. Each text is the payload of one segment's jobs. Without texts, the backup isn't incremental. */
-function take(store: BackupStore, index: number, texts: readonly string[] | undefined, variant: Variant = {}): Promise<TakenBackup> {
-  const { keep = 1, frameJobs = JOBS, laterMs = 0, clusterId = "one", onRead } = variant;
+export function take(store: BackupStore, index: number, texts: readonly string[] | undefined, variant: Variant = {}): Promise<TakenBackup> {
+  const { keep = 1, frameJobs = JOBS, laterMs = 0, clusterId = "one", onRead, predecessors } = variant;
   const segments = (texts ?? []).map((stamp, at) => ({ stamp, places: [{ from: firstPlaceOf(at + 1), to: firstPlaceOf(at + 1) + JOBS }] }));
   const read: ClosedBodies["read"] = async ({ from }) => {
     const body = { jobId: "j", terms: [7], definition: utf8Bytes(texts?.[segmentOf(from) - 1] ?? ""), details: new Uint8Array(0) };
@@ -32,10 +33,10 @@ function take(store: BackupStore, index: number, texts: readonly string[] | unde
     return encodeFrame(from, new Array(frameJobs).fill(body));
   };
   const source: BackupAttempt["source"] = async (share) =>
-    fakeBackup({ index, clusterId, objects: await share?.({ clusterId, index, segments, read }) });
+    fakeBackup({ index, clusterId, takenAtMs: NOW_MS + laterMs, objects: await share?.({ clusterId, index, segments, read }) });
   const [system, { signal }] = [{ ...stillSystem, wallMs: () => NOW_MS + laterMs }, new AbortController()];
   const incremental = texts && { timeoutMs: TIMEOUT_MS, digests: new Map() };
-  return takeBackup(store, { node: "a", keep, revision: 1, last: undefined, system, signal, source, incremental, log() {} });
+  return takeBackup(store, { node: "a", keep, revision: 1, last: undefined, predecessors, system, signal, source, incremental, log() {} });
 }
 
 async function assertWhole(store: BackupStore, note?: string): Promise<void> {
@@ -132,6 +133,73 @@ const alone: Contract = {
   },
 };
 
+const replaced = (clusterId: string, laterMs: number) => ({ clusterId, untilMs: NOW_MS + laterMs, reason: "forced" }) as const;
+
+async function backupsIn(store: BackupStore): Promise<string[]> {
+  return (await listBackups(store)).map(({ clusterId, index }) => `${clusterId} ${index}`).sort();
+}
+
+const underRules: Contract = {
+  "a predecessor's backups and objects age out, but not a stranger's": async ({ store }) => {
+    await take(store, 1, ["a"], { clusterId: "other" });
+    for (const index of [8, 9]) await take(store, index, [`erased ${index}`], { keep: 2 });
+    const heir = { keep: 2, clusterId: "r-two", laterMs: 2000, predecessors: [replaced("one", 1000)] };
+    await take(store, 3, ["b"], heir);
+    assert.deepEqual([await backupsIn(store), (await namesIn(store)).length], [["one 9", "other 1", "r-two 3"], 1]);
+    await assertWhole(store);
+    await take(store, 4, undefined, heir);
+    const left = [...(await namesIn(store)), ...(await namesIn(store, `${FOLDER}lists/`))];
+    assert.deepEqual([await backupsIn(store), left], [["other 1", "r-two 3", "r-two 4"], []]);
+  },
+
+  "a predecessor's objects go once a rule has expired its backups": async ({ store }) => {
+    await take(store, 1, ["erased"]);
+    for (const { name } of await listBackups(store)) await store.remove(name);
+    await take(store, 2, ["b"], { clusterId: "r-two", laterMs: 2000, predecessors: [replaced("one", 1000)] });
+    assert.deepEqual(await namesIn(store), []);
+  },
+
+  "a copy deletes nothing of an original that has written since, or of that one's predecessor": async ({ store }) => {
+    await take(store, 1, ["a"]);
+    for (const index of [2, 4]) await take(store, index, [`b ${index}`], { keep: 9, clusterId: "r-two", laterMs: 1000 * index });
+    await take(store, 5, ["c"], { clusterId: "r-copy", laterMs: 5000, predecessors: [replaced("one", 1000), replaced("r-two", 3000)] });
+    assert.deepEqual(await backupsIn(store), ["one 1", "r-copy 5", "r-two 2", "r-two 4"]);
+    await assertWhole(store);
+  },
+
+  "a marker or an object that can't be deleted keeps no other object": async ({ store }) => {
+    // At 0, the next backup starts before the marker has expired.
+    for (const [at, stepMs] of [0, TIMEOUT_MS].entries()) {
+      let kept = "";
+      const remove = (name: string): Promise<void> =>
+        name === kept || name.includes("/attempt-") ? Promise.reject(new DeniedError("config", "retained")) : store.remove(name);
+      await take({ ...store, remove }, 10 * at + 1, ["a", "b"]);
+      const objects = async (): Promise<string[]> => (await namesIn(store)).filter((name) => !name.includes("/attempt-"));
+      const before = await objects();
+      kept = before[0] ?? "";
+      const { warnings } = await take({ ...store, remove }, 10 * at + 2, ["c"], { laterMs: stepMs });
+      assert.deepEqual([(await objects()).filter((name) => before.includes(name)), /retained/.test(warnings.join())], [[kept], true]);
+    }
+    await take(store, 30, ["c"], { laterMs: TIMEOUT_MS });
+    assert.equal((await namesIn(store)).length, 1);
+  },
+
+  "if a rule archives each backup, objects are still uploaded once, and pruned": async ({ store }) => {
+    await take(store, 0, ["a", "erased"]);
+    for (const [index, text] of ["b", "b", "b"].entries()) {
+      const archived = new Set((await listBackups(store)).map(({ name }) => name));
+      const read: BackupStore["read"] = async function* (name, maxBytes) {
+        if (archived.has(name)) throw new ArchivedError("config", "InvalidObjectState");
+        yield* store.read(name, maxBytes);
+      };
+      const { result, warnings } = await take({ ...store, read }, index + 1, ["a", text], { keep: 2 });
+      assert.deepEqual([result.shared?.uploadedBytes === 0, warnings], [index > 0, []]);
+      await assertWhole(store);
+    }
+    assert.deepEqual([(await namesIn(store)).length, (await namesIn(store, `${FOLDER}lists/`)).length], [2, 2]);
+  },
+};
+
 const overlapping: Contract = {
   "a deletion that arrives late takes nothing from a later backup": async ({ store }) => {
     for (const [at, successors] of [["a"], ["b", "a"]].entries()) {
@@ -177,4 +245,4 @@ const overlapping: Contract = {
   },
 };
 
-export const sharingContract: Contract = { ...alone, ...overlapping };
+export const sharingContract: Contract = { ...alone, ...underRules, ...overlapping };

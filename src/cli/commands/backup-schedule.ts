@@ -46,7 +46,7 @@ Examples:
   pawl backup schedule                 shows the schedule and the last backup`;
 const KEY_ADVICE = `Backups don't contain the cluster key, and a restore needs it to read your secrets.
 If you haven't yet, copy cluster.key from a member's data directory to a safe place away from the backups, such as a password manager.`;
-const SHARING_ADVICE = `These backups need the folder shared-bodies/ beside them, so exclude it from rules that expire or archive files.
+const SHARING_ADVICE = `These backups need the folder shared-bodies/ beside them, so exclude it from rules that archive files.
 If a file in it is lost, every backup that shares it lacks those bodies. \`pawl restore --give-up-bodies\` restores the rest.`;
 
 export function addBackupSchedule(backup: Command, context: Context): void {
@@ -180,7 +180,7 @@ function report(run: Execution, { out, io }: Context): void {
     const did = problem === "unverified" || ambiguous ? "Wrote" : "Wrote and verified";
     out.line(`${did} ${plain(location)} (${inWords(bytes)}) on ${plain(run.node_id)}.${pruned}`);
     if (shared) out.line(`It shares ${inWords(shared.bytes)} of bodies, of which it uploaded ${inWords(shared.uploadedBytes)}.`);
-    if (versioned) out.line("The bucket keeps deleted backups as old versions, until a lifecycle rule expires them.");
+    if (versioned) out.line("The bucket keeps deleted backups as old versions, until a lifecycle rule for this whole folder expires them.");
     if (run.warning !== undefined) io.stderr.write(`warning: ${plain(run.warning)}\n`);
   } else if (hasFailed(run)) {
     io.stderr.write(`pawl: the backup failed: ${plain(run.error ?? run.reason ?? run.status)}\n`);

@@ -8,6 +8,7 @@
 import { listHolds } from "./holds.ts";
 import { executionId, parseExecutionId, tokenText } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
+import { predecessorsOf } from "../../jobs/lineage.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
 import type { State } from "../../jobs/state.ts";
@@ -203,7 +204,7 @@ export class Queries {
       case "alerts":
         return { kind: "alerts", alerts: this.followUps.alerts() };
       case "backups":
-        return { kind: "backups", status: backupStatus(this.state, this.system.wallMs()) };
+        return { kind: "backups", status: backupStatus(this.state, this.system.wallMs()), predecessors: predecessorsOf(this.state) };
       case "managed_set":
       case "managed_items":
       case "managed_room":

@@ -1,16 +1,19 @@
 // Writes, lists and prunes the backups in a store.
 // (S1) A file gets its name only after all its bytes were checked, and older files are pruned only after it was read back.
-// (S2) Pruning deletes a finished file only if both its name and its header say that it is an older backup of the same cluster.
+// (S2) Pruning deletes a finished file only if both its name and its header say that it is an older backup of the same cluster, or one of a
+//      predecessor that has written none since it was replaced.
 //      For an archived file, whose header can't be read, the name is enough, unless the new backup has no bodies.
 // (S3) A cluster's backups are ordered by log index, so a wrong clock can't make an old one the latest.
 
 import { parseStoreAddress, type BackupStream, type SharedObject } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
+import type { Predecessor } from "../../jobs/lineage.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import { passBackup, readHeader, type BackupHeader, type BackupSource } from "../copies/backup.ts";
 import { folderStore } from "./folder.ts";
 import { NAME_PREFIX, nameOf, parseName, type Named } from "./names.ts";
 import { WrittenBytes } from "./read-back.ts";
+import { Refusals } from "./refusals.ts";
 import type { StoreOptions } from "./s3-client.ts";
 import { ArchivedError, type BackupStore } from "./store.ts";
 
@@ -136,36 +139,55 @@ async function namedHeader(store: BackupStore, { name, index }: StoredBackup): P
 }
 
 /**
- * Keeps `written` and the `keep - 1` backups before it (S2). Newer ones belong to a later run. If a file can't be read or deleted, this
- * prunes the others and then throws. It appends names to `deleted` as it goes, so that the caller knows them even then.
+ * The predecessors whose backups age out, newest first. One that has written since it was replaced is still running, so this cluster is
+ * only a copy. Its own predecessors are then its business too.
  */
-export async function pruneBackups(store: BackupStore, written: WrittenBackup, keep: number, deleted: string[] = []): Promise<string[]> {
-  const isOlder = (file: Named | undefined): boolean => file?.clusterId === written.clusterId && file.index < written.index;
+export function retiredAmong(predecessors: readonly Predecessor[], backups: readonly StoredBackup[]): string[] {
+  const running = predecessors.findLastIndex(({ clusterId, untilMs }) =>
+    backups.some((backup) => backup.clusterId === clusterId && backup.takenAtMs > untilMs),
+  );
+  return predecessors
+    .slice(running + 1)
+    .map(({ clusterId }) => clusterId)
+    .reverse();
+}
+
+/**
+ * Keeps `written` and the `keep - 1` backups before it (S2), counting those of the `retired` cluster ids last. Newer ones belong to a later
+ * run. If a file can't be read or deleted, this prunes the others and then throws. It appends names to `deleted` as it goes, so that the
+ * caller knows them even then.
+ */
+export async function pruneBackups(
+  store: BackupStore,
+  written: WrittenBackup,
+  keep: number,
+  deleted: string[] = [],
+  retired: readonly string[] = [],
+): Promise<string[]> {
+  const isOlder = (file: Named | undefined): boolean =>
+    (file?.clusterId === written.clusterId && file.index < written.index) || retired.includes(file?.clusterId ?? "");
   const trustArchived = (error: unknown): Partial<BackupHeader> | undefined => {
     if (!(error instanceof ArchivedError)) throw error;
     // Its name doesn't say whether it has bodies, so it could be the last one that does.
     return written.withoutBodies === true ? undefined : {};
   };
-  let problem: PawlError | undefined;
+  const refusals = new Refusals();
   // A backup without bodies never displaces one with them.
   let [count, wholeCount] = [1, written.withoutBodies === true ? 0 : 1];
-  for (const backup of await listBackups(store)) {
-    try {
+  for (const backup of (await listBackups(store)).toSorted((a, b) => retired.indexOf(a.clusterId) - retired.indexOf(b.clusterId))) {
+    await refusals.despite(async () => {
       const header = isOlder(backup) ? await namedHeader(store, backup).catch(trustArchived) : undefined;
-      if (header === undefined) continue;
+      if (header === undefined) return;
       count++;
-      if ((header.withoutBodies === true ? count : ++wholeCount) <= keep) continue;
+      if ((header.withoutBodies === true ? count : ++wholeCount) <= keep) return;
       await store.remove(backup.name);
       deleted.push(backup.name);
-    } catch (error) {
-      if (!(error instanceof PawlError) || error.code === "unavailable") throw error;
-      problem ??= error;
-    }
+    });
   }
   for (const { name, remove } of await store.unfinished(NAME_PREFIX)) {
     // If the response to starting an upload was lost, the new backup has left one too.
-    if (isOlder(parseName(name)) || name === written.name) await remove();
+    if (isOlder(parseName(name)) || name === written.name) await refusals.despite(remove);
   }
-  if (problem !== undefined) throw problem;
+  refusals.throwFirst();
   return deleted;
 }

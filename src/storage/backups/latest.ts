@@ -28,7 +28,7 @@ async function isSuccession(store: BackupStore, backups: readonly StoredBackup[]
     try {
       names.add((await headerOf(store, name))?.cluster);
     } catch (error) {
-      // Nothing deletes an earlier cluster's backups, so a lifecycle rule archives them sooner or later.
+      // A lifecycle rule may have archived an earlier cluster's backups.
       if (!(error instanceof ArchivedError) || clusterId === id) throw error;
     }
   }

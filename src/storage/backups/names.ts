@@ -16,6 +16,8 @@ export function parseName(name: string): Named | undefined {
 }
 
 export const MARKER_PREFIX = "attempt-";
+/** If a marker can't be deleted, a second one with this suffix says that its attempt is over. */
+export const ENDED_SUFFIX = "_ended";
 
 /** An attempt's marker keeps others from deleting shared objects, until the attempt has timed out. */
 export function markerName(expiresAtMs: number, attemptId: string): string {

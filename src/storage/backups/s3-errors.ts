@@ -33,6 +33,7 @@ const hints: ReadonlyMap<string, string> = new Map([
   ["NoSuchBucket", "check the bucket's name, or create it"],
   ["InvalidObjectState", "restore the file from its archive first"],
 ]);
+const READ_DENIED = "check the access key's permissions. It also needs s3:ListBucket, or S3 reports a missing file like this";
 /** These come with a status in the 400s, but blame the link or another request. */
 const TRANSIENT = /^(?:RequestTimeout|IncompleteBody|BadDigest|XAmzContentSHA256Mismatch|OperationAborted|SlowDown)$/;
 
@@ -40,7 +41,8 @@ export function refusalError(action: string, { status, xml, region, retryAfterMs
   const name = childText(xml, "Code");
   const detail = childText(xml, "Message").trim().replace(/\.$/, "");
   const reason = printable(`${name || `HTTP status ${status}`}${detail && `: ${detail}`}`);
-  const hint = region === undefined ? hints.get(name) : `the bucket's region is ${printable(region)}, so set --region or AWS_REGION`;
+  const usual = name === "AccessDenied" && action.startsWith("read ") ? READ_DENIED : hints.get(name);
+  const hint = region === undefined ? usual : `the bucket's region is ${printable(region)}, so set --region or AWS_REGION`;
   const message = `can't ${action}: ${reason}${hint === undefined ? "" : `; ${hint}`}`;
   if (name === "InvalidObjectState") return new ArchivedError("config", message);
   if (name === "AccessDenied") return new DeniedError("config", message);

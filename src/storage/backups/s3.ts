@@ -5,11 +5,11 @@ import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import { NAME_PREFIX, parseName } from "./names.ts";
-import { S3Client, type S3Request, type StoreOptions } from "./s3-client.ts";
+import { S3Client, type S3Reply, type S3Request, type StoreOptions } from "./s3-client.ts";
 import { layoutInEndpoint, type S3Layout } from "../../migrations/s3-layout.ts";
 import { S3Upload, type S3Target } from "./s3-upload.ts";
 import { childText, childrenOf } from "./s3-xml.ts";
-import type { BackupStore, StoreFile } from "./store.ts";
+import type { BackupStore, FileTerms, StoreFile } from "./store.ts";
 
 export async function s3Store(address: S3Address, options: StoreOptions): Promise<BackupStore> {
   const { bucket, prefix } = address;
@@ -80,9 +80,21 @@ function storeIn(client: S3Client, bucket: string, [folder = "", ...others]: rea
     },
     create: (name) => Promise.resolve(new S3Upload(client, target("write", name), options)),
     remove: (name) => remove(target("delete", name)),
+    termsOf: async (name) => termsIn((await client.call({ ...target("read", name), method: "GET" })).header),
     hasKeptVersions: () => hasKeptVersions,
     close: () => client.close(),
   };
+}
+
+function termsIn(header: S3Reply["header"]): FileTerms | undefined {
+  const writtenAtMs = timeOf(header("last-modified"));
+  const expiresAtMs = timeOf(/expiry-date="(.*?)"/.exec(header("x-amz-expiration") ?? "")?.[1]);
+  const lockedUntilMs = timeOf(header("x-amz-object-lock-retain-until-date"));
+  return writtenAtMs === undefined ? undefined : { writtenAtMs, expiresAtMs, lockedUntilMs };
+}
+
+function timeOf(text: string | undefined): number | undefined {
+  return Date.parse(text ?? "") || undefined;
 }
 
 async function listFiles(client: S3Client, bucket: string, folder: string, namePrefix: string): Promise<StoreFile[]> {
@@ -94,7 +106,8 @@ async function listFiles(client: S3Client, bucket: string, folder: string, nameP
     const query = { "list-type": "2", "max-keys": "1000", delimiter: "/", prefix, ...(token !== "" && { "continuation-token": token }) };
     const { xml } = await client.call({ action, method: "GET", key: "", query }, "ListBucketResult");
     for (const entry of childrenOf(xml, "Contents")) {
-      const file = { name: childText(entry, "Key").slice(folder.length), bytes: Number(childText(entry, "Size")) };
+      const [name, writtenAtMs] = [childText(entry, "Key").slice(folder.length), timeOf(childText(entry, "LastModified"))];
+      const file = { name, bytes: Number(childText(entry, "Size")), ...(writtenAtMs !== undefined && { writtenAtMs }) };
       found.push(/^(GLACIER|DEEP_ARCHIVE)$/.test(childText(entry, "StorageClass")) ? { ...file, isArchived: true } : file);
     }
     if (childText(xml, "IsTruncated") !== "true") return found;

@@ -4,8 +4,9 @@ import { basename } from "node:path";
 import type { BackupOptions, BackupStream } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { BackupResult, WriterMark } from "../../definition/backup-job.ts";
+import type { Predecessor } from "../../jobs/lineage.ts";
 import type { System } from "../../system.ts";
-import { addBackupTo, listBackups, pruneBackups, type StoredBackup } from "./catalog.ts";
+import { addBackupTo, listBackups, pruneBackups, retiredAmong, type StoredBackup } from "./catalog.ts";
 import { checkLatest, listingWith } from "./latest.ts";
 import { marksAfter } from "./losses.ts";
 import { parseName } from "./names.ts";
@@ -20,6 +21,7 @@ export type BackupAttempt = {
   readonly revision: number;
   /** The last backup that went to this store. */
   readonly last: { readonly node: string; readonly result: BackupResult } | undefined;
+  readonly predecessors?: readonly Predecessor[] | undefined;
   readonly system: System;
   readonly signal: AbortSignal;
   readonly incremental?: { readonly timeoutMs: number; readonly digests: KnownDigests } | undefined;
@@ -36,10 +38,11 @@ export async function takeBackup(store: BackupStore, attempt: BackupAttempt): Pr
   const sharing = attempt.incremental && new Sharing(store, { ...attempt, ...attempt.incremental });
   if (sharing === undefined) return writeAndPrune(store, attempt);
   const { result, warnings } = await writeAndPrune(store, attempt, sharing).finally(() => sharing.end());
-  const { objects, uploadedBytes, replaced } = sharing;
+  const { objects, uploadedBytes, replaced, unrenewed } = sharing;
   const shared = { bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0), uploadedBytes };
   const lost = `had to replace ${replaced} of the last backup's shared objects; check the storage and its lifecycle rules`;
-  return { result: { ...result, shared }, warnings: replaced === 0 ? warnings : [...warnings, lost] };
+  const stale = `couldn't upload ${unrenewed} of the shared objects again, so they may expire or lose their lock before this backup does`;
+  return { result: { ...result, shared }, warnings: [...warnings, ...(replaced > 0 ? [lost] : []), ...(unrenewed > 0 ? [stale] : [])] };
 }
 
 async function writeAndPrune(store: BackupStore, attempt: BackupAttempt, sharing?: Sharing): Promise<TakenBackup> {
@@ -69,10 +72,12 @@ async function writeAndPrune(store: BackupStore, attempt: BackupAttempt, sharing
   // A cancelled run may have an outdated number to keep.
   signal.throwIfAborted();
   const deleted: string[] = [];
+  const retired = retiredAmong(attempt.predecessors ?? [], backups);
   // The backup is good even if pruning fails, and a retry would only add another one.
-  const unpruned = await pruneBackups(store, written, keep, deleted).then(() => undefined, pruningWarning);
+  const unpruned = await pruneBackups(store, written, keep, deleted, retired).then(() => undefined, pruningWarning);
   for (const name of deleted) log(`deleted ${name}`);
-  const unshared = await pruneObjects(store, written, { ...attempt, marker: sharing?.marker }).then(() => undefined, pruningWarning);
+  const pruner = { ...attempt, marker: sharing?.marker };
+  const unshared = await pruneObjects(store, written, retired, pruner).then(() => undefined, pruningWarning);
   const { writers, warning } = compareWithLast(store, backups, written, attempt);
   const result: BackupResult = {
     location,

@@ -9,22 +9,35 @@ import { storeLimits } from "../../limits/stores.ts";
 import type { System } from "../../system.ts";
 import { framesIn } from "../bodies/bodyframe.ts";
 import { folderOf, ObjectDigest, parseObjectName, readObject } from "../copies/shared-object.ts";
-import { listBackups, objectsOf, type StoredBackup } from "./catalog.ts";
+import { listBackups, type StoredBackup } from "./catalog.ts";
 import { untilListed } from "./latest.ts";
-import { markerName } from "./names.ts";
+import { ENDED_SUFFIX, expiryOf, markerName } from "./names.ts";
+import { listedObjects } from "./object-lists.ts";
 import { WrittenBytes } from "./read-back.ts";
-import { ArchivedError, type BackupStore, type StoreUpload } from "./store.ts";
+import { Refusals } from "./refusals.ts";
+import { renewBeforeMs } from "./renewal.ts";
+import { ArchivedError, writeFile, type BackupStore, type StoreFile, type StoreUpload } from "./store.ts";
 
 /** The digests of objects, by the stamps of this member's segments. It saves reading them all for each backup. */
 export type KnownDigests = Map<string, string>;
 
-type SharingParts = { readonly system: System; readonly signal: AbortSignal; readonly timeoutMs: number; readonly digests: KnownDigests };
+type SharingParts = {
+  readonly system: System;
+  readonly signal: AbortSignal;
+  readonly keep: number;
+  readonly timeoutMs: number;
+  readonly digests: KnownDigests;
+};
+
+type StoredObject = Pick<SharedObject, "name" | "bytes">;
 
 export class Sharing {
   readonly objects: SharedObject[] = [];
   uploadedBytes = 0;
   /** Objects of the last backup that had to be uploaded again. */
   replaced = 0;
+  /** Objects that were due to be uploaded again, but that the store refused to overwrite. */
+  unrenewed = 0;
   marker: string | undefined;
   private folder = "";
   /** The names that this attempt may use again, by their digests. */
@@ -44,11 +57,11 @@ export class Sharing {
     const { system, timeoutMs, digests } = this.parts;
     this.folder = folderOf(bodies.clusterId);
     this.marker = this.folder + markerName(system.wallMs() + timeoutMs, this.id);
-    await this.write(this.marker, (file) => file.write(utf8Bytes("A backup is in progress.\n")).then(() => true));
+    await this.mark(this.marker, "A backup is in progress.\n");
     const backups = (await listBackups(this.store)).filter(({ clusterId }) => clusterId === bodies.clusterId);
-    const [sizes, last] = [await this.sizes(), await this.lastObjects(backups)];
+    const [files, last, freshFromMs] = [await this.files(), await this.lastObjects(backups), await this.freshFromMs(this.marker, backups)];
     // The deletion of any other object may be on its way (unshared.ts).
-    const unpruned = [...sizes.keys()].filter((name) => (parseObjectName(name)?.index ?? 0) > (backups[0]?.index ?? 0));
+    const unpruned = [...files.keys()].filter((name) => (parseObjectName(name)?.index ?? 0) > (backups[0]?.index ?? 0));
     this.reusable = new Map([...unpruned, ...last.map(({ name }) => name)].map((name) => [parseObjectName(name)?.digest, name]));
     const due = Math.ceil(last.length / storeLimits.rereadBackups);
     const byAge = last.toSorted((a, b) => a.readIndex - b.readIndex);
@@ -58,8 +71,11 @@ export class Sharing {
     for (const segment of bodies.segments) {
       if (!digests.has(segment.stamp)) digests.set(segment.stamp, await this.pass(bodies, segment));
       const name = this.nameOf(bodies, digests.get(segment.stamp) as string);
-      const [bytes, known, facts] = [sizes.get(name), trusted.get(name), { places: segment.places, readIndex: bodies.index }];
-      if (known !== undefined && known.bytes === bytes) this.objects.push(known);
+      const { bytes, writtenAtMs = Infinity } = files.get(name) ?? {};
+      const [known, facts] = [trusted.get(name), { places: segment.places, readIndex: bodies.index }];
+      const renewed = writtenAtMs < freshFromMs ? await this.renew(bodies, segment, name) : undefined;
+      if (renewed !== undefined) this.objects.push({ ...renewed, ...facts });
+      else if (known !== undefined && known.bytes === bytes && writtenAtMs >= freshFromMs) this.objects.push(known);
       else if (bytes !== undefined && (await this.isIntact(name))) this.objects.push({ name, bytes, ...facts });
       else {
         this.objects.push({ ...(await this.upload(bodies, segment, name)), ...facts });
@@ -69,23 +85,41 @@ export class Sharing {
     return this.objects;
   }
 
-  /** Throws unless a listing shows every object, and the marker: once that has been pruned, the objects may follow. */
+  /** Throws unless a listing shows every object, and the marker: once that has expired or been pruned, the objects may follow. */
   async confirm(): Promise<void> {
     const areListed = await untilListed(this.parts.system, async () => {
-      const sizes = await this.sizes();
-      return (sizes.has(this.marker ?? "") && this.objects.every(({ name }) => sizes.has(name))) || undefined;
+      const files = await this.files();
+      return (files.has(this.marker ?? "") && this.objects.every(({ name }) => files.has(name))) || undefined;
     });
     if (!areListed) throw new PawlError("io", `objects in ${this.store.locationOf(this.folder)} went missing during the backup`);
+    if ((expiryOf(this.marker ?? "") ?? 0) <= this.parts.system.wallMs()) throw new PawlError("timeout", "the backup ran out of time");
   }
 
-  /** A marker that can't be removed expires. */
+  /** If the store keeps young files, each backup would otherwise find the last one's marker, and never prune. At worst, it expires. */
   async end(): Promise<void> {
-    if (this.marker !== undefined) await this.store.remove(this.marker).catch(ignoreErrors());
+    const { marker, store } = this;
+    if (marker === undefined) return;
+    const isRemoved = await store.remove(marker).then(() => true, ignoreErrors());
+    if (isRemoved !== true) await this.mark(marker + ENDED_SUFFIX, "That backup has ended.\n").catch(ignoreErrors());
   }
 
-  private async sizes(): Promise<Map<string, number>> {
+  /** The bucket's rules for the marker are those for the objects. */
+  private async freshFromMs(marker: string, [newest]: readonly StoredBackup[]): Promise<number> {
+    const terms = await new Refusals().despite(async () => this.store.termsOf?.(marker));
+    const intervalMs = newest === undefined ? 0 : this.parts.system.wallMs() - newest.takenAtMs;
+    return terms === undefined ? -Infinity : renewBeforeMs(terms, this.parts.keep * intervalMs);
+  }
+
+  /** Returns undefined if the store refuses. The old object then still serves. */
+  private async renew(bodies: ClosedBodies, segment: ClosedSegment, name: string): Promise<StoredObject | undefined> {
+    const renewed = await new Refusals().despite(() => this.upload(bodies, segment, name));
+    if (renewed === undefined) this.unrenewed++;
+    return renewed;
+  }
+
+  private async files(): Promise<Map<string, StoreFile>> {
     const files = await this.store.list(this.folder);
-    return new Map(files.filter(({ isArchived }) => isArchived !== true).map(({ name, bytes }) => [name, bytes]));
+    return new Map(files.filter(({ isArchived }) => isArchived !== true).map((file) => [file.name, file]));
   }
 
   private nameOf({ index }: ClosedBodies, digest: string): string {
@@ -95,7 +129,7 @@ export class Sharing {
   /** Those of the newest backup that has any. An outage fails the attempt, which would otherwise upload them all again. */
   private async lastObjects(backups: readonly StoredBackup[]): Promise<readonly SharedObject[]> {
     for (const { name } of backups) {
-      const objects = await objectsOf(this.store, name).catch((error: unknown) => {
+      const objects = await listedObjects(this.store, name).catch((error: unknown) => {
         if (!(error instanceof PawlError) || error.code === "unavailable") throw error;
         return [];
       });
@@ -115,10 +149,10 @@ export class Sharing {
   }
 
   /** An erasure can rewrite the segment meanwhile. Its bytes then never get the old name. */
-  private async upload(bodies: ClosedBodies, segment: ClosedSegment, expected: string): Promise<Pick<SharedObject, "name" | "bytes">> {
+  private async upload(bodies: ClosedBodies, segment: ClosedSegment, expected: string): Promise<StoredObject> {
     for (let [name, attempt] = [expected, 0]; attempt < storeLimits.objectAttemptsMax; attempt++) {
       const [begunAs, sent] = [name, new WrittenBytes()];
-      await this.write(begunAs, async (file) => {
+      await writeFile(this.store, begunAs, this.id, async (file) => {
         name = this.nameOf(bodies, await this.pass(bodies, segment, (bytes) => file.write(sent.add(bytes))));
         return name === begunAs;
       });
@@ -131,15 +165,8 @@ export class Sharing {
     throw new PawlError("unavailable", "the bodies of finished jobs kept changing during the backup; start a new one");
   }
 
-  /** `fill` returns whether to keep the file. */
-  private async write(name: string, fill: (file: StoreUpload) => Promise<boolean>): Promise<void> {
-    const file = await this.store.create(name, this.id);
-    try {
-      await ((await fill(file)) ? file.finish() : file.abandon());
-    } catch (error) {
-      await Promise.allSettled([file.abandon()]);
-      throw error;
-    }
+  private mark(name: string, text: string): Promise<void> {
+    return writeFile(this.store, name, this.id, (file) => file.write(utf8Bytes(text)).then(() => true));
   }
 
   /** Reads a segment from this member's disk, and returns its digest. */
