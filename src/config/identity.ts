@@ -10,6 +10,7 @@
 
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { checkedJson, soundJson } from "../base/checked-json.ts";
 import { messageOf, PawlError } from "../base/errors.ts";
 import { syncDir, writeDurably } from "./durable.ts";
 
@@ -144,14 +145,14 @@ function raise(dataDir: string, before: Identity): Claim {
 }
 
 function write(dataDir: string, identity: Identity): void {
-  writeDurably(join(dataDir, "identity.json"), `${JSON.stringify(identity)}\n`);
+  writeDurably(join(dataDir, "identity.json"), checkedJson(identity));
 }
 
 function readIdentity(dataDir: string): Identity | undefined {
   const file = join(dataDir, "identity.json");
   let text: string;
   try {
-    text = readFileSync(file, "utf8");
+    text = soundJson(readFileSync(file)) ?? "";
   } catch (error) {
     if (error instanceof Error && "code" in error && (error.code === "ENOENT" || error.code === "ENOTDIR")) return undefined;
     throw new PawlError("config", `${file} cannot be read, so it is unknown which node owns this data`, { cause: error });

@@ -41,12 +41,7 @@ export type DueTimesAsked = { readonly jobId: string; readonly fromMs: number; r
  * `times` lists the due times, oldest first, up to the backfill limit. `count` is their total. If `isMore` is set, the real total may be
  * higher.
  */
-export type DueTimesView = {
-  readonly uid: number;
-  readonly times: readonly number[];
-  readonly count: number;
-  readonly isMore: boolean;
-};
+export type DueTimesView = { readonly uid: number; readonly times: readonly number[]; readonly count: number; readonly isMore: boolean };
 
 /** `left` counts the jobs not yet scanned. For a backfill it counts due times, and for a redrive it counts dead letters. */
 export type OperationView = OperationRow & { readonly left: number };

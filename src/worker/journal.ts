@@ -5,6 +5,7 @@
 
 import fs from "node:fs";
 import path from "node:path";
+import { checkedJson, soundJson } from "../base/checked-json.ts";
 
 export type CommandRecord = {
   /** Number of the process group and session, which is the number of the first process. */
@@ -24,7 +25,7 @@ const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
 export class Journal {
   private readonly folder: string;
-  private readonly bootId = textOf(BOOT_ID).trim();
+  private readonly bootId = bytesOf(BOOT_ID).toString().trim();
 
   /** `folder` is made when it is missing and belongs to this node alone. */
   constructor(folder: string) {
@@ -35,7 +36,7 @@ export class Journal {
   /** Notes a command whose first process has been started (J1). Throws when the disk refuses: the command must then not run. */
   add({ group, jobId, executionId, token, startedAt, cgroup }: CommandRecord): void {
     const record = { group, jobId, executionId, token, startedAt, bootId: this.bootId, cgroup };
-    fs.writeFileSync(path.join(this.folder, String(group)), JSON.stringify(record), { mode: 0o600 });
+    fs.writeFileSync(path.join(this.folder, String(group)), checkedJson(record), { mode: 0o600 });
   }
 
   remove(group: number): void {
@@ -45,7 +46,8 @@ export class Journal {
   /** What an earlier process noted since the machine started. Everything else is forgotten. */
   records(): CommandRecord[] {
     return fs.readdirSync(this.folder).flatMap((name) => {
-      const record = this.parse(textOf(path.join(this.folder, name)));
+      const bytes = bytesOf(path.join(this.folder, name));
+      const record = this.parse(soundJson(bytes) ?? bytes.toString());
       if (record !== undefined) return [record];
       fs.rmSync(path.join(this.folder, name), { force: true });
       return [];
@@ -65,11 +67,11 @@ export class Journal {
   }
 }
 
-/** The text of a file, "" when it cannot be read. */
-function textOf(file: string): string {
+/** Empty if the file can't be read. */
+function bytesOf(file: string): Buffer {
   try {
-    return fs.readFileSync(file, "utf8");
+    return fs.readFileSync(file);
   } catch {
-    return "";
+    return Buffer.alloc(0);
   }
 }

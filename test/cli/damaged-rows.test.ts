@@ -1,7 +1,8 @@
 // `backup verify`, `restore` and `recover` on rows that differ from their checkpoint, and on damaged tables (H10g).
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
@@ -149,6 +150,27 @@ test("recover says when it leaves a member's many rows unchecked, and always che
   writeKnownMembers(dataDir, ["127.0.0.1:7501"]);
   assert.deepEqual([await isUnchecked(0), await isUnchecked(-1)], [false, true]);
   await expect(dataDir, `${RECOVER} --dry-run`, 0, /too large to check now/);
+});
+
+test("H8: one failed read of a write-ahead file stops a start or a recovery, and loses nothing", async (t) => {
+  const [dataDir, { readFileSync: read }] = [await soleNode(t), fs];
+  let failing: RegExp | undefined;
+  const mock = t.mock.method(fs, "readFileSync", (...args: Parameters<typeof read>) => {
+    if (failing?.test(String(args[0])) !== true) return read(...args);
+    failing = undefined;
+    throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
+  });
+  syncBuiltinESMExports();
+  t.after(() => (mock.mock.restore(), syncBuiltinESMExports()));
+  for (const database of ["log-1", "state-1"]) {
+    const [before, file] = [readdirSync(join(dataDir, database)), new RegExp(`${database}/\\d+\\.log$`)];
+    failing = file;
+    await assert.rejects(rowsAfterScrub(dataDir), { code: "io", message: new RegExp(`${database} cannot be read: EIO`) });
+    failing = file;
+    await expect(dataDir, RECOVER, 74, /cannot be read: EIO/);
+    assert.deepEqual(readdirSync(join(dataDir, database)), before);
+  }
+  assert.equal(await rowsAfterScrub(dataDir), ROWS);
 });
 
 test("recover finishes a swap that a crash interrupted", async (t) => {

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
+import { checkedJson } from "../../src/base/checked-json.ts";
 import { claimIdentity } from "../../src/config/identity.ts";
 import { checkStandstill, readStandstill, writeStandstill } from "../../src/config/standstill.ts";
 import { limits } from "../../src/limits.ts";
@@ -84,7 +85,7 @@ test("restore makes an empty directory that of a node which has not started, and
   assert.deepEqual([jobs, executions, from], [2, { go_on: 1, unknown: 1, cancelled: 0 }, "old"]);
   assert.ok(BigInt(above) >= 99999999999999999n);
   assert.equal(readStandstill(empty), undefined);
-  assert.equal(readFileSync(join(empty, "identity.json"), "utf8"), '{"cluster":"test","node":"a","incarnation":0}\n');
+  assert.equal(readFileSync(join(empty, "identity.json"), "utf8"), checkedJson({ cluster: "test", node: "a", incarnation: 0 }));
   const twice = await ranWith(["restore", "--running", file, ...others]);
   assert.deepEqual([twice.code, /is not empty/.test(twice.stderr)], [1, true]);
 });

@@ -191,3 +191,14 @@ test("members that all lack the key ask each other once per poll, not once per a
   nodes.pass(1);
   assert.equal(nodes.sent, 12, "each of three members asks two others, which answer");
 });
+
+test("a sole member corrects a flipped bit in its key, instead of replacing the key (K4)", () => {
+  const nodes = new Nodes();
+  nodes.start("a");
+  nodes.pass();
+  const key = nodes.common("a");
+  nodes.files.set("a", [key.replace("k", "j")]);
+  nodes.start("a");
+  nodes.pass();
+  assert.deepEqual([nodes.common("a"), nodes.files.get("a")], [key, [key]]);
+});

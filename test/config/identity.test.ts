@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { checkIdentity, claimIdentity, noteAccepted } from "../../src/config/identity.ts";
+import { checkIdentity, claimIdentity, hasJoined, noteAccepted } from "../../src/config/identity.ts";
+import { flipBit } from "../support/table-damage.ts";
 import { folder, load, put, refusal } from "./helpers.ts";
 
 test("each start raises the incarnation, and the directory stays its first owner's (I1, I2)", (t) => {
@@ -87,4 +88,21 @@ test("a joining node needs no entry of its own among the members, nor the flag o
   );
   claimIdentity(join(dir, "data"), "prod", "d", 1_700_000_000_000);
   assert.deepEqual([file, lonely].map((each) => load(each).cluster.join), [true, true]);
+});
+
+test("no flipped bit changes an identity, and worse damage is refused (I2, I3)", (t) => {
+  const data = join(folder(t), "data");
+  claimIdentity(data, "prod", "a", 7_000);
+  const file = join(data, "identity.json");
+  const text = readFileSync(file, "utf8");
+  for (let bit = 0; bit < 8 * text.length; bit++) {
+    flipBit(file, bit);
+    checkIdentity(data, "prod", "a");
+    assert.ok(hasJoined(data), `bit ${bit}`);
+    flipBit(file, bit);
+  }
+  put(file, text.replace(":8,", ":0,"));
+  assert.equal(claimIdentity(data, "prod", "a").incarnation, 9);
+  put(file, text.replace(":8,", ":1,"));
+  assert.throws(() => claimIdentity(data, "prod", "a"), /identity\.json is damaged/);
 });

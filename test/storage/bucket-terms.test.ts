@@ -79,5 +79,8 @@ test("if the bucket refuses to overwrite an object, the backup uses the old one,
 
 test("a refused read names the permission to list, without which a missing object looks the same", async (t) => {
   const bucket = await bucketWith(t, {});
-  await assert.rejects(bucket.use((store) => Array.fromAsync(store.read("absent"))), /s3:ListBucket/);
+  await assert.rejects(
+    bucket.use((store) => Array.fromAsync(store.read("absent"))),
+    /s3:ListBucket/,
+  );
 });

@@ -5,9 +5,11 @@ import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
+import { pino } from "pino";
 import { limits } from "../../src/limits.ts";
 import { OutputFiles, openOutputFiles, type OutputFilesOptions } from "../../src/worker/output/files.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
+import { flipBit } from "../support/table-damage.ts";
 import { ProcessSystem, silent } from "./fixtures.ts";
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-output-"));
@@ -47,7 +49,26 @@ test("output survives a restart, up to a torn frame", async () => {
   const bytes = fs.readFileSync(file);
   bytes[bytes.indexOf("other")] = 0;
   fs.writeFileSync(file, bytes);
-  assert.equal(await readOutput(open(folder), "x-1"), "1 stdout one");
+  assert.equal(await readOutput(open(folder), "x-1"), "1 stdout one|2 stdout two|3 stdout four");
+});
+
+test("H48: no flipped bit in a segment loses output, and worse damage is named", async () => {
+  const folder = newFolder();
+  const files = open(folder);
+  for (const text of ["one", "two"]) write(files, "x-1", text);
+  await files.settle();
+  const file = path.join(folder, fs.readdirSync(folder)[0] ?? "");
+  for (let bit = 0; bit < 8 * files.size; bit++) {
+    flipBit(file, bit);
+    assert.equal(await readOutput(open(folder), "x-1"), "1 stdout one|1 stdout two", `bit ${bit}`);
+    flipBit(file, bit);
+  }
+  fs.writeFileSync(file, fs.readFileSync(file, "latin1").replace("one", "BAD"), "latin1");
+  const named: unknown[] = [];
+  const logger = pino({ base: null }, { write: (line) => void named.push((JSON.parse(line) as { file?: string }).file) });
+  const damaged = open(folder, { logger });
+  assert.match(await readOutput(damaged, "x-1"), /^1 stdout \[some output is missing[^]*\|1 stdout two$/);
+  assert.deepEqual(named, [file]);
 });
 
 test("the total stays within the limit by dropping the oldest segment (F2)", async () => {
@@ -127,5 +148,5 @@ test("readers beyond the limit are refused, and another run's damaged frame hide
   const waiting = Array.from({ length: limits.outputReadersMax }, () => readOutput(files, "x-2"));
   await assert.rejects(readOutput(files, "x-2"), { code: "overloaded" });
   assert.deepEqual(new Set(await Promise.all(waiting)), new Set(["1 stdout whole"]));
-  assert.deepEqual([await readOutput(files, "x-2"), await readOutput(files, "x-1")], ["1 stdout whole", ""]);
+  assert.deepEqual([await readOutput(files, "x-2"), /is missing/.test(await readOutput(files, "x-1"))], ["1 stdout whole", true]);
 });

@@ -8,6 +8,7 @@
 
 import { digest } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
+import { correctByTrial } from "../../base/one-bit.ts";
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -103,6 +104,7 @@ export class ClusterKey {
     const setting = replica.state.settings.get(settingNames.key);
     if (setting !== "" && setting === this.settled && this.offered === undefined && this.awaited === undefined) return;
     const { fingerprint: active, forgotten = [] } = readKeySetting(replica);
+    if (active !== "" && this.find(active) === undefined) this.correct(active);
     const needed = this.keys.filter((key) => !forgotten.includes(fingerprintOf(key)));
     if (needed.length < this.keys.length && this.find(active) !== undefined) this.write(needed);
     this.tell(replica);
@@ -115,6 +117,14 @@ export class ClusterKey {
     if (active !== "") for (const id of others) this.parts.send(id, [REQUEST, active]);
     const isLost = active !== "" && others.every((id) => this.lacking.has(`${active} ${id}`));
     if (replica.leads && (active === "" || isLost)) this.begin(replica, active === "" ? this.keys[0] : undefined);
+  }
+
+  /** A key with a flipped bit would count as lost, and every secret with it (K4). */
+  private correct(fingerprint: string): void {
+    for (const [at, key] of this.keys.entries()) {
+      const bytes = Buffer.from(key);
+      if (correctByTrial(bytes, () => fingerprintOf(bytes.toString()) === fingerprint)) this.write(this.keys.with(at, bytes.toString()));
+    }
   }
 
   private begin(replica: ReplicaView, key = this.parts.file.draw(), done: Done = () => undefined): void {

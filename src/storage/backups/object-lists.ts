@@ -32,7 +32,9 @@ export async function listedObjects(store: BackupStore, backup: string): Promise
   } catch (error) {
     if (!(error instanceof ArchivedError)) throw error;
     const text = await new Refusals().despite(async () => {
-      return utf8Text(unsealed("backups", backup, Buffer.concat(await Array.fromAsync(store.read(copyOf(backup))))));
+      const pieces: Uint8Array[] = [];
+      for await (const piece of store.read(copyOf(backup))) pieces.push(piece);
+      return utf8Text(unsealed("backups", backup, Buffer.concat(pieces)));
     });
     if (text === undefined) throw error;
     return JSON.parse(text) as SharedObject[];

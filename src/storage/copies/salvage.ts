@@ -2,7 +2,7 @@
 // gives damage valid checksums, and its iterators skip good rows behind a bad key or index. Filters and indexes aren't copied, so damage
 // to them loses nothing. Whether a row was lost shows when the copy is checked.
 
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
@@ -17,6 +17,7 @@ import { isLogSegment } from "../log/logsegments.ts";
 import { unsealed } from "../quarantine.ts";
 import { checkValue, STORE } from "../state/checkpointformat.ts";
 import { APART } from "../state/coldrows.ts";
+import { correctValues } from "../state/value-repair.ts";
 import { sync } from "./aside.ts";
 import { written } from "./statestage.ts";
 
@@ -64,8 +65,17 @@ async function copyFiles(old: string, fresh: string, isLog: boolean): Promise<vo
     if (isLog && hasLostWrites) throw new PawlError("quarantined", `${join(old, name)} has lost entries of the log`);
     writeFileSync(join(fresh, `${String(last + numberOf(name)).padStart(6, "0")}.log`), sound);
   }
-  if (existsSync(join(old, "values"))) cpSync(join(old, "values"), join(fresh, "values"), { recursive: true });
+  if (existsSync(join(old, "values"))) copyValues(join(old, "values"), join(fresh, "values"));
   await sync([...readdirSync(fresh, { recursive: true, encoding: "utf8" }).map((name) => join(fresh, name)), fresh]);
+}
+
+function copyValues(old: string, fresh: string): void {
+  mkdirSync(fresh, { recursive: true, mode: 0o700 });
+  for (const name of readdirSync(old)) {
+    const file = readFileSync(join(old, name));
+    correctValues(file);
+    writeFileSync(join(fresh, name), file, { mode: 0o600 });
+  }
 }
 
 /** The newest version of each key. A block with more than one bad bit gives what can still be parsed of it. */

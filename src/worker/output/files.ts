@@ -1,9 +1,11 @@
 // Stores the full output of attempts on this node's disk, as space allows, so that it survives a restart.
 // (F1) Output is appended to files ("segments") as checksummed frames. Nothing is synced, so a power failure can lose the last few seconds.
-//      If a frame is only partly written, the rest of its segment is lost too: startup truncates it, or readers skip it.
+//      One flipped bit in a frame is undone when it is read. Worse damage is logged with the file's name, and costs that frame. If it hides
+//      the frame's length, it costs the rest of the segment.
 // (F2) The total size stays within `maxBytes`: whole segments are evicted before more is written.
 // (F3) Jobs never wait for the disk. If it is too slow or full, output is dropped and counted.
-// (F4) Reading loads whole segments, so readers take turns in a short queue. Only the requested execution's frames are verified.
+// (F4) Reading loads whole segments, so readers take turns in a short queue. A segment is verified once, and from then on only the
+//      requested execution's frames are.
 
 import fs from "node:fs";
 import path from "node:path";
@@ -14,6 +16,7 @@ import { messageOf, PawlError } from "../../base/errors.ts";
 import { diskReserveEnd, limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { Logger, OutputStream } from "../executor.ts";
+import { correctFrames, frameRanges, hasValidChecksum, HEADER_BYTES, type SegmentCheck } from "./frames.ts";
 import { readReplay, REPLAYED, replayFlag, writeReplay } from "./replays.ts";
 import { OutputSegments, segmentName, parseSegmentName, type OutputSegment } from "./segments.ts";
 import type { OutputFrame } from "../remote/messages.ts";
@@ -22,7 +25,6 @@ export type StoredOutputFrame = Omit<OutputFrame, "kind" | "keepMs">;
 
 /** Indexes into this list are stored on disk, so don't reorder it. */
 const streams: readonly OutputStream[] = ["stdout", "stderr", "response", "log"];
-const HEADER_BYTES = 8;
 /** The offset of the execution id in a frame body, after the stream, attempt and id length. */
 const ID_OFFSET = 7;
 const ID_LENGTH_BYTES = 4;
@@ -35,6 +37,7 @@ type Erasure = { readonly takes: (executionId: string) => boolean; left?: Output
 
 /** A rewritten segment, until it takes the place of the old one. */
 const REWRITTEN = "rewritten.tmp";
+const LOST = Buffer.from("[some output is missing here, because its file is damaged]\n");
 
 export type OutputFilesOptions = {
   readonly folder: string;
@@ -52,6 +55,9 @@ export class OutputFiles {
   private readonly plain: WriteBuffer = { out: new ByteWriter(), dataBytes: 0 };
   /** Write buffers for output that expires, keyed by expiry time. */
   private readonly timed = new Map<number, WriteBuffer>();
+  /** The length at which each segment was last found sound. */
+  private readonly soundBytes = new WeakMap<OutputSegment, number>();
+  private readonly reported = new WeakSet<OutputSegment>();
   private waitingBytes = 0;
   /** Segments to rewrite, one with each batch of output. */
   private readonly erasures: Erasure[] = [];
@@ -126,13 +132,38 @@ export class OutputFiles {
     const read = this.reading.then(async () => {
       await this.writing;
       for (const segment of this.segments.readable(this.options.system.wallMs())) {
+        const writtenBytes = segment.bytes;
         // The segment may have been deleted in the meantime.
-        const bytes = await fs.promises.readFile(this.fileOf(segment)).catch(() => new Uint8Array(0));
-        for (const frame of framesIn(bytes, executionId)) onFrame(frame, segment.untilMs);
+        const bytes = await fs.promises.readFile(this.fileOf(segment)).catch((error: NodeJS.ErrnoException) => {
+          if (error.code !== "ENOENT") this.reportDamage(segment, segment.bytes);
+          return Buffer.alloc(0);
+        });
+        let frames = this.soundBytes.get(segment) === bytes.length ? [...framesIn(bytes, executionId)] : undefined;
+        if (frames?.some(({ data }) => data === LOST) !== false) {
+          // What lies beyond may be a write in progress.
+          this.check(segment, bytes.subarray(0, writtenBytes));
+          frames = [...framesIn(bytes, executionId)];
+        }
+        for (const frame of frames) onFrame(frame, segment.untilMs);
       }
     });
     this.reading = read.catch(() => undefined).then(() => this.readers--);
     return read;
+  }
+
+  /** Corrects `bytes` in place. */
+  private check(segment: OutputSegment, bytes: Buffer): SegmentCheck {
+    const found = correctFrames(bytes);
+    if (found.lostBytes > 0) this.reportDamage(segment, found.lostBytes);
+    if (found.lostBytes === 0 && !found.isCorrected) this.soundBytes.set(segment, found.end);
+    else this.soundBytes.delete(segment);
+    return found;
+  }
+
+  private reportDamage(segment: OutputSegment, lostBytes: number): void {
+    if (this.reported.has(segment)) return;
+    this.reported.add(segment);
+    this.options.logger.warn({ file: this.fileOf(segment), lostBytes }, "a file of run output is damaged or cut short, so some is lost");
   }
 
   /** Rewrites the segments that have output of the executions that it `takes` (H35). Resolves to false if that failed. */
@@ -160,6 +191,7 @@ export class OutputFiles {
   private async rewrite(segment: OutputSegment, takes: Erasure["takes"]): Promise<void> {
     if (!fs.existsSync(this.fileOf(segment))) return;
     const bytes = await fs.promises.readFile(this.fileOf(segment));
+    this.check(segment, bytes);
     const isKept = (from: number, to: number): boolean =>
       hasValidChecksum(bytes, from, to) && !takes(new ByteReader(bytes, from + ID_OFFSET - ID_LENGTH_BYTES).string());
     const frames = [...frameRanges(bytes)].flatMap(([from, to]) => (isKept(from, to) ? [bytes.subarray(from - HEADER_BYTES, to)] : []));
@@ -269,7 +301,7 @@ export class OutputFiles {
     const newest = this.segments.newestPlain;
     if (newest === undefined) return;
     const file = this.fileOf(newest);
-    const good = validLength(fs.readFileSync(file));
+    const { end: good } = this.check(newest, fs.readFileSync(file));
     if (good < newest.bytes) fs.truncateSync(file, good);
     this.segments.resize(newest, good);
   }
@@ -310,39 +342,18 @@ function addChecksums(bytes: Uint8Array): Uint8Array {
   return bytes;
 }
 
-function* frameRanges(bytes: Uint8Array): Generator<readonly [from: number, to: number]> {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
-    const from = at + HEADER_BYTES;
-    const to = from + view.getUint32(at, true);
-    if (to === from || to > bytes.length) return;
-    yield [from, to];
-    at = to;
-  }
-}
-
-function hasValidChecksum(bytes: Uint8Array, from: number, to: number): boolean {
-  const expected = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(from - 4, true);
-  return checksum(bytes.subarray(from, to)) === expected;
-}
-
-/** Returns how many bytes come before the first corrupt frame (F1). */
-function validLength(bytes: Uint8Array): number {
-  let good = 0;
-  for (const [from, to] of frameRanges(bytes)) {
-    if (!hasValidChecksum(bytes, from, to)) return good;
-    good = to;
-  }
-  return good;
-}
-
-/** Yields one execution's frames, stopping at the first that is corrupt (F4). */
-function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutputFrame> {
+/** Yields one execution's frames. One that is corrupt becomes a note (F4). */
+function* framesIn(bytes: Buffer, executionId: string): Generator<StoredOutputFrame> {
   const id = Buffer.from(executionId);
   for (const [from, to] of frameRanges(bytes)) {
     const idAt = from + ID_OFFSET;
     if (to < idAt + id.length || id.compare(bytes, idAt, idAt + id.length) !== 0) continue;
-    if (!hasValidChecksum(bytes, from, to)) return;
+    if (!hasValidChecksum(bytes, from, to)) {
+      const isOwn = bytes.readUInt32LE(idAt - ID_LENGTH_BYTES) === id.length;
+      const stream = streams[bytes.readUInt8(from) & ~REPLAYED] ?? "log";
+      if (isOwn) yield { executionId, attempt: bytes.readUInt16LE(from + 1), stream, data: LOST };
+      continue;
+    }
     const input = new ByteReader(bytes, from);
     const [code, whole, found] = [input.u8(), input.u16(), input.string()];
     const [attempt, stream] = [readReplay(input, whole, code), streams[code & ~REPLAYED] as OutputStream];
