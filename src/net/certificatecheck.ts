@@ -2,7 +2,7 @@
 // that isn't valid yet causes only a warning, because a freshly booted machine's clock may be wrong. So does an expired one on
 // a sole member, which needs no certificate to run its jobs.
 
-import { X509Certificate, createPrivateKey } from "node:crypto";
+import { X509Certificate, createPrivateKey, sign, verify } from "node:crypto";
 import { dirname, join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { PawlError, messageOf } from "../base/errors.ts";
@@ -103,7 +103,9 @@ function parseCertificates(text: string, file: string): X509Certificate[] {
 function checkKey(leaf: X509Certificate, key: string, certFile: string, keyFile: string): void {
   let fits: boolean;
   try {
-    fits = leaf.checkPrivateKey(createPrivateKey(key));
+    const [privateKey, probe] = [createPrivateKey(key), Buffer.from("probe")];
+    // The first check compares only the public halves, so a damaged key would pass it, and then fail every handshake.
+    fits = leaf.checkPrivateKey(privateKey) && verify(null, probe, leaf.publicKey, sign(null, probe, privateKey));
   } catch (error) {
     const what = /ENCRYPTED/.test(key) ? "is protected by a passphrase; store it without one" : "contains no private key; copy it again";
     throw new PawlError("config", `${keyFile} ${what}`, { cause: error });

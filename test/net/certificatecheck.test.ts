@@ -29,6 +29,14 @@ function check(tls: Partial<TlsMaterial>, daysLater = 0, isAlone = false): Certi
   return checkCertificates("/d/tls", files, { cluster: "prod", node: "a", isAlone }, NOW_MS + daysLater * DAY_MS);
 }
 
+/** In its private part. The public part beside it still matches the certificate. */
+function withFlippedBit(pem: string): string {
+  const key = createPrivateKey(pem);
+  const der = key.export({ format: "der", type: "pkcs8" });
+  der[der.indexOf(Buffer.from(key.export({ format: "jwk" }).d ?? "", "base64url")) + 9]! ^= 1;
+  return `-----BEGIN PRIVATE KEY-----\n${der.toString("base64")}\n-----END PRIVATE KEY-----\n`;
+}
+
 test("valid files are accepted, with a warning if near expiry or not yet valid", () => {
   assert.deepEqual(check({}), { file: "node.pem", expiresAtMs: NOW_MS + 100 * DAY_MS, warning: undefined });
   assert.equal(check({}, 70).warning, undefined);
@@ -48,6 +56,7 @@ test("unusable files are refused, and the error names the file", () => {
     ["half a chain", { cert: `${own.a.cert}\n${own.ca.cert.slice(0, 200)}` }, 0, /node.pem can't be used for TLS/],
     ["another node's", { cert: own.b.cert, key: own.b.key }, 0, /node.pem is for spiffe:\/\/prod\/server\/b, but this node is .*\/a;/],
     ["another authority's", { ca: other.ca.cert }, 0, /^\/d\/tls\/node.pem was not signed by the CA in \/d\/tls\/ca.pem;/],
+    ["a key with a flipped bit", { key: withFlippedBit(own.a.key) }, 0, /node-key.pem does not match/],
     ["another key", { key: own.b.key }, 0, /^\/d\/tls\/node-key.pem does not match \/d\/tls\/node.pem;/],
     ["the authority's own", { cert: own.ca.cert, key: own.ca.key }, 0, /^\/d\/tls\/node.pem is for an unknown holder,/],
     [

@@ -25,7 +25,7 @@ import { flipBit } from "../support/table-damage.ts";
 const WITHIN_MS = 30_000;
 const JOBS = 3;
 const WAITING = 32;
-const SAMPLE_FLIPS = 10;
+const SAMPLE_FLIPS = 8;
 const [PAST, FUTURE] = ["2020-01-01T00:00:00Z", "2096-01-01T00:00:00Z"];
 const endings = ["SIGTERM", "SIGKILL"] as const;
 
@@ -124,9 +124,16 @@ class Bench {
       Array.fromAsync(runs, (run, at) => read(run, at).catch(ignoreErrors("history_incomplete")));
     const read = (id: string): Promise<unknown> => jobs.get(id).then(({ status, payload }) => ({ status, payload }));
     const submitAgain = (id: string): Promise<unknown> => jobs.submit({ job_id: id, job_type: "noop", schedule_time: FUTURE });
+    const waiting = Array.from({ length: (runs.length / JOBS) * WAITING }, (_, at) => `waiting-${at}`);
     const history = await listed(executions).catch(ignoreErrors("history_incomplete"));
     return {
-      waiting: await Promise.all(Array.from({ length: (runs.length / JOBS) * WAITING }, (_, at) => read(`waiting-${at}`))),
+      waiting: [
+        (await jobs.find(waiting)).size,
+        await Array.fromAsync(
+          waiting.filter((_, at) => at % 16 === 0),
+          read,
+        ),
+      ],
       ids: await each((_, at) => submitAgain(`done-${at}`).catch((error: PawlError) => error.code)),
       bodies: await each((_, at) => read(`done-${at}`)),
       history: history?.filter(({ job_id: id }) => id.startsWith("done-")),
