@@ -21,6 +21,9 @@ export type LastBackup = {
 /** `error` is that of a run that failed after `last`. `isRestored` holds from a restore until the next backup. */
 export type BackupRecord = { readonly last?: LastBackup; readonly error?: string; readonly isRestored?: true };
 
+/** A cluster that this one was restored or recovered from, at `untilMs`. */
+export type Predecessor = { readonly clusterId: string; readonly untilMs: number; readonly reason: "restore" | "forced" };
+
 export const backupStates = ["ok", "pending", "paused", "failed", "overdue"] as const;
 
 export type BackupStatus = {

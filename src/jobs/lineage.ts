@@ -5,6 +5,7 @@
 import { hashText } from "../base/checksum.ts";
 import { supports } from "../base/state-versions.ts";
 import { tokenText } from "../base/token.ts";
+import type { Predecessor } from "./backups.ts";
 import { RESTORED_PREFIX } from "./loginstate.ts";
 import type { Receipt } from "./results.ts";
 import type { State } from "./state.ts";
@@ -21,9 +22,6 @@ export function endBranch(state: State, index: number): void {
   if (supports(state, "lineage"))
     state.settings.put(settingNames.branches, JSON.stringify({ ...branchEnds(state), [branchOf(state)]: index }));
 }
-
-/** A cluster that this one was restored or recovered from, at `untilMs`. */
-export type Predecessor = { readonly clusterId: string; readonly untilMs: number; readonly reason: "restore" | "forced" };
 
 /** Oldest first. Restores and recoveries by 0.7.0 and earlier recorded none. */
 export function predecessorsOf({ settings }: Pick<State, "settings">): readonly Predecessor[] {

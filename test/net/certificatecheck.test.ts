@@ -1,6 +1,7 @@
 // Tests the startup check of a node's certificates. Each error must name the file at fault.
 
 import assert from "node:assert/strict";
+import { createPrivateKey } from "node:crypto";
 import { before, test } from "node:test";
 import { X509Certificate } from "@peculiar/x509";
 import { PawlError } from "../../src/base/errors.ts";

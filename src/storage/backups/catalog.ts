@@ -7,13 +7,13 @@
 
 import { parseStoreAddress, type BackupStream, type SharedObject } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
-import type { Predecessor } from "../../jobs/lineage.ts";
+import type { Predecessor } from "../../jobs/backups.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import { passBackup, readHeader, type BackupHeader, type BackupSource } from "../copies/backup.ts";
 import { folderStore } from "./folder.ts";
 import { NAME_PREFIX, nameOf, parseName, type Named } from "./names.ts";
 import { WrittenBytes } from "./read-back.ts";
-import { Refusals } from "./refusals.ts";
+import { StoreRefusals } from "./refusals.ts";
 import type { StoreOptions } from "./s3-client.ts";
 import { ArchivedError, type BackupStore } from "./store.ts";
 
@@ -171,7 +171,7 @@ export async function pruneBackups(
     // Its name doesn't say whether it has bodies, so it could be the last one that does.
     return written.withoutBodies === true ? undefined : {};
   };
-  const refusals = new Refusals();
+  const refusals = new StoreRefusals();
   // A backup without bodies never displaces one with them.
   let [count, wholeCount] = [1, written.withoutBodies === true ? 0 : 1];
   for (const backup of (await listBackups(store)).toSorted((a, b) => retired.indexOf(a.clusterId) - retired.indexOf(b.clusterId))) {

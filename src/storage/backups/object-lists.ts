@@ -8,7 +8,7 @@ import { folderOf } from "../copies/shared-object.ts";
 import { sealed, unsealed } from "../quarantine.ts";
 import { listBackups, objectsOf } from "./catalog.ts";
 import { parseName } from "./names.ts";
-import { Refusals } from "./refusals.ts";
+import { StoreRefusals } from "./refusals.ts";
 import { ArchivedError, writeFile, type BackupStore } from "./store.ts";
 
 const SUFFIX = ".list";
@@ -23,7 +23,7 @@ function copyOf(backup: string): string {
 
 export async function saveList(store: BackupStore, backup: string, objects: readonly SharedObject[]): Promise<void> {
   const bytes = sealed(backup, utf8Bytes(JSON.stringify(objects)));
-  await new Refusals().despite(() => writeFile(store, copyOf(backup), undefined, (file) => file.write(bytes).then(() => true)));
+  await new StoreRefusals().despite(() => writeFile(store, copyOf(backup), undefined, (file) => file.write(bytes).then(() => true)));
 }
 
 export async function listedObjects(store: BackupStore, backup: string): Promise<readonly SharedObject[]> {
@@ -31,7 +31,7 @@ export async function listedObjects(store: BackupStore, backup: string): Promise
     return await objectsOf(store, backup);
   } catch (error) {
     if (!(error instanceof ArchivedError)) throw error;
-    const text = await new Refusals().despite(async () => {
+    const text = await new StoreRefusals().despite(async () => {
       const pieces: Uint8Array[] = [];
       for await (const piece of store.read(copyOf(backup))) pieces.push(piece);
       return utf8Text(unsealed("backups", backup, Buffer.concat(pieces)));
@@ -49,6 +49,6 @@ export async function pruneLists(store: BackupStore, owner: { readonly clusterId
   const kept = new Set((await listBackups(store)).map(({ name }) => copyOf(name)));
   for (const { name } of copies) {
     const index = parseName(name.slice(folder.length, -SUFFIX.length))?.index ?? Infinity;
-    if (index <= owner.index && !kept.has(name)) await new Refusals().despite(() => store.remove(name));
+    if (index <= owner.index && !kept.has(name)) await new StoreRefusals().despite(() => store.remove(name));
   }
 }

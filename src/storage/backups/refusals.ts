@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 
-export class Refusals {
+export class StoreRefusals {
   private first: PawlError | undefined;
 
   /** Returns undefined if the store refused. */

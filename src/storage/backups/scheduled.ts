@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { BackupOptions, BackupStream } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { BackupResult, WriterMark } from "../../definition/backup-job.ts";
-import type { Predecessor } from "../../jobs/lineage.ts";
+import type { Predecessor } from "../../jobs/backups.ts";
 import type { System } from "../../system.ts";
 import { addBackupTo, listBackups, pruneBackups, retiredAmong, type StoredBackup } from "./catalog.ts";
 import { checkLatest, listingWith } from "./latest.ts";

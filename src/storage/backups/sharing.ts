@@ -14,7 +14,7 @@ import { untilListed } from "./latest.ts";
 import { ENDED_SUFFIX, expiryOf, markerName } from "./names.ts";
 import { listedObjects } from "./object-lists.ts";
 import { WrittenBytes } from "./read-back.ts";
-import { Refusals } from "./refusals.ts";
+import { StoreRefusals } from "./refusals.ts";
 import { renewBeforeMs } from "./renewal.ts";
 import { ArchivedError, writeFile, type BackupStore, type StoreFile, type StoreUpload } from "./store.ts";
 
@@ -105,14 +105,14 @@ export class Sharing {
 
   /** The bucket's rules for the marker are those for the objects. */
   private async freshFromMs(marker: string, [newest]: readonly StoredBackup[]): Promise<number> {
-    const terms = await new Refusals().despite(async () => this.store.termsOf?.(marker));
+    const terms = await new StoreRefusals().despite(async () => this.store.termsOf?.(marker));
     const intervalMs = newest === undefined ? 0 : this.parts.system.wallMs() - newest.takenAtMs;
     return terms === undefined ? -Infinity : renewBeforeMs(terms, this.parts.keep * intervalMs);
   }
 
   /** Returns undefined if the store refuses. The old object then still serves. */
   private async renew(bodies: ClosedBodies, segment: ClosedSegment, name: string): Promise<StoredObject | undefined> {
-    const renewed = await new Refusals().despite(() => this.upload(bodies, segment, name));
+    const renewed = await new StoreRefusals().despite(() => this.upload(bodies, segment, name));
     if (renewed === undefined) this.unrenewed++;
     return renewed;
   }

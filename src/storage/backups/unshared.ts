@@ -8,7 +8,7 @@ import { folderOf, parseObjectName } from "../copies/shared-object.ts";
 import { listBackups, type StoredBackup } from "./catalog.ts";
 import { ENDED_SUFFIX, expiryOf, MARKER_PREFIX } from "./names.ts";
 import { listedObjects, pruneLists, saveList } from "./object-lists.ts";
-import { Refusals } from "./refusals.ts";
+import { StoreRefusals } from "./refusals.ts";
 import type { BackupStore } from "./store.ts";
 
 type Pruner = {
@@ -24,7 +24,7 @@ type Owner = { readonly clusterId: string; readonly index: number; readonly name
 
 /** Also prunes the objects of the `retired` cluster ids. If something can't be read or deleted, this prunes the rest and then throws. */
 export async function pruneObjects(store: BackupStore, written: StoredBackup, retired: readonly string[], pruner: Pruner): Promise<void> {
-  const refusals = new Refusals();
+  const refusals = new StoreRefusals();
   await refusals.despite(() => pruneFolder(store, written, pruner, refusals));
   const backups = retired.length === 0 ? [] : await listBackups(store);
   for (const clusterId of retired) {
@@ -34,7 +34,7 @@ export async function pruneObjects(store: BackupStore, written: StoredBackup, re
   refusals.throwFirst();
 }
 
-async function pruneFolder(store: BackupStore, owner: Owner, pruner: Pruner, refusals: Refusals): Promise<void> {
+async function pruneFolder(store: BackupStore, owner: Owner, pruner: Pruner, refusals: StoreRefusals): Promise<void> {
   const [folder, { signal, marker, log }] = [folderOf(owner.clusterId), pruner];
   // A key that was made for plain backups may not be allowed to look there.
   const files = await (marker === undefined ? store.list(folder).catch(ignoreErrors("not_found", "config")) : store.list(folder));
@@ -78,7 +78,7 @@ async function clearMarkers(store: BackupStore, folder: string, { system, marker
   if (others.some((name) => !hasEnded(name) && (expiryOf(name) ?? 0) > system.wallMs())) return false;
   // If such an attempt is still running, it then fails. So it does by its own clock, if the store keeps young files.
   for (const name of others.toSorted()) {
-    if (!tried.has(name)) await new Refusals().despite(() => store.remove(name));
+    if (!tried.has(name)) await new StoreRefusals().despite(() => store.remove(name));
     tried.add(name);
   }
   return true;
