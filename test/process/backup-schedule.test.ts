@@ -130,7 +130,7 @@ test("scheduled backups to a folder", async (t) => {
     expect(await pawl("backup schedule"), 0, /^status +ok\n/);
     expect(await pawl(`job history ${BACKUP_JOB}`), 0, /completed/);
   });
-  await t.test("are paused by a restore, and never delete the original's backups", async () => {
+  await t.test("are paused by a restore, and delete the original's backups only once they are resumed", async () => {
     await client.jobs.submit({ job_id: "newest", job_type: "noop", schedule: yearly });
     expect(await pawl("backup schedule --now"), 0, /Wrote/);
     const [originals, { last_backup: last }] = [files(), await client.backups.get()];
@@ -144,7 +144,7 @@ test("scheduled backups to a folder", async (t) => {
     expect(await pawl("backup schedule --resume"), 0, /Wrote/);
     expect(await pawl("backup schedule --now"), 0, /Deleted 1 older backup\./);
     expect(await pawl("backup schedule --off"), 0, /were kept/);
-    assert.deepEqual([originals.filter((name) => files().includes(name)), files().length], [originals, originals.length + 1]);
+    assert.deepEqual([originals.filter((name) => files().includes(name)), files().length], [[], 1]);
   });
 });
 
