@@ -121,6 +121,8 @@ export const introducedIn = {
   shellUsers: 8,
   /** A set keeps the labels of a change that the leader hadn't applied yet, and is refused if a job would have too many. */
   keptLabels: 8,
+  /** The recovery of a sole member keeps its waiting at-most-once runs, and its jobs on hold. */
+  wholeRecoveries: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

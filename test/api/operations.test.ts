@@ -59,7 +59,7 @@ test("invalid requests, and those that would hit all jobs by mistake, are reject
     [{ action: "trigger", select: { paused: false } }, 422, "select"],
     [{ action: "pause", select: { queue: "a", paused: false } }, 422, "select.paused"],
     [{ action: "cancel", select: { alerts: false } }, 422, "select"],
-    [{ action: "pause", select: { queue: "a", alerts: false } }, 422, "select.alerts"],
+    [{ action: "pause", select: { queue: "a", recurring: false } }, 422, "select.recurring"],
     [{ action: "cancel", select: { search: "" } }, 400, "select.search"],
     [{ action: "cancel", select: { search: "a\nb" } }, 400, "select.search"],
     [{ action: "pause" }, 400, "select"],

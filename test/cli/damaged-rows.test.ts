@@ -1,7 +1,8 @@
 // `backup verify`, `restore` and `recover` on rows that differ from their checkpoint, and on damaged tables (H10g).
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { introducedIn } from "../../src/base/state-versions.ts";
@@ -151,6 +152,27 @@ test("recover says when it leaves a member's many rows unchecked, and always che
   await expect(dataDir, `${RECOVER} --dry-run`, 0, /too large to check now/);
 });
 
+test("H8: one failed read of a write-ahead file stops a start or a recovery, and loses nothing", async (t) => {
+  const [dataDir, { readFileSync: read }] = [await soleNode(t), fs];
+  let failing: RegExp | undefined;
+  const mock = t.mock.method(fs, "readFileSync", (...args: Parameters<typeof read>) => {
+    if (failing?.test(String(args[0])) !== true) return read(...args);
+    failing = undefined;
+    throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
+  });
+  syncBuiltinESMExports();
+  t.after(() => (mock.mock.restore(), syncBuiltinESMExports()));
+  for (const database of ["log-1", "state-1"]) {
+    const [before, file] = [readdirSync(join(dataDir, database)), new RegExp(`${database}/\\d+\\.log$`)];
+    failing = file;
+    await assert.rejects(rowsAfterScrub(dataDir), { code: "io", message: new RegExp(`${database} cannot be read: EIO`) });
+    failing = file;
+    await expect(dataDir, RECOVER, 74, /cannot be read: EIO/);
+    assert.deepEqual(readdirSync(join(dataDir, database)), before);
+  }
+  assert.equal(await rowsAfterScrub(dataDir), ROWS);
+});
+
 test("recover finishes a swap that a crash interrupted", async (t) => {
   const dataDir = await soleNode(t);
   mkdirSync(join(dataDir, "rebuilt"));
@@ -177,9 +199,9 @@ test("a backup with a stale row isn't intact; a restore refuses it, and it passe
   });
   const { code, stderr } = await ranWith(["backup", "verify", path]);
   assert.deepEqual([code, /isn't intact/.test(stderr)], [74, true], stderr);
-  await expect(dataDir, `restore ${path} --replace`, 74, /Nothing was changed.*--accept-damage/);
+  await expect(dataDir, `restore ${path} --running --replace`, 74, /Nothing was changed.*--accept-damage/);
   assert.equal(await rowsAfterScrub(dataDir), ROWS);
-  await expect(dataDir, `restore ${path} --accept-damage --json --data-dir ${dataDir}2`, 0, /"rows_match": ?false/);
+  await expect(dataDir, `restore ${path} --running --accept-damage --json --data-dir ${dataDir}2`, 0, /"rows_match": ?false/);
   assert.equal(await rowsAfterScrub(`${dataDir}2`), ROWS);
 });
 

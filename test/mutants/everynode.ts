@@ -75,7 +75,7 @@ export const everyNode: readonly Mutant[] = [
     file: "src/planner/changes.ts", find: "if (isMissed)", put: "if (false)",
   }),
   mutant("H9a", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
-    file: "src/jobs/breaks.ts", find: "!(isAway || isInPausedQueue(state, job))", put: "!isAway",
+    file: "src/jobs/breaks.ts", find: "lacksNode || isInPausedQueue(state, job))", put: "lacksNode)",
   }),
   mutant("H26k", "a copy counts its runs from zero", promises, editJob("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {

@@ -5,6 +5,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
+import { parseName } from "../../src/storage/backups/names.ts";
 import { realSystem } from "../../src/system.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { gauge, layOut, TOKEN, until, type RealNode } from "../support/processes.ts";
@@ -51,12 +52,16 @@ test("incremental backups share closed segments, forget what was erased, and res
 
   await node.kill("SIGTERM");
   rmSync(objectsWith("of-bob", saved)[0] ?? "");
-  const restore = `restore ${saved}/latest --replace --config ${node.configFile}`;
+  const restore = `restore ${saved}/latest --running --replace --config ${node.configFile}`;
   for (const line of [`backup verify ${saved}/latest`, restore]) await expect(line, 74, /lacks .*--give-up-bodies/);
   await expect(`${restore} --give-up-bodies`, 0, /given up: .*1/);
-  node.start();
+  node.start({ PAWL_BACKUP_FOLDERS: to });
   await node.ready();
   const payloads = await Promise.all(["ann", "bob", "eve"].map(async (id) => (await client.jobs.get(id)).payload ?? undefined));
   assert.deepEqual(payloads, [{ data: "of-ann" }, undefined, { data: "of-eve" }]);
+  await expect("backup schedule --resume", 0, /./);
+  await expect("backup schedule --now", 0, /Wrote and verified/);
+  const clusterIds = readdirSync(to).flatMap((name) => parseName(name)?.clusterId ?? []);
+  assert.deepEqual(clusterIds, [(await client.cluster.status()).cluster_id], "the old id's backup has aged out");
   await expect(`backup ${folder}/whole.pawl`, 0, /is intact/);
 });

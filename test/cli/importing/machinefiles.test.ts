@@ -299,7 +299,7 @@ test("--overlap applies to the recurring jobs that allow overlapping runs", asyn
     [...backend.jobs.values()].map(({ spec }) => spec.class.overlap),
     ["queue", "cancel_running", "skip"],
   );
-  assert.equal((await bring("tab", tab, "--overlap", "never")).code, 2);
+  assert.equal((await bring("tab", "@daily /bin/a", "--overlap", "never")).code, 2);
   const chained = lines({ job_id: "next", job_type: "noop", depends_on: [{ job_id: "allow" }], overlap: "allow" });
   await bring("next.ndjson", chained, "--overlap", "queue");
   assert.equal(backend.jobs.get("next")?.spec.class.overlap, "queue");
