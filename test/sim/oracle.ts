@@ -20,6 +20,7 @@ import { NODE_GONE } from "../../src/jobs/everynode.ts";
 import { isParentView } from "../../src/jobs/views/copies.ts";
 import { supports } from "../../src/base/state-versions.ts";
 import { wholeDefinition } from "../../src/jobs/views/bodies.ts";
+import { hasNoNode } from "../../src/jobs/breaks.ts";
 
 export class Violation extends Error {}
 
@@ -220,10 +221,19 @@ export class Oracle {
     demand(nextMs === 0 || nextMs > atMs, "H1f", `job ${id} was changed at ${atMs} while its due time ${nextMs} had no record`);
   }
 
-  private mayStayDue(key: string, { type }: StoredEvent): boolean {
+  private mayStayDue(key: string, { type, job }: StoredEvent): boolean {
     if (type !== "job.updated" && !supports(this.state, "lifeCycleRules")) return false;
     if (type === "job.resumed") return true;
-    return type === "job.paused" ? this.of(key).schedule.kind === "at" : this.isAway(key) || this.wasQueuePaused(key, 0);
+    if (type === "job.paused") return this.of(key).schedule.kind === "at";
+    return this.isAway(key) || this.wasQueuePaused(key, 0) || this.hadNoNode(job);
+  }
+
+  /** Before or after the newest entry. */
+  private hadNoNode(job: number): boolean {
+    const { state } = this;
+    if (!supports(state, "changesWithoutNode") || !state.jobs.pool.has(job)) return false;
+    const wasAllAway = this.away[0].length === state.nodes.rows.length;
+    return wasAllAway || hasNoNode(state, state.classOf(job).spec);
   }
 
   private changed(key: string, event: StoredEvent): void {

@@ -163,7 +163,10 @@ test("H14: any one member's hold keeps the version, whoever leads, and the older
     for (const node of nodes) node.heldVersion = node === holder ? ownVersions.max : undefined;
     for (const node of nodes) simulation.crash(node, 500);
     await simulation.until(simulation.world.nowMs + 8_000);
-    await simulation.askedAt(holder, 6_000, { kind: "transfer", to: holder.id });
+    // An accepted transfer can still lose its election.
+    for (let tries = 0; tries === 0 || (tries < 3 && simulation.leader() !== holder); tries++) {
+      await simulation.askedAt(holder, 6_000, { kind: "transfer", to: holder.id });
+    }
     assert.deepEqual([simulation.leader()?.id, versionsOf(simulation)], [holder.id, held]);
   }
   for (const node of nodes) await restart(simulation, node, ownVersions);
