@@ -241,7 +241,7 @@ describe("pawl cluster deploy", { concurrency: true }, () => {
     t.diagnostic(`${text}${await checkLedger(lan)}`);
     const hash = await admin(lan, "sha256sum < /usr/local/bin/pawl");
     assert.deepEqual(await onAll(lan, "sha256sum < /proc/$(systemctl show -P MainPID pawl)/exe"), [hash, hash, hash]);
-    await admin(lan, "./old restore pawl-cluster/before-upgrade.pawl --node-id copy --cluster-name copy --data-dir copy");
+    await admin(lan, "./old restore pawl-cluster/before-upgrade.pawl --paused --node-id copy --cluster-name copy --data-dir copy");
     await assertNothingLeft(lan);
     if (released === undefined) return;
     await admin(lan, "./old cluster init");

@@ -163,11 +163,11 @@ test("H14: any one member's hold keeps the version, whoever leads, and the older
     for (const node of nodes) node.heldVersion = node === holder ? ownVersions.max : undefined;
     for (const node of nodes) simulation.crash(node, 500);
     await simulation.until(simulation.world.nowMs + 8_000);
-    // An accepted transfer can still lose its election.
-    for (let tries = 0; tries === 0 || (tries < 3 && simulation.leader() !== holder); tries++) {
-      await simulation.askedAt(holder, 6_000, { kind: "transfer", to: holder.id });
-    }
-    assert.deepEqual([simulation.leader()?.id, versionsOf(simulation)], [holder.id, held]);
+    // The workload may drain it, so it needn't lead for long.
+    await simulation.askedAt(holder, 500, { kind: "transfer", to: holder.id });
+    assert.equal(simulation.leader()?.id, holder.id);
+    await simulation.until(simulation.world.nowMs + 5_500);
+    assert.deepEqual(versionsOf(simulation), held);
   }
   for (const node of nodes) await restart(simulation, node, ownVersions);
   assert.deepEqual(versionsOf(simulation), held);
