@@ -89,6 +89,8 @@ function post(url: string, field: string, body: object): AlertForm {
 }
 
 function validateUrl(url: string, field: string): string {
-  if (URL.canParse(url) && /^https?:$/.test(new URL(url).protocol)) return url;
+  const { protocol = "", username = "", password = "" } = URL.parse(url) ?? {};
+  if (username + password !== "") throw new PawlError("invalid", `${field}: the URL can't contain a user or password`, { field });
+  if (/^https?:$/.test(protocol)) return url;
   throw new PawlError("invalid", `${field}: expected a webhook URL like https://...`, { field });
 }

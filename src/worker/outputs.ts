@@ -7,7 +7,7 @@
 //      asks twice a second.
 // (O5) Of a job with `keep_output`, memory shows nothing once that time has passed since the execution last wrote.
 
-import { parseExecutionId } from "../base/token.ts";
+import { executionId as executionIdOf, parseExecutionId } from "../base/token.ts";
 import type { OutputErasure, OutputLeft } from "./types.ts";
 import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
@@ -29,6 +29,7 @@ export type Written = { readonly attempt: number; readonly stream: OutputStream;
 
 /** What an empty capture is taken to cost, so that many tiny ones are bounded as well. */
 const CAPTURE_COST_BYTES = 512;
+const WIPED_MAX = 100_000;
 const FIRST_BYTES = 256;
 const KEPT_AFTER_DROP = 0.995;
 const NO_BYTES = new Uint8Array(0);
@@ -112,6 +113,8 @@ export class OutputStore {
   private readonly streamMaxBytes: number;
   /** In the order in which they are dropped. */
   private readonly executions = new Map<string, Kept>();
+  /** The runs that were wiped last. A command's background processes can write after that. */
+  private readonly wiped = new Set<string>();
   private heldBytes = 0;
   private readonly files: OutputFiles | undefined;
   private readonly clock: Pick<System, "wallMs">;
@@ -133,7 +136,7 @@ export class OutputStore {
     return {
       write: (stream, data) => {
         const bytes = typeof data === "string" ? utf8.encode(data) : data;
-        if (bytes.length === 0) return;
+        if (bytes.length === 0 || this.wiped.has(executionId)) return;
         const untilMs = keepMs === undefined ? 0 : expiryOf(this.clock.wallMs(), keepMs);
         this.files?.append({ executionId, attempt, stream, data: bytes }, untilMs);
         kept ??= this.newest(executionId, attempt === 1);
@@ -174,6 +177,8 @@ export class OutputStore {
   /** Takes these runs out of memory and files. */
   async erase({ idSpace, sequences, list }: OutputErasure): Promise<OutputLeft> {
     const erased = new Set(sequences);
+    for (const sequence of sequences.slice(-WIPED_MAX)) this.wiped.add(executionIdOf(idSpace, sequence));
+    for (const id of this.wiped) if (this.wiped.size <= WIPED_MAX || !this.wiped.delete(id)) break;
     let [left, upTo] = [[] as number[], list.upTo];
     const trim = (): number[] => {
       left = left.sort((a, b) => a - b).filter((each, at) => each !== left[at - 1]).slice(0, list.limit);

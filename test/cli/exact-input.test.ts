@@ -67,8 +67,9 @@ test("filters and advice on a real node", async (t) => {
       for (const flag of ["--namespace", "--label", "--search"]) assert.match((await pawl(...words, flag, "")).stderr, /is empty/, command);
       assert.match((await pawl(...words, "--namespace", "a", "--namespace=b")).stderr, /--namespace: give it only once/, command);
     }
+    assert.match((await pawl("dead-letter", "aside", "--all", "--error", " ", "--reason", "x")).stderr, /is empty/);
     assert.match((await pawl("job", "add", "--type", "noop", "--timeout", "1m", "--timeout", "2m")).stderr, /only once/);
-    for (const select of [{ labels: {} }, { namespace: null }, { alerts: true }]) {
+    for (const select of [{ labels: {} }, { namespace: null }, { alerts: true }, { match: " " }]) {
       await assert.rejects(client.operations.begin({ action: "pause", select: { job_type: "noop", ...select } as object }), /select\./);
     }
   });

@@ -125,3 +125,10 @@ test("a bulk backfill rejects too many jobs before it starts any", async (t) => 
   const { code, stderr } = await ranWith("job backfill --from 1h --all".split(" "), { env: fake.env });
   assert.deepEqual([code, /up to 100000 jobs/.test(stderr), fake.asked.length], [1, true, 1]);
 });
+
+test("a command that loses track of its operation doesn't advise repeating it", async (t) => {
+  const starting = { status: 503, body: { code: "unavailable", detail: "it is starting; try again in a moment", outcome: "rejected" } };
+  const { env } = await fakeServer(t, { "POST /api/v1/operations": { body: begun }, "GET /api/v1/operations/7": starting });
+  const { stderr } = await ranWith(["job", "trigger", "--all"], { env });
+  assert.match(stderr, /operation 7 has begun.* `pawl operation get 7` .*\(the outcome is unknown\)\n$/);
+});

@@ -66,6 +66,7 @@ test("an alert's URL and key reach its receiver, and nothing else", async (t) =>
   assert.match(shown[2].stdout, /got \[secret chat-\w+\]/);
   assert.doesNotMatch(JSON.stringify(shown), /hush/);
 
+  assert.match((await pawl("job", "update", "chat", "--url", url)).stderr, /pawl secret set chat-/);
   const secrets = (await pawl("secret", "ls")).stdout;
   assert.match((await pawl("alert", "add", "chat", "--slack", `${url}/services/other`)).stderr, /exists/);
   assert.equal((await pawl("secret", "ls")).stdout.split("\n").length, secrets.split("\n").length, "a refusal leaves no secret behind");
@@ -84,6 +85,7 @@ test("under a hold, alerts work as before, and a command that would get the admi
   const job = { job_type: "shell", schedule: { cron: "0 6 1 1 *" }, payload: { command: "id" } };
   await until("the member has published its settings", 20_000, async () => (await client.nodes.list())[0]?.types?.includes("shell"));
   await assert.rejects(team.jobs.submit(job), { code: "forbidden", message: /node-a.*shell\.user/ });
+  await assert.rejects(team.jobs.submit({ ...job, placement: { tags: ["later"] } }), { code: "forbidden" });
   await client.jobs.submit({ ...job, job_id: "own" });
   await assert.rejects(team.jobs.update("own", { payload: { command: "cat admin.token" } }), { code: "forbidden" });
   await team.jobs.update("own", { owner: "ci" });

@@ -82,3 +82,11 @@ test("an execution that is tried again is the newest, and keeps its newest attem
   assert.deepEqual(many.read("x").map(({ attempt }) => attempt), Array.from({ length: limits.outputAttemptsMax }, (_, n) => n + 3));
   assert.equal(many.size, before);
 });
+
+test("what a run's background processes write after its wipe isn't kept", async () => {
+  const outputs = new OutputStore();
+  const early = outputs.open("k3x9a2bq-7", 1);
+  await outputs.erase({ idSpace: "k3x9a2bq", sequences: [7], list: { after: 0, upTo: 0, limit: 1 } });
+  for (const sink of [early, outputs.open("k3x9a2bq-7", 1), outputs.open("k3x9a2bq-8", 1)]) sink.write("stdout", "Elm Street");
+  assert.deepEqual([outputs.read("k3x9a2bq-7").length, outputs.read("k3x9a2bq-8").length], [0, 1]);
+});

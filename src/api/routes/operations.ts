@@ -164,8 +164,9 @@ export function finalityOf({ action, final }: Pick<NewOperationBody, "action" | 
 
 export function selectionOf({ action, select }: Pick<NewOperationBody, "action" | "select">): Selection {
   const { job_type: jobType, last_status: lastStatus, start_time: start, counted_as: countedAs, match, ...others } = select;
-  if (select.labels !== undefined && !isSet(select.labels)) {
-    throw new PawlError("unprocessable", "select.labels: is empty; give a label, or leave the field out", { field: "select.labels" });
+  const [empty] = Object.entries(select).find(([, value]) => (typeof value === "string" ? value.trim() === "" : !isSet(value))) ?? [];
+  if (empty !== undefined) {
+    throw new PawlError("unprocessable", `select.${empty}: is empty; give it a value, or leave it out`, { field: `select.${empty}` });
   }
   if (action === "cancel" && match !== undefined) {
     throw new PawlError("unprocessable", "select.match: too wide for a deletion; use search", { field: "select.match" });

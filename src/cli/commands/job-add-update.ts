@@ -4,9 +4,9 @@
 
 import { Option, type Command } from "commander";
 import { tooLargeError } from "../../base/named-file.ts";
-import { operand, typeable } from "../../base/values.ts";
+import { advice, isObject, operand, typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
-import type { Client, JobUpdate, NewJob, Upserted } from "../../client/index.ts";
+import type { Client, Job, JobUpdate, NewJob, Upserted } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { withLocalFiles } from "../dev/local-files.ts";
@@ -17,6 +17,7 @@ import { parseJobCommand, parseJobName } from "../parser/positionals.ts";
 import { ownTimesNote } from "../flags/placement.ts";
 import { blockersOf, showDone, tellBlockers, warnIfEveryNode, printNextRun, tellPlaces, printSchedule, whyNow } from "../format/results.ts";
 import { ifExistsModes } from "../../jobs/bulk.ts";
+import { urlSecretOf } from "../../definition/secret-addresses.ts";
 
 type IfExists = (typeof ifExistsModes)[number];
 type Flags = GlobalOptions &
@@ -147,6 +148,7 @@ async function updateWithRetry(client: Client, id: string, typed: Typed, counted
   for (let tries = 1; ; tries++) {
     const job = needsJob(typed) ? await client.jobs.get(id) : undefined;
     const body = jobBody(typed, job ?? {}) as JobUpdate;
+    if (job?.alert !== undefined) checkStaysSecret(job, body);
     const canRetry = job !== undefined && typed.file["revision"] === undefined;
     try {
       return await client.jobs.update(id, body, { countedFromMs, ...(canRetry && { revision: job.revision }) });
@@ -155,6 +157,14 @@ async function updateWithRetry(client: Client, id: string, typed: Typed, counted
       if (!canRetry || !isConflict || tries >= limits.changeMergesMax) throw error;
     }
   }
+}
+
+/** An alert's URL is a credential, which exports and the job's history would show from then on. */
+function checkStaysSecret({ payload, namespace }: Job, body: JobUpdate): void {
+  const secret = urlSecretOf(payload);
+  if (secret === undefined || !isObject(body.payload) || typeof body.payload["url"] !== "string") return;
+  const command = advice`secret set ${secret} --namespace ${namespace}`;
+  throw new PawlError("invalid", `this alert's URL is in the secret ${secret}; change it with ${command}`);
 }
 
 function inputsOf(words: readonly string[], { io, argv }: Context): BodyInputs {

@@ -159,10 +159,18 @@ export async function waitForOperation(
     await new Promise<void>(
       (resolve) => void io.system.after(backoffMs(polls, limits.operationPollMinMs, limits.operationPollMs), resolve),
     );
-    operation = await client.operations.get(started.operation_id);
+    operation = await client.operations.get(started.operation_id).catch((error: unknown) => {
+      throw error instanceof PawlError ? lostTrackOf(started, error) : error;
+    });
     onProgress(operation.done);
   }
   return operation;
+}
+
+/** The error's own advice is to try again, which would begin a second operation. */
+function lostTrackOf({ operation_id: id }: Operation, cause: PawlError): PawlError {
+  const next = `Don't repeat the command: \`pawl operation get ${id}\` shows how far it got`;
+  return new PawlError(cause.code, `operation ${id} has begun, but its progress can't be read. ${next}`, { outcome: "unknown", cause });
 }
 
 function printResult(operation: Operation, { json }: GlobalOptions, { io, out, exit }: Context): void {

@@ -18,7 +18,8 @@ export function checkOptionValues(command: Command): void {
     const takesOne = !option.variadic && (option.parseArg === undefined || option.argChoices !== undefined);
     let first: string | undefined;
     command.on(`option:${option.name()}`, (value: string) => {
-      if (value === "" && nonEmpty.has(option)) throw new PawlError("invalid", `${option.long} is empty; give it a value, or leave it out`);
+      if (value.trim() === "" && nonEmpty.has(option))
+        throw new PawlError("invalid", `${option.long} is empty; give it a value, or leave it out`);
       first ??= value;
       if (takesOne && value !== first) throw new PawlError("invalid", `${option.long}: give it only once`);
     });
