@@ -379,7 +379,6 @@ export const operation = Type.Object({
   refused: count,
   left: Type.Integer({ minimum: 0, description: "Jobs still to examine, selected or not; at most as many as the caller can see" }),
   refusals: Type.Array(jobRefusal, { description: "The first ten" }),
-  warning: Type.Optional(Type.String({ description: "When it starts, if its search selects inexact matches, or history was lost" })),
   steps: Type.Optional(Type.Enum(["resume", "fresh"])),
   ...operationAdvice,
   backfill: Type.Optional(Type.Object({ job_id: text, from: instant, to: instant, due_times: count, max_concurrent: count })),

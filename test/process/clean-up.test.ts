@@ -34,7 +34,7 @@ test("retry now, redrive, set aside, and act on groups, each with one command", 
   await jobs.enqueueMany(resize, [1, 2, 3], { key: "b", then: publish, in: "1d" });
   await until("every item waits to retry", 10_000, async () => /4 retrying/.test(await pawl("group get resize a")));
 
-  assert.match(await pawl("job trigger --status retrying --dry-run"), /repeats the work of 4 jobs/);
+  assert.equal(await pawl("job trigger --status retrying --dry-run"), "0 jobs would be triggered\n");
   assert.equal(await pawl("job wake --all", stranger), "woken 0 jobs\n");
   assert.equal(await pawl("job wake --type resize"), "woken 4 jobs\n");
   assert.equal(await summary.result(), "failed,failed,failed,failed");

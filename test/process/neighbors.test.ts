@@ -23,11 +23,11 @@ test("teams on one node", async (t) => {
     await client.jobs.submit({ job_id: `j${at}`, job_type: "noop", schedule_time: new Date(Date.now() + 86_400_000), description });
   }
 
-  await t.test("an operation warns if its search selects more than the exact text", async () => {
-    const warning = async (search: string, action: "pause" | "cancel" = "pause"): Promise<string | undefined> =>
-      (await client.operations.begin({ action, select: { search }, dry_run: true })).warning;
-    assert.match((await warning("team a")) ?? "", /^2 of 3 selected jobs .* "team a" with the quotes$/);
-    assert.equal((await warning('"team a"')) ?? (await warning("team b")) ?? (await warning("team a", "cancel")), undefined);
+  await t.test("an operation is refused if its search selects more than the exact text", async () => {
+    const begin = (search: string, action: "pause" | "cancel" = "pause"): Promise<unknown> =>
+      client.operations.begin({ action, select: { search }, dry_run: true });
+    await assert.rejects(begin("team a"), { code: "unprocessable", message: /2 of the 3 jobs .* '"team a"'/ });
+    await Promise.all([begin('"team a"'), begin("team b"), begin("team a", "cancel")]);
   });
 
   await t.test("a caller whose waits fill the node blocks neither other callers nor requests that don't wait", async () => {

@@ -21,4 +21,9 @@ export const breaks: readonly Break[] = [
   { step: "ran as another user", edit: { file: "docs/import.md", was: "import timers.txt", now: "import timers.txt --run-as root" } },
   { step: "remove a label by leaving it out", gone: "POST /api/v1/jobs returns warning" },
   { step: "without `--paused`", edit: { file: "docs/backup.md", was: "latest --replace", now: "latest --running --replace" } },
+  { step: "several unquoted words", gone: "/api/v1/operations returns warning" },
+  { step: "several unquoted words", gone: "/api/v1/operations/{operation_id} returns warning" },
+  { step: "several unquoted words", gone: "/api/v1/operations/{operation_id}/cancel returns warning" },
+  { step: "No filter selects an alert", gone: "POST /api/v1/operations/preview returns repeated" },
+  { step: "from before a restored backup", gone: "POST /api/v1/jobs/{job_id}/backfill returns warning" },
 ];

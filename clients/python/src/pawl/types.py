@@ -1991,7 +1991,6 @@ class _JobsBackfillResponseRequired(TypedDict):
 
 
 class _JobsBackfillResponseOptional(TypedDict, total=False):
-    warning: str
     steps: Literal["resume", "fresh"]
     force: bool
     final: bool
