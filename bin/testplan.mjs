@@ -10,11 +10,11 @@ export const budgets = {
   properties: 80,
   browser: 120,
   manual: 120,
-  processes: 270,
+  processes: 320,
   example: 90,
   released: 600,
   bench: 50,
-  engines: 420,
+  engines: 440,
 };
 
 /** Draws groups until the budget is spent. Required groups always run, and so do new ones, which have no recorded cost. */
