@@ -14,7 +14,7 @@ export const budgets = {
   example: 90,
   released: 600,
   bench: 50,
-  engines: 440,
+  engines: 500,
 };
 
 /** Draws groups until the budget is spent. Required groups always run, and so do new ones, which have no recorded cost. */
