@@ -123,6 +123,12 @@ export const introducedIn = {
   keptLabels: 8,
   /** The recovery of a sole member keeps its waiting at-most-once runs, and its jobs on hold. */
   wholeRecoveries: 8,
+  /** Every run has the limits that took `large_values` before. */
+  oneSizeLimit: 8,
+  /** A run that starts on a worker that has declared its type at most once is marked so. */
+  declaredDelivery: 8,
+  /** A run whose payload a worker can't read waits for another, uncounted, and keeps its place in its key's order. */
+  unreadablePayloads: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;
