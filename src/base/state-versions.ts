@@ -129,6 +129,18 @@ export const introducedIn = {
   declaredDelivery: 8,
   /** A run whose payload a worker can't read waits for another, uncounted, and keeps its place in its key's order. */
   unreadablePayloads: 8,
+  /** A redrive continues the failed run, with its id for workers and its checkpoint. What may repeat or undo work is refused. */
+  continuedRuns: 8,
+  /** A cancelled job that has begun keeps its id, and a cancellation ends a dead letter. */
+  begunJobsKeepIds: 8,
+  /** A run keeps its place in its key's order during a backoff. */
+  orderedBackoffs: 8,
+  /** `onFailure` waits for the descendants that are at work, and those that sleep or wait are held. */
+  heldDescendants: 8,
+  /** Every restart passes on its run's unread signals, and the ids of all its signals. */
+  signalsOfKeys: 8,
+  /** A set for the very time that has already run starts nothing. */
+  setsOfPastRuns: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;
