@@ -98,7 +98,8 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   if (context.io.stdout.isTTY) context.out.line(`node ${config.node.id}: API at ${node.apiAddress}`);
   const removeNote = leaveNote(config, config.api.port === 0 ? { ...urls, own: node.apiAddress } : urls, context);
   const running = toldToSystemd(outlastingFullDisks(node, parts), context);
-  return runUntilStopped(running, stops, context, config.worker.graceMs).finally(removeNote);
+  const overrunMs = config.plugins.length === 0 ? 0 : limits.overrunMaxMs;
+  return runUntilStopped(running, stops, context, config.worker.graceMs + overrunMs).finally(removeNote);
 }
 
 /** Lets this user's commands find the node. `pawl dev` leaves one note for all of its children. */

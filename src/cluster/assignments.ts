@@ -173,8 +173,8 @@ export class Assignments {
     return abouts === undefined || slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, abouts);
   }
 
-  /** Reports attempts that timed out or missed a heartbeat, ignoring tokens above `newest`. It may report late, but never early. */
-  enforceTimeouts(newest: number, overrunTypes: readonly string[], clocks: CallClocks): void {
+  /** Stops attempts that timed out or missed a heartbeat, ignoring tokens above `newest`. It may act late, but never early. */
+  enforceTimeouts(newest: number, clocks: CallClocks): void {
     const { nowMs } = clocks;
     for (const assigned of this.byToken.values()) {
       if (assigned.token > newest) break;
@@ -183,12 +183,11 @@ export class Assignments {
         continue;
       }
       const sinceMs = (assigned.sinceMs ??= nowMs);
-      const { jobType, timeoutMs, heartbeatMs } = this.state.classOfLive(assigned.slot);
+      const { timeoutMs, heartbeatMs } = this.state.classOfLive(assigned.slot);
       const isSilent = heartbeatMs !== undefined && nowMs - Math.max(sinceMs, assigned.aliveAtMs) >= heartbeatMs;
       if (!isSilent && nowMs - sinceMs < this.allowedMs(assigned.slot, timeoutMs)) continue;
       const error = isSilent ? `no heartbeat for ${formatDuration(heartbeatMs)}` : `timed out after ${timeoutMs} ms`;
-      if (overrunTypes.includes(jobType)) assigned.overrun = { error, endAtMs: nowMs + limits.overrunMaxMs };
-      else this.writeTimeout(assigned, error, clocks);
+      assigned.overrun = { error, endAtMs: nowMs + limits.overrunMaxMs };
     }
   }
 
@@ -204,12 +203,13 @@ export class Assignments {
   }
 
   /** Reports an attempt's result to the leader. Returns false if the attempt no longer needs a result. */
-  report(result: CallResult, clocks: CallClocks): boolean {
+  report(result: CallResult, clocks: CallClocks, mayBeCutShort = false): boolean {
     const assigned = this.byToken.get(result.token);
     if (assigned === undefined) return false;
     if (!isReportDue(assigned, clocks)) return true;
     const startAtMs = this.startOf(assigned, result.durationMs, clocks);
-    if (assigned.overrun !== undefined) this.writeTimeout(assigned, assigned.overrun.error, clocks);
+    const isFinished = result.outcome === "completed" && !mayBeCutShort;
+    if (assigned.overrun !== undefined && !isFinished) this.writeTimeout(assigned, assigned.overrun.error, clocks);
     else if (result.outcome === "completed") this.writeSuccess(assigned, this.enlarged(assigned, result), startAtMs, clocks);
     else if (result.snooze !== undefined) this.write(assigned, resultOutcome.snoozed, startAtMs, JSON.stringify(result.snooze), clocks);
     else this.writeFailure(assigned, result, startAtMs, clocks);

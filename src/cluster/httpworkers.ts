@@ -45,7 +45,6 @@ class Caller {
   /** Whether the cluster has been told, in this session, that the worker supports steps. */
   isDeclaring = false;
   hasDeclaredLargeValues = false;
-  overrunTypes: readonly string[] = [];
   lightTypes: readonly string[] | undefined;
   /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
   sentAtMs = NEVER;
@@ -144,7 +143,6 @@ export class HttpWorkers {
     if (call.isLeaving !== (caller.leavingSinceMs !== undefined)) caller.sentAtMs = NEVER;
     caller.leavingSinceMs = call.isLeaving ? (caller.leavingSinceMs ?? nowMs) : undefined;
     const state = this.io.state();
-    if (call.overrunTypes !== undefined) caller.overrunTypes = call.overrunTypes;
     caller.lightTypes = call.lightTypes;
     if (state !== undefined && call.alive.length > 0) {
       const assignments = this.assignmentsOf(caller, state);
@@ -213,7 +211,7 @@ export class HttpWorkers {
     }
     if (isWaitingForLog) this.watching.add(caller);
     if (state === undefined || assignments === undefined) return;
-    if (checksTimeouts) assignments.enforceTimeouts(caller.newest, caller.overrunTypes, clocks);
+    if (checksTimeouts) assignments.enforceTimeouts(caller.newest, clocks);
     const { session } = assignments;
     const reports = assignments.takeReports();
     if (reports !== undefined)
@@ -263,8 +261,8 @@ export class HttpWorkers {
     } = caller;
     caller.sentAtMs = nowMs;
     const beat = { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest } as const;
-    const { overrunTypes, lightTypes } = caller;
-    this.io.toLeader(node, { ...beat, ...(overrunTypes.length > 0 && { mayOverrun: true }), ...(lightTypes && { lightTypes }) });
+    const { lightTypes } = caller;
+    this.io.toLeader(node, { ...beat, mayOverrun: true, ...(lightTypes && { lightTypes }) });
   }
 
   /** Decides the response to a call. Returns undefined if the call has to keep waiting. */
@@ -289,7 +287,7 @@ export class HttpWorkers {
     // If the call has both steps and a result for the same attempt, store the steps first. Otherwise the result could be applied before
     // them.
     if (!isStored && endsWithStep(call)) return undefined;
-    for (const result of call.results) if (assignments.report(result, clocks)) isStored = false;
+    for (const result of call.results) if (assignments.report(result, clocks, call.mayBeCutShort)) isStored = false;
     if (isStored && call.keepsOpen) call.results = [];
     if (!isStored || !hasLease(caller, nowMs)) return undefined;
     if (call.isLeaving && assignments.count === 0) return this.leave(caller, assignments.session, nowMs);

@@ -59,7 +59,6 @@ type Lease = {
   toldAtMs: number;
   gate?: string | undefined;
   isLeaving?: boolean;
-  mayOverrun?: boolean;
   lightTypes?: readonly string[] | undefined;
   /** For how long its node had been silent when it expired. */
   expiredAfterMs?: number;
@@ -153,11 +152,6 @@ export class LeaderDesk {
       for (const lease of this.leases.values()) this.allUsableUntilMs = Math.min(this.allUsableUntilMs, usableUntilMs(lease));
     }
     return nowMs < this.allUsableUntilMs && this.losing.size === 0;
-  }
-
-  /** Whether a session holds back a timeout until its handler has ended. Until this leader hears from it, it might (H7). */
-  mayOverrun(session: number): boolean {
-    return this.leases.get(session)?.mayOverrun !== false;
   }
 
   gateOf(session: number): string | undefined {
@@ -306,7 +300,6 @@ export class LeaderDesk {
       lease.isLeaving = message.leaving;
       lease.newest = message.newest;
       lease.lightTypes = message.lightTypes;
-      lease.mayOverrun ||= gate === undefined || message.mayOverrun === true;
     }
     if (gate === undefined) this.io.wallClock(from, message.wallMs, nowMs);
     // A lease lasts many beats: an answer to each would wake nodes that rest for nothing.

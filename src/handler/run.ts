@@ -9,6 +9,8 @@ import { SUPERVISE, WORKFLOW } from "./errors.ts";
 import type { RunOutcome, StepHost } from "./host.ts";
 import type { StepOptions } from "./step-runtime.ts";
 import { AttemptSteps } from "./steps.ts";
+import { HandlerStop } from "./stops.ts";
+import { thrownText } from "./thrown.ts";
 import { followedRun } from "./upstream.ts";
 import { Losses, checkpointText, progressJson, succeededWith } from "./values.ts";
 import type { LastAttempt } from "../definition/steps.ts";
@@ -31,7 +33,10 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
 
 type Facts = { isLast: boolean; progress: string | undefined };
 
-/** Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. Never rejects. */
+/**
+ * Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. A success stands even
+ * then. Never rejects.
+ */
 export async function runHandler(
   host: HostedAttempt,
   stop: SignalSource,
@@ -52,9 +57,11 @@ export async function runHandler(
     host: stepHost(),
     lastProgress: () => facts.progress,
   }));
+  const own = new HandlerStop(stop);
   try {
-    const value = await steps.supervise(() => handler(withSignalOf(stop, contextOf(host, steps, facts, advisor))));
+    const value = await steps.supervise(() => handler(withSignalOf(own, contextOf(host, steps, facts, advisor))));
     if (steps.suspension !== undefined) return steps.suspension;
+    if (own.wasHeard) return { ok: false, error: thrownText(stop.signal.reason) };
     const warning = steps.warning(host.stepHost?.().atStart?.stored);
     if (host.keepsResult !== true || value === undefined) return warning === undefined ? { ok: true } : { ok: true, warning };
     const losses = new Losses("result", host.output, advise);

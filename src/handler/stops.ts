@@ -1,26 +1,48 @@
-// How each host stops a handler. They differ, and programs can tell, so both ways stay.
+// How every host stops a handler (H7). It aborts the signal, and waits for the handler for up to `limits.overrunMaxMs`. A handler that
+// then returns has completed, unless the stop could have cut it short.
 
-import { limits } from "../limits.ts";
-import { libraryLimits } from "../limits/library.ts";
+import { getEventListeners } from "node:events";
+import type { SignalSource } from "./context.ts";
 
-/** `reason` becomes the signal's reason. `waitMs` is how long a handler may ignore its signal, unless it may overrun its timeout (H7). */
-export type StopStyle = { reason(why: string, isTimeout: boolean): Error; readonly waitMs: number };
-
-export const nodeStops: StopStyle = { reason: (why) => new Error(why), waitMs: limits.abortMaxMs };
-
-export const workStops: StopStyle = {
-  reason: (why, isTimeout) => new DOMException(why, isTimeout ? "TimeoutError" : "AbortError"),
-  waitMs: libraryLimits.farewellMs,
-};
-
-/** The mark is on the signal, which every host gives its handler. The two can come from different copies of the package. */
-const ASKS_FOR_WAIT = Symbol.for("pawl.waitWhenStopped");
-
-/** Asks the host to wait for this handler after a stop, for as long as after a timeout. */
-export function askForWait(signal: AbortSignal): void {
-  Object.defineProperty(signal, ASKS_FOR_WAIT, { value: true });
+export function stopReason(why: string, isTimeout: boolean): Error {
+  return new DOMException(why, isTimeout ? "TimeoutError" : "AbortError");
 }
 
-export function asksForWait(signal: AbortSignal): boolean {
-  return ASKS_FOR_WAIT in signal;
+/** Gives a handler a signal of its own, to tell whether the stop has reached it. The host's signal also has Pawl's own listeners. */
+export class HandlerStop implements SignalSource {
+  /** Whether the handler was listening when the stop came, or saw it afterward. */
+  wasHeard = false;
+  private readonly host: SignalSource;
+  private own: AbortSignal | undefined;
+
+  constructor(host: SignalSource) {
+    this.host = host;
+  }
+
+  get signal(): AbortSignal {
+    if (this.own !== undefined) return this.own;
+    const [{ signal }, controller] = [this.host, new AbortController()];
+    if (signal.aborted) this.abort(controller);
+    else signal.addEventListener("abort", () => this.abort(controller), { once: true });
+    return (this.own = controller.signal);
+  }
+
+  private abort(controller: AbortController): void {
+    const { signal } = controller;
+    this.wasHeard = isListenedTo(signal);
+    controller.abort(this.host.signal.reason);
+    for (const name of ["aborted", "reason", "throwIfAborted"]) {
+      const get = (): unknown => {
+        this.wasHeard = true;
+        return Reflect.get(AbortSignal.prototype, name, signal);
+      };
+      Object.defineProperty(signal, name, { get, configurable: true });
+    }
+  }
+}
+
+/** `AbortSignal.any` adds no listener. Node.js notes the signals that it derives under a symbol. */
+function isListenedTo(signal: AbortSignal): boolean {
+  const isSource = Object.getOwnPropertySymbols(signal).some(({ description = "" }) => /depend[ae]nt/i.test(description));
+  return isSource || getEventListeners(signal, "abort").length > 0;
 }

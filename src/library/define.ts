@@ -83,7 +83,6 @@ function define(type: string, options: JobDefinition["options"], kind: Pick<JobD
   for (const name of ["run", ...hookNames] as const) if (options[name] !== undefined) checkFunction(options[name], name);
   settingFields(options, {});
   isUnique(options, {});
-  if (typeof (options.waitWhenStopped ?? false) !== "boolean") throw invalid("waitWhenStopped", "expected true or false");
   const implement = (run: unknown, hooks: object = {}): JobDefinition => {
     checkFunction(run, "run");
     checkNames(hooks, hookNames);

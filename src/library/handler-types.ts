@@ -38,7 +38,7 @@ export type JobOptions<Payload, Result, Item extends JobDefinition = JobDefiniti
     readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;
     /** With "unfinished", `enqueue` needs a `key`, which is free again once that job has finished. */
     readonly unique?: "unfinished" | undefined;
-    /** A stopped attempt keeps its slot and concurrency key until the handler ends, for up to 30 seconds instead of about five. */
+    /** @deprecated Does nothing. Every stopped attempt keeps its slot and concurrency key until its handler ends, for up to 30 seconds. */
     readonly waitWhenStopped?: boolean | undefined;
   };
 

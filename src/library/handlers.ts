@@ -15,7 +15,6 @@ import type { WorkflowSteps } from "../handler/workflow-steps.ts";
 import type { WaitOptions } from "../handler/workflow-types.ts";
 import { childRequest } from "./children.ts";
 import type { CallOptions } from "./workflow-types.ts";
-import { askForWait } from "../handler/stops.ts";
 
 type Optional = "traceparent" | "upstream" | "checkpoint";
 type Given = "jobId" | "executionId" | "namespace" | "attempt" | "token" | "payload" | "labels" | "inputs" | "signal";
@@ -117,7 +116,6 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
     throw new GiveUp(`${message}; to retry during a deployment, define the job with \`retry: { invalid: true }\``);
   }
   host.begin?.();
-  if (options.waitWhenStopped === true) askForWait(host.signal);
   if (isWorkflow !== true) return await options.run?.(verdict.value, context);
   const runtime = host[WORKFLOW]?.() as WorkflowSteps;
   const waits = {

@@ -86,7 +86,7 @@ export const workerLimits = {
   unfitGivenBackMs: 100,
   /** How deeply a handler's payload, result, checkpoint or progress can be nested. */
   valueMaxDepth: 256,
-  /** How long a handler that is still executing after its timeout keeps its slot, job and key. */
+  /** How long a handler that is still executing after a stop keeps its slot, job and key. */
   overrunMaxMs: 30_000,
   /** The leader ends such an attempt this long after its timeout, if its worker hasn't. It replaces `timeoutGraceMs`. */
   overrunGraceMs: 35_000,

@@ -12,7 +12,6 @@ import { ClockSteps } from "./clock-steps.ts";
 
 export type DeadlineItems = {
   readonly due: { readDue(lane: number): number; rewind(lane: number): void };
-  mayOverrun(session: number): boolean;
   isProposed(item: number): boolean;
   note(item: number, seen: number): void;
 };
@@ -59,7 +58,7 @@ export class Deadlines {
       if (this.items.isProposed(item) || (live.timerAtMs[slot] as number) > nowMs || !this.state.occupies(slot)) continue;
       const spec = this.state.classOfLive(slot);
       const stopMs = this.state.pods.isBound(live.sequence[slot] as number) ? limits.podStopMs : 0;
-      const overrunMs = this.mayOverrun(slot, spec) ? limits.overrunGraceMs - limits.timeoutGraceMs : 0;
+      const overrunMs = BUILT_IN_TYPES.has(spec.jobType) ? 0 : limits.overrunGraceMs - limits.timeoutGraceMs;
       const isNewLeader = monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs + overrunMs;
       const skippedMs = this.steps.extensionMs(slot, live.startedAtMs[slot] as number, live.timerAtMs[slot] as number);
       if (!this.areEnforced || isNewLeader || nowMs < (live.timerAtMs[slot] as number) + overrunMs + skippedMs) {
@@ -71,11 +70,6 @@ export class Deadlines {
       left--;
     }
     return left;
-  }
-
-  private mayOverrun(slot: number, { jobType }: ClassSpec): boolean {
-    const { state, items } = this;
-    return !BUILT_IN_TYPES.has(jobType) && items.mayOverrun(state.live.session[slot] as number);
   }
 
   private expire(slot: number, { retry }: ClassSpec, nowMs: number): void {

@@ -112,7 +112,6 @@ export class Planner {
     usable: (session: number) => boolean,
     random: () => number,
     servedSinceMs: (withinMs: number) => number = () => Number.POSITIVE_INFINITY,
-    mayOverrun: (session: number) => boolean = () => true,
   ) {
     this.state = state;
     this.due = due;
@@ -127,7 +126,7 @@ export class Planner {
     this.order = new KeyOrder(state, lines, this.pools);
     const heads = { head: lines.head.bind(lines), turnOf: lines.turnOf.bind(lines), waitingSinceMs: this.headSinceMs.bind(this) };
     this.claims = new Claims(state, heads, this.pools, this.reserved);
-    const items = { due, mayOverrun, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
+    const items = { due, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
     this.deadlines = new Deadlines(state, items, electedAtMs, random);
     this.inFlight = sparseColumn<Uint8Array>(Uint8Array, state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);

@@ -13,7 +13,6 @@ import { fingerprintOf } from "../cluster/members/clusterkey.ts";
 import { TrustedClock } from "../cluster/time/clock.ts";
 import { usualPace } from "../cluster/time/pace.ts";
 import type { WorkerMessage } from "../dispatch/messages.ts";
-import { workStops } from "../handler/stops.ts";
 import { applyEntry } from "../jobs/apply/apply.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { KeyUse } from "../jobs/command.ts";
@@ -172,10 +171,10 @@ export class SimulatedCluster {
       if (message.kind === "join") {
         const { incarnation: connection, known, held } = message;
         relay({ ...worker, kind: "attach", connection, known, held, turn: 0, newest: 0 });
-      } else relay(message.kind === "beat" ? { ...message, mayOverrun: true } : message);
+      } else relay(message);
       return true;
     };
-    const member = this.start({ id, slots, tags }, { executorsOf, toLeader, stops: workStops });
+    const member = this.start({ id, slots, tags }, { executorsOf, toLeader });
     this.turn();
     return async () => {
       await member.drain(graceMs);

@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { RunOutcome } from "../handler/host.ts";
-import { askForWait, asksForWait, workStops } from "../handler/stops.ts";
+import { stopReason } from "../handler/stops.ts";
 import { realSystem, type System } from "../system.ts";
 import type { Supervisor } from "./standins.ts";
 import { isWorkflowAttempt, onSimulatedClock } from "./workflow-time.ts";
@@ -22,7 +22,7 @@ export function releaseClock(clock: System): (() => void) | undefined {
 
 /**
  * Lets handlers call `releaseClock`, and notices one that outlasts its timeout in real time, while the clock stands still. That attempt
- * times out, unless there is a `warn` to call instead.
+ * is stopped, unless there is a `warn` to call instead.
  */
 export function handlerSupervisor(patienceMs: number, warn: ((difference: string) => void) | undefined): Supervisor {
   return async (context, wait, run): Promise<RunOutcome> => {
@@ -37,18 +37,17 @@ export function handlerSupervisor(patienceMs: number, warn: ((difference: string
     const error = `timed out after ${context.timeoutMs} ms`;
     const late = new AbortController();
     const timer = realSystem.after(context.timeoutMs, () => {
-      if (warn === undefined) late.abort(workStops.reason(error, true));
+      if (warn === undefined) late.abort(stopReason(error, true));
       else warn(`a handler would have ${error}`);
     });
     const signal = AbortSignal.any([context.signal, late.signal]);
     const waitUntimed = (time: Promise<void>): Promise<void> => {
       // The test may take any amount of real time before it moves the clock.
       timer.cancel();
-      if (asksForWait(signal)) askForWait(context.signal);
       return wait(time);
     };
     const outcome = await currentWait.run(waitUntimed, run, { ...context, signal });
     timer.cancel();
-    return late.signal.aborted ? { ok: false, error, deadline: "missed" } : outcome;
+    return late.signal.aborted && !outcome.ok ? { ok: false, error, deadline: "missed" } : outcome;
   };
 }

@@ -20,7 +20,6 @@ export type MemberIo = {
   readonly clock: SimulatedClock;
   readonly state: State;
   executorsOf(node: string, system: System): ReadonlyMap<string, Executor>;
-  readonly stops?: RunnerOptions["stops"];
   readonly outputs: OutputStore;
   readonly vault: Vault;
   readonly saveCheckpoint: RunnerOptions["saveCheckpoint"];
@@ -58,7 +57,6 @@ export class SimulatedMember {
       saveCheckpoint: (...sent) => (this.isAlive ? saveCheckpoint(...sent) : new Promise(noop)),
       // On a dead node, refuse the steps instead of hanging. The handler must end, because the simulated clock waits for it.
       storeSteps: async (writes) => (this.isAlive ? io.storeSteps(writes) : allRefused(writes)),
-      stops: io.stops,
       stepSystem: clock.reading(),
       reportProgress: io.reportProgress,
       report: (batch) => {

@@ -84,8 +84,9 @@ async function attempt({ system, script, begun }: StandInParts, work: Work, cont
   const untilMs = system.wallMs() + script.lastsMs(jobId);
   const error = script.errorOf(jobId, system.wallMs());
   const outcome = error === undefined ? await work(context) : failedWith(error);
-  await delay(system, untilMs - system.wallMs(), signal);
-  return signal.aborted ? failedWith(messageOf(signal.reason)) : outcome;
+  const leftMs = untilMs - system.wallMs();
+  await delay(system, leftMs, signal);
+  return signal.aborted && (leftMs > 0 || !outcome.ok) ? failedWith(messageOf(signal.reason)) : outcome;
 }
 
 function callHandler(
@@ -95,13 +96,13 @@ function callHandler(
   context: RunContext,
 ): Promise<RunOutcome> {
   return userCode.run(`the handler of ${context.jobId}`, async (wait) => {
-    const pass = async (duration: string): Promise<void> => {
-      await wait(delay(system, parseDuration(duration, "sleep"), context.signal));
-      context.signal.throwIfAborted();
+    const pass = async (duration: string, signal: AbortSignal): Promise<void> => {
+      await wait(delay(system, parseDuration(duration, "sleep"), signal));
+      signal.throwIfAborted();
     };
     const run = (given: HandlerContext): unknown => {
       const sleep = (...args: [string] | Parameters<HandlerContext["sleep"]>): Promise<void> =>
-        args.length === 1 ? pass(...args) : given.sleep(...args);
+        args.length === 1 ? pass(args[0], given.signal) : given.sleep(...args);
       return handler({ ...given, sleep });
     };
     const work: Work = (own) => pluginExecutor({ type, run }).run(own);

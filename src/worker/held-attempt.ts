@@ -1,7 +1,6 @@
 // What the runner knows about an attempt that it holds, and how that decides the attempt's ending.
 
 import { formatDuration } from "../base/time.ts";
-import { asksForWait } from "../handler/stops.ts";
 import type { Timer } from "../system.ts";
 import type { RunOutcome } from "./executor.ts";
 import type { Pulse } from "./invoke.ts";
@@ -25,8 +24,8 @@ export type RunnerAttempt = {
   /** Why it was aborted, and so how it ends. */
   verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
   readonly deliverOnce: boolean;
-  /** Whether the cluster waits for its handler after a timeout. */
-  readonly mayOverrun: boolean;
+  /** A handler can't be killed, so it is waited for after a stop, and its success stands (handler/stops.ts). */
+  readonly isHandler: boolean;
   /** A workflow waits for its aborted steps itself. */
   readonly isWorkflow: boolean;
   readonly isAlert: boolean;
@@ -34,19 +33,14 @@ export type RunnerAttempt = {
   isHung?: boolean;
 };
 
-export function verdictOn({ verdict, pod }: RunnerAttempt, outcome: RunOutcome): RunnerAttempt["verdict"] {
-  if (outcome.endedBeforeStop === true) return undefined;
+export function verdictOn({ verdict, pod, isHandler }: RunnerAttempt, outcome: RunOutcome): RunnerAttempt["verdict"] {
+  if (outcome.endedBeforeStop === true || (isHandler && outcome.ok)) return undefined;
   if (verdict === "cancelled" || verdict === "given_back") return verdict;
   // Its time ran out while it was still connecting.
   if (!outcome.ok && outcome.isUnsent === true) return undefined;
   if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
   // The pod of an overdue attempt that is gone, or didn't exit by itself, was probably stopped by its last worker.
   return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
-}
-
-export function isOverrunning({ mayOverrun, verdict, controller }: RunnerAttempt): boolean {
-  if (verdict === "cancelled") return asksForWait(controller.signal);
-  return mayOverrun && (verdict === "timeout" || verdict === "silent");
 }
 
 export function silenceOf({ pulse }: RunnerAttempt): string {

@@ -88,7 +88,8 @@ export function pluginExecutor(plugin: Plugin): Executor {
       const { namespace = "default", news, executionId } = context;
       const payload = payloadWith(context.payload, context.inputs);
       validate(payload);
-      const own = { ...given, jobType: plugin.type, namespace, payload };
+      // A copy would read the lazy signal.
+      const own = Object.assign(given, { jobType: plugin.type, namespace, payload });
       if (news === undefined) return plugin.run(own);
       const template = new Template(wordsOf(news, executionId));
       return plugin.run({ ...own, payload: template.fill(payload), news: handlerNews(news, template.words) });

@@ -19,7 +19,7 @@ import type { Investigate } from "./alerts/context.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome, StepHost } from "./executor.ts";
-import { isOverrunning, silenceOf, verdictOn, type RunnerAttempt as Attempt } from "./held-attempt.ts";
+import { silenceOf, verdictOn, type RunnerAttempt as Attempt } from "./held-attempt.ts";
 import { failureOf, invoke, listening } from "./invoke.ts";
 import { replayNumber } from "./output/replays.ts";
 import type { OutputStore } from "./outputs.ts";
@@ -41,7 +41,7 @@ import type { LiveReport } from "../jobs/results.ts";
 import { stepDisplay, throttledProgress } from "./progress.ts";
 import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
 import type { WorkflowHost } from "../handler/host.ts";
-import { nodeStops, type StopStyle } from "../handler/stops.ts";
+import { stopReason } from "../handler/stops.ts";
 
 export type RunnerOptions = {
   readonly executors: ReadonlyMap<string, Executor>;
@@ -55,7 +55,6 @@ export type RunnerOptions = {
   readonly writePod?: WritePod;
   /** Schedules the batches of steps, if `system` stands still while a handler runs. */
   readonly stepSystem?: System;
-  readonly stops?: StopStyle | undefined;
   readonly reportProgress?: ((report: LiveReport) => void) | undefined;
   readonly outputs: Pick<OutputStore, "open">;
   readonly vault: Pick<Vault, "isOpen" | "decrypt">;
@@ -224,7 +223,7 @@ export class Runner {
     void this.stopBackground();
     if (this.running > 0) await this.untilNothingRuns(limits.killGraceMs);
     this.waitedMs = limits.killGraceMs;
-    for (const attempt of this.attempts.values()) if (isOverrunning(attempt)) this.finish(attempt, failedWith("timed out"));
+    if ([...this.attempts.values()].some(({ isHandler }) => isHandler)) await this.drain(limits.overrunMaxMs - limits.killGraceMs);
     this.results.flush();
   }
 
@@ -324,7 +323,7 @@ export class Runner {
       sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, pod, deliverOnce: details.deliverOnce,
       timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
       isWorkflow: details.steps?.workflow !== undefined, isAlert: details.news !== undefined,
-      mayOverrun: executor.isHandler === true,
+      isHandler: executor.isHandler === true,
     };
     this.attempts.set(sequence, attempt);
     this.running++;
@@ -440,8 +439,7 @@ export class Runner {
     if (attempt.verdict !== undefined) return;
     attempt.verdict = verdict;
     attempt.timer?.cancel();
-    const { stops = nodeStops } = this.options;
-    const usualMs = isOverrunning(attempt) ? limits.overrunMaxMs : stops.waitMs;
+    const usualMs = attempt.isHandler ? limits.overrunMaxMs : limits.abortMaxMs;
     const waitMs = attempt.isWorkflow ? limits.overrunMaxMs + limits.workflowIdleMs : usualMs;
     // A pod holds its concurrency key until it has stopped, or the leader's deadline ends the attempt.
     if (verdict !== "given_back" && attempt.pod?.mayBeBound !== true) attempt.timer = this.options.system.after(waitMs, () => {
@@ -451,7 +449,7 @@ export class Runner {
       this.countHung(attempt, 1);
       this.finish(attempt, failedWith(`${reason}, and didn't stop within ${waitMs} ms`));
     });
-    attempt.controller.abort(stops.reason(reason, verdict === "timeout" || verdict === "silent"));
+    attempt.controller.abort(attempt.isHandler ? stopReason(reason, verdict === "timeout" || verdict === "silent") : new Error(reason));
   }
 
   private supersede(sequence: number): void {
@@ -486,7 +484,7 @@ export class Runner {
     if (this.attempts.size === 0) this.idle?.();
   }
 
-  /** A deadline that passed, of the whole or of its silence, is a timeout whatever came after it. */
+  /** A deadline that passed, of the whole or of its silence, is a timeout whatever failure came after it. */
   private addCutOff(sequence: number, token: number, startAtMs: number, error: string): void {
     this.results.add(sequence, token, resultOutcome.timeout, startAtMs, this.options.system.wallMs(), error);
   }

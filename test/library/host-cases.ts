@@ -1,6 +1,7 @@
 // The handlers that hosts.test.ts runs on every host, and how each must end. clients/python/tests/host_cases.py has the same handlers.
 
 import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
 import type { Client } from "../../src/client/index.ts";
 import { GiveUp, JobFailed, Retry, defineJob, defineWorkflow, toHandlers } from "../../src/library/index.ts";
 import type { JobContext, JobDefinition, JobSettings } from "../../src/library/index.ts";
@@ -15,7 +16,7 @@ type Case = {
   readonly after?: string;
   run(ctx: JobContext): unknown;
   readonly ends: CaseEnding;
-  /** Where released hosts differ. Programs can rely on each of these. */
+  /** Where hosts differ. */
   readonly except?: Partial<Record<HostName, CaseEnding>>;
 };
 
@@ -40,8 +41,6 @@ function aborted({ signal }: JobContext): Promise<unknown> {
 }
 
 const omitted = { warning: /omitted|left out/ };
-const cancelled = { error: /^cancelled: / };
-const plainError = { result: "Error", attempt: 2 };
 
 export const cases: Readonly<Record<string, Case>> = {
   nothing: { run: () => undefined, ends: {} },
@@ -84,18 +83,16 @@ export const cases: Readonly<Record<string, Case>> = {
     settings: { timeout: "1s" },
     run: (ctx) => ctx.checkpoint ?? aborted(ctx).then(() => raise(ctx.save((ctx.signal.reason as Error).name))),
     ends: { result: "TimeoutError", attempt: 2 },
-    except: {
-      testPawl: plainError,
-      embedded: plainError,
-      createWorker: plainError,
-      plugin: plainError,
-      python: { result: "Cancelled", attempt: 2 },
-    },
+    except: { python: { result: "Cancelled", attempt: 2 } },
   },
   returns_when_cancelled: {
     run: async (ctx) => void (await Promise.all([aborted(ctx), current.client?.executions.cancel(ctx.executionId)])),
-    ends: {},
-    except: { work: cancelled, strict: cancelled, testPawl: cancelled },
+    ends: { error: /^cancelled: / },
+  },
+  finishes_late: {
+    settings: { timeout: "1s" },
+    run: ({ signal }) => signal.aborted || (current.delay?.("1500ms") ?? setTimeout(1_500)).then(() => "done"),
+    ends: { result: "done" },
   },
   logs_omitted: {
     after: "large",

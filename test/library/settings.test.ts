@@ -64,22 +64,3 @@ test("a shared queue and an own one with the same name give one warning", async 
   const named = app.warnings.map((warning) => warning.split(" are ")[0]);
   assert.deepEqual(named, ['"mail" and "default:mail"', '"scans" and ":scans"']);
 });
-
-for (const strict of [true, false]) {
-  test(`with waitWhenStopped, a stopped handler on a ${strict ? "worker" : "node"} keeps its key for up to 30 seconds`, async () => {
-    const writesOf = async (waitWhenStopped: boolean, takes: string): Promise<string> => {
-      const writes: string[] = [];
-      const write = (time: string): Promise<number> => pawl.delay(time).then(() => writes.push(time));
-      const job = defineJob("write", { concurrencyKey: "doc", timeout: "1m", waitWhenStopped, run: write });
-      await using pawl = await testPawl({ jobs: [job], strict, patience: strict ? "2m" : "30s" });
-      await pawl.enqueue(job, takes, { key: 1 });
-      await pawl.advance("1s");
-      await pawl.cancel(job, 1, { running: true });
-      await pawl.enqueue(job, "1s", { key: 1 });
-      await pawl.advance("1m");
-      return writes.join();
-    };
-    const seen = [await writesOf(false, "20s"), await writesOf(true, "20s"), await writesOf(true, "40s")];
-    assert.deepEqual(seen, ["1s,20s", "20s,1s", "1s,40s"]);
-  });
-}

@@ -124,19 +124,20 @@ test("an attempt doesn't start once a blocked event loop has used up its lease",
   assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "completed" }, { outcome: "declined" }]);
 });
 
-test("a handler that returns on its signal hasn't completed, and one that ignores it frees its slot", async () => {
-  const { cluster } = await working([({ signal }) => once(signal, "abort"), () => new Promise(() => undefined)]);
+test("a handler that returns on its signal hasn't completed, but one that finishes regardless has", async () => {
+  const late = Promise.withResolvers<number>();
+  const { cluster } = await working([({ signal }) => once(signal, "abort"), ({ signal }) => signal.aborted || late.promise]);
   (await cluster.one()).reply({ ...QUIET, cancel: ["9", "10"] });
   const first = await cluster.one();
   assert.deepEqual(resultsOf(first), [{ outcome: "interrupted" }]);
   first.reply(QUIET);
   await cluster.one();
-  cluster.system.now += 5_000;
-  assert.deepEqual(resultsOf(await cluster.one(100)), [{ outcome: "interrupted" }]);
+  late.resolve(7);
+  assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "completed", result: 7 }]);
 });
 
-test("with waitWhenStopped, a handler that ignores its signal keeps its slot for 30 seconds", async () => {
-  const { cluster } = await working([() => new Promise(() => undefined)], { waitWhenStopped: true });
+test("a handler that ignores its signal keeps its slot for 30 seconds", async () => {
+  const { cluster } = await working([() => new Promise(() => undefined)]);
   (await cluster.one()).reply({ ...QUIET, cancel: ["9"] });
   let [seconds, results] = [0, [] as object[]];
   for (; results.length === 0 && seconds < 60; seconds++) {
@@ -148,11 +149,8 @@ test("with waitWhenStopped, a handler that ignores its signal keeps its slot for
   assert.ok(seconds >= 30 && seconds <= 32, `${seconds} seconds`);
 });
 
-test("a timeout is held back while its handler runs, if the worker stays", async () => {
-  for (const [isClosed, expected] of [
-    [false, 38],
-    [true, 20],
-  ] as const) {
+test("a timeout is held back while its handler runs, even if the worker is closed", async () => {
+  for (const isClosed of [false, true]) {
     const { cluster } = await working([() => new Promise(() => undefined)]);
     (await cluster.one()).reply(QUIET);
     if (isClosed) void cluster.pawl.close();
@@ -162,7 +160,7 @@ test("a timeout is held back while its handler runs, if the worker stays", async
       results = calls.flatMap(resultsOf);
       for (const call of calls) call.reply(QUIET);
     }
-    assert.deepEqual([seconds - 1, results], [expected, [{ outcome: "timeout", error: "timed out after 8000 ms" }]]);
+    assert.deepEqual([seconds - 1, results], [38, [{ outcome: "timeout", error: "timed out after 8000 ms" }]]);
   }
 });
 

@@ -8,21 +8,27 @@ const member = "src/cluster/assignments.ts";
 // oxfmt-ignore
 export const overruns: readonly Mutant[] = [
   mutant("H7e", "a member ends an attempt whose handler is still executing", units, {
-    file: member, find: "overrunTypes.includes(jobType)", put: "false",
+    file: member, find: "endAtMs: nowMs + limits.overrunMaxMs", put: "endAtMs: nowMs",
   }),
   mutant("H7e", "the leader isn't told that a worker waits for its handlers", units, {
     file: "src/cluster/attachedworkers.ts",
     find: ", mayOverrun: true }",
     put: " }",
   }),
-  mutant("H7e", "a new leader doesn't wait for a worker that it hasn't heard from", units, {
-    file: "src/dispatch/desk.ts", find: "?.mayOverrun !== false", put: "?.mayOverrun === true",
+  mutant("H7e", "the leader doesn't wait for a handler", units, {
+    file: "src/planner/deadlines.ts", find: "BUILT_IN_TYPES.has(spec.jobType) ? 0", put: "true ? 0",
   }),
   mutant("H7e", "a member waits for a handler for ever", units, {
     file: member, find: "nowMs >= assigned.overrun.endAtMs", put: "false",
   }),
-  mutant("H7e", "a handler that returns after its timeout succeeds", units, {
-    file: member, find: "if (assigned.overrun !== undefined) this.writeTimeout", put: "if (false) this.writeTimeout",
+  mutant("H7h", "a handler that finishes after its timeout runs again", units, {
+    file: member, find: " && !isFinished)", put: ")",
+  }),
+  mutant("H7h", "an older library's handler that was cut short succeeds", units, {
+    file: member, find: " && !mayBeCutShort", put: "",
+  }),
+  mutant("H7h", "a handler that returns because of its stop succeeds", "test/library/stops.test.ts", {
+    file: "src/handler/run.ts", find: "if (own.wasHeard)", put: "if (false)",
   }),
   mutant("H7e", "a run that is cancelled during an overrun fails", units, {
     file: "src/jobs/apply/applyitems.ts", find: " || isLateTimeout", put: "",

@@ -127,7 +127,6 @@ class HttpWorkerProcess {
       results,
       steps,
       lightTypes: worker.birth % 2 === 0 ? worker.offer.types : undefined,
-      overrunTypes: this.around.judge.overruns && [OVERRUN_TYPE],
     };
     const { world } = this.around;
     const sentAtMs = world.nowMs;

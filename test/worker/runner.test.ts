@@ -171,17 +171,26 @@ test("a cancelled attempt ends as cancelled, unless it was done before it notice
   assert.deepEqual(runner.held(), [{ sequence: 4, token: 4 }]);
 });
 
-test("a handler that overruns its timeout is waited for, up to a limit or until its node leaves", async () => {
+test("a handler that overruns its timeout is waited for, up to a limit", () => {
   const { runner, system, rows } = runnerWith([Object.assign(new HandMade(), { isHandler: true })]);
-  runner.start(startBatch([hand(1, 1), { ...hand(2, 2), timeoutMs: 80_000 }]));
+  runner.start(startBatch([hand(1, 1)]));
   system.advance(60_000 + limits.overrunMaxMs - 1);
   assert.deepEqual(rows(), []);
   system.advance(1);
   assert.deepEqual(rows().map(brief), ["1/1 timeout"]);
-  const leaving = runner.giveBack();
+});
+
+test("a node that leaves waits for its handlers, and their success counts", async () => {
+  const executor = Object.assign(new HandMade(), { isHandler: true });
+  const { runner, system, rows } = runnerWith([executor]);
+  runner.start(startBatch([hand(1, 1), hand(2, 2)]));
+  let hasLeft = false;
+  const leaving = runner.giveBack().then(() => (hasLeft = true));
   system.advance(limits.killGraceMs);
+  await executor.end(0, { ok: true });
+  assert.deepEqual([rows().map(brief), hasLeft], [["1/1 completed"], false]);
+  system.advance(limits.overrunMaxMs - limits.killGraceMs);
   await leaving;
-  assert.deepEqual(rows().map(brief), ["1/1 timeout", "2/2 timeout"]);
 });
 
 test("an unknown type is handed back with what to do, a throwing executor fails its attempt only", () => {

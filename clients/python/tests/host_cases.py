@@ -3,7 +3,7 @@
 import builtins
 import copy
 import json
-import queue
+import time
 from typing import Any
 
 import pawl
@@ -12,7 +12,6 @@ HALF_EMOJI = "a\ud83d"
 DEEP = json.loads("[" * 100 + "]" * 100)
 RESERVED = {"__proto__": 1, "constructor": 2}
 jobs = pawl.connect()
-reasons = queue.Queue()
 
 
 class Backport(Exception):
@@ -70,11 +69,10 @@ CASES = {
     "checkpoint": checkpoint,
     "large_progress": lambda attempt: attempt.progress("x" * 5000),
     "steps": steps,
-    # If it caught Cancelled and returned, its result would race with the cluster's timeout.
-    "ends_at_timeout": lambda attempt: attempt.sleep(60),
+    "ends_at_timeout": stop_reason,
+    "finishes_late": lambda attempt: attempt.cancelled or time.sleep(1.5) or "done",
     "returns_when_cancelled": returns_when_cancelled,
-    # The cluster doesn't wait for a thread after its timeout, so a checkpoint could come too late.
-    "timeout_reason": lambda attempt: reasons.get() if attempt.number > 1 else throw(OSError(reasons.put(stop_reason(attempt)))),
+    "timeout_reason": lambda attempt: attempt.checkpoint or throw(OSError(attempt.save_checkpoint(stop_reason(attempt)))),
     "logs_omitted": lambda attempt: "5002" in json.dumps([attempt.upstream, repr(attempt.upstream), copy.deepcopy(attempt.upstream)]),
     "reads_omitted": lambda attempt: attempt.upstream[0].get("result", 0),
 }

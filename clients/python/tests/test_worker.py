@@ -116,30 +116,42 @@ class WorkerTest(unittest.TestCase):
         self.start(lambda each: each.sleep(600), *answers, concurrency=1, prefetch=1, grace=0)
         self.assertEqual(self.outcomes(1), {"2": "declined"})
 
-    def test_pawl_is_asked_to_wait_for_an_async_handler_after_its_timeout_but_not_for_a_thread(self):
-        started, ignored, release = threading.Event(), threading.Event(), threading.Event()
-
-        async def deaf(_):
-            started.set()
-            while not release.is_set():
-                try:
-                    await asyncio.sleep(0.01)
-                except asyncio.CancelledError:
-                    ignored.set()
-
+    def test_a_stopped_handler_is_waited_for_only_so_long(self):
+        started, release = threading.Event(), threading.Event()
         with mock.patch("pawl._ledger.OVERRUN_MAX_SECONDS", 0):
-            self.start(deaf, {"attempts": [attempt(1)]})
+            self.start(lambda _: (started.set(), release.wait()), {"attempts": [attempt(1), attempt(2)]})
             self.addCleanup(release.set)
             until(started.is_set)
             self.answers.put({"cancel": ["1"], "timed_out": [{"token": "1", "error": "no heartbeat"}]})
-            until(ignored.is_set)
-            self.assertEqual((self.outcomes(1), self.polls[-1]["overrun_types"]), ({"1": "timeout"}, ["t"]))
-        release.set()
-        self.worker.stop()
-        self.thread.join(60)
-        self.start(lambda _: None, {"attempts": [attempt(2)]})
-        until(lambda: self.polls and self.polls[-1]["newest"] == "2")
-        self.assertNotIn("overrun_types", self.polls[-1])
+            self.assertEqual(self.outcomes(1), {"1": "timeout"})
+            self.answers.put({"cancel": ["2"]})
+            self.assertEqual(list(self.outcomes(2)), ["1", "2"])
+
+    def test_a_late_return_counts_unless_the_handler_heard_its_stop(self):
+        started = threading.Semaphore(0)
+
+        def in_thread(each):
+            assert not each.cancelled
+            started.release()
+            each._stopped.wait()
+            return each.fencing_token == 1 or each.cancelled
+
+        async def on_loop(each):
+            started.release()
+            if each.fencing_token == 1:
+                return each._stopped.wait()
+            try:
+                await asyncio.Event().wait()
+            except asyncio.CancelledError:
+                return "half"
+
+        for handler in in_thread, on_loop:
+            self.start(handler, {"attempts": [attempt(2), attempt(1)]})
+            self.assertTrue(started.acquire(timeout=60) and started.acquire(timeout=60))
+            self.answers.put({"cancel": ["1", "2"]})
+            self.assertEqual(self.outcomes(2), {"1": None, "2": "interrupted"})
+            self.worker.stop()
+            self.thread.join(60)
 
     def test_light_types_are_named(self):
         with mock.patch("pawl._ledger.LightTypes", return_value=mock.Mock(types=["t"])):
@@ -166,12 +178,12 @@ class WorkerTest(unittest.TestCase):
             started.set()
             release.wait()
 
-        with mock.patch("pawl._session.FAREWELL_SECONDS", 0.1), mock.patch("pawl._runner.LOOP_CLOSE_SECONDS", 0):
+        with mock.patch("pawl._ledger.OVERRUN_MAX_SECONDS", 0.1), mock.patch("pawl._runner.LOOP_CLOSE_SECONDS", 0):
             self.start(handler, {"attempts": [attempt(1), attempt(2)]}, concurrency=1, prefetch=1, grace=0)
             until(lambda: started.is_set() and self.results)
             self.worker.stop()
             until(lambda: not self.thread.is_alive())
-        self.assertEqual([result["error"] for result in self.results.values()], ["SystemExit: 3"])
+        self.assertEqual(self.results["1"]["error"], "SystemExit: 3")
 
     def test_a_refused_result_holds_up_no_other(self):
         self.start(
@@ -347,15 +359,15 @@ class WorkerTest(unittest.TestCase):
         self.worker.stop()
         self.assertEqual((self.outcomes(2)["1"], self.results["1"]["checkpoint"]), ("interrupted", 7))
 
-    def test_a_handler_that_hangs_delays_a_stop_only_so_long_and_is_not_reported(self):
+    def test_a_handler_that_hangs_delays_a_stop_only_so_long(self):
         started, release = threading.Event(), threading.Event()
         self.addCleanup(release.set)
-        with mock.patch("pawl._session.FAREWELL_SECONDS", 0.1):
+        with mock.patch("pawl._ledger.OVERRUN_MAX_SECONDS", 0.1):
             self.start(lambda _: (started.set(), release.wait()), {"attempts": [attempt(1)]}, grace=0)
             until(started.is_set)
             self.worker.stop()
             until(lambda: not self.thread.is_alive())
-        self.assertEqual(self.results, {})
+        self.assertEqual(self.outcomes(1), {"1": "interrupted"})
 
     def test_sigterm_stops_the_worker_but_kills_a_process_that_a_handler_forked(self):
         def respond(request):

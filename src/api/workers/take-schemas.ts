@@ -89,12 +89,7 @@ export const takeRequest = input({
     Type.Array(name, { maxItems: 16, description: "With `steps` or `large_values`, the worker gets runs that need them" }),
   ),
   steps: optional(Type.Array(step, { maxItems: limits.takeBatchMax, description: "Finished steps to store, in order" })),
-  overrun_types: optional(
-    Type.Array(jobType, {
-      maxItems: limits.offeredTypesMax,
-      description: "Job types whose timed-out attempts stay open until it reports them",
-    }),
-  ),
+  overrun_types: optional(Type.Array(jobType, { maxItems: limits.offeredTypesMax, description: "Does nothing" })),
   light_types: optional(
     Type.Array(jobType, { maxItems: limits.lightTypesMax, description: "Job types to get in groups. Needs `light_types` in `features`" }),
   ),

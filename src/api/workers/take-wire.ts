@@ -64,7 +64,7 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
     ),
     results: results.map(resultFrom),
     steps: steps.length === 0 ? undefined : steps.map((step) => withChild(stepFrom(step), caller.number)),
-    overrunTypes: body.overrun_types,
+    mayBeCutShort: body.features?.includes("move") === true && !body.features.includes("late_results"),
     lightTypes: body.light_types,
     waitMs: waitMsOf(body.wait ?? "0s"),
     keepsOpen: body.keep_open,

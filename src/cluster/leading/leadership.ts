@@ -179,9 +179,8 @@ export class Leadership {
     this.archiving = new Archiving(state, io.housekeeping.pace, io.housekeeping.history.bodies, nowMs, io.housekeeping.diskPace);
     this.lookout = new Lookout(io.housekeeping, clock, system, (command) => this.desk.add(command));
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
-    const mayOverrun = (session: number): boolean => this.desk.mayOverrun(session);
     const servedSinceMs = (withinMs: number): number => clock.servedSinceMs(withinMs);
-    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), servedSinceMs, mayOverrun);
+    this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), servedSinceMs);
     this.planner.pools.fitness = this.desk.fitness;
     this.planner.pools.lightTypesOf = (session) => this.desk.lightTypesOf(session);
     this.keyUpkeep = new KeyUpkeep(state, () => this.planner.earliestTurns());

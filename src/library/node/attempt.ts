@@ -5,7 +5,7 @@ import type { StepRecord } from "../../definition/steps.ts";
 import type { RunningStep, RunOutcome, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
 import { runHandler, type HostedAttempt } from "../../handler/run.ts";
 import type { StepBatches } from "../../handler/step-batches.ts";
-import { asksForWait, workStops } from "../../handler/stops.ts";
+import { stopReason } from "../../handler/stops.ts";
 import { DELAY_CUT } from "../../handler/thrown.ts";
 import type { WorkflowSync } from "../../definition/workflows.ts";
 import { takenStart } from "../../protocol/take-steps.ts";
@@ -41,7 +41,6 @@ export class TakenRun {
   private readonly controller = new AbortController();
   private stopped: { readonly ending: Ending; readonly atMs: number } | undefined;
   private ending: Ending | undefined;
-  private isInterrupted = false;
   private durationMs = 0;
   private output = "";
   private checkpoint: string | undefined;
@@ -79,8 +78,7 @@ export class TakenRun {
     };
     const advice = { chosenSettings: () => this.taken.chosen_settings, warn: (message: string) => this.owner.warn(message) };
     const outcome = await runHandler(this.hosted(), this.controller, (context) => handler(Object.assign(context, { begin })), advice);
-    // A handler that returns because its signal aborted hasn't finished its work.
-    this.end(this.stopped?.ending ?? this.endingOf(outcome));
+    this.end(outcome.ok || this.stopped === undefined ? this.endingOf(outcome) : this.stopped.ending);
   }
 
   private stepHost(): WorkflowHost {
@@ -195,12 +193,10 @@ export class TakenRun {
   stop(why: string, ending: Ending = { outcome: "interrupted" }): void {
     if (!this.isCancellable) return;
     this.stopped = { ending, atMs: this.owner.system.monotonicMs() };
-    this.controller.abort(workStops.reason(why, ending.outcome === "timeout"));
+    this.controller.abort(stopReason(why, ending.outcome === "timeout"));
   }
 
-  /** Stops the attempt because its worker is ending, and so can't wait for an overrun. */
   interrupt(why: string): void {
-    this.isInterrupted = true;
     this.stop(why);
   }
 
@@ -213,10 +209,8 @@ export class TakenRun {
       const error = `timed out after ${taken.timeout_ms} ms`;
       this.stop(error, { outcome: "timeout", error });
     }
-    const isOverrun = stopped !== undefined && (stopped.ending.outcome === "timeout" || asksForWait(this.controller.signal));
-    const usualMs = isOverrun && !this.isInterrupted ? limits.overrunMaxMs : workStops.waitMs;
     // A workflow waits for its aborted steps itself.
-    const waitMs = taken.workflow === undefined || this.isInterrupted ? usualMs : limits.overrunMaxMs + limits.workflowIdleMs;
+    const waitMs = limits.overrunMaxMs + (taken.workflow === undefined ? 0 : limits.workflowIdleMs);
     if (stopped !== undefined && nowMs - stopped.atMs >= waitMs) {
       this.owner.warn(`the handler of ${taken.job_id} ignores ctx.signal, and is no longer waited for`);
       this.end(stopped.ending);

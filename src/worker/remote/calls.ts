@@ -42,8 +42,8 @@ export type TakeCall = {
   readonly alive: readonly number[];
   readonly results: readonly CallResult[];
   readonly steps?: readonly CallStep[] | undefined;
-  /** The job types whose timeouts the worker reports itself, once the handler has ended (H7). */
-  readonly overrunTypes?: readonly string[] | undefined;
+  /** It reports a success even if its handler returned because of a timeout, as the Python library of 0.7.0 does. */
+  readonly mayBeCutShort?: boolean | undefined;
   readonly lightTypes?: readonly string[] | undefined;
   readonly waitMs: number;
   /** The call goes on waiting once its results are stored, and leaves new attempts to an older call of the same worker. */

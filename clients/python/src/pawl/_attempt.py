@@ -168,6 +168,8 @@ class Attempt:
         self._has_begun = self._is_withdrawn = False
         self._started_at: float | None = None
         self._reason: StopReason | None = None
+        # Whether the stop has reached the handler, which may then have returned with its work half done.
+        self._has_heard_stop = False
         self._stopped = threading.Event()
         self._lock = threading.Lock()
         self._unsent: dict[str, Any] = {}
@@ -198,10 +200,13 @@ class Attempt:
     @property
     def cancelled(self) -> bool:
         """True once the run was cancelled, timed out or went to another worker, or the worker's grace period is over."""
-        return self._reason is not None
+        if self._reason is None:
+            return False
+        self._has_heard_stop = True
+        return True
 
     def raise_if_cancelled(self) -> None:
-        if self._reason is not None:
+        if self.cancelled:
             raise Cancelled(self._reason)
 
     @overload
@@ -363,12 +368,12 @@ class Attempt:
 
     def _is_stuck(self) -> bool:
         """An attempt that is stopped to wait for room is about to return its thread."""
-        return self.cancelled and not (self._steps and self._steps.lacks_room)
+        return self._reason is not None and not (self._steps and self._steps.lacks_room)
 
     def _begin(self) -> bool:
         """After `_start_by`, another worker may have it. Ask just before the handler is called: the process can freeze at any time."""
         with self._lock:
-            self._has_begun = not self.cancelled and time.monotonic() < self._start_by
+            self._has_begun = self._reason is None and time.monotonic() < self._start_by
             return self._has_begun
 
     def _withdraw(self) -> bool:
@@ -419,6 +424,8 @@ class Attempt:
         return Report(self._token, "results", to_json({"token": self._token, "outcome": "declined"}))
 
     def _completed(self, result: object) -> Report:
+        if self._has_heard_stop:
+            return self._ended(self._stopped_outcome(), {}, {})
         if self._steps is not None or "steps" in self._sent:
             if (warning := self._steps.warning() if self._steps else unreached_warning(stored_steps(self._sent), ())) is not None:
                 self.log(f"warn {warning}")

@@ -15,7 +15,7 @@ from typing import Any
 from ._attempt import Attempt, Report, StopReason
 from ._caller import to_json
 from ._light_types import LightTypes
-from ._runner import Handler, Runner, is_async, log
+from ._runner import Handler, Runner, log
 from ._steps import Answered
 from ._workflow import WorkflowSteps
 
@@ -25,7 +25,7 @@ REPORTS_MAX_BYTES = 900 * 1024
 REPORTS_MAX_KEYS = 9000
 STEP_KEYS = 5
 WORKFLOW_STEP_KEYS = 11
-# How long an async handler that is still executing after its timeout keeps its slot, job and key.
+# How long a handler that is still executing after a stop keeps its slot, job and key.
 OVERRUN_MAX_SECONDS = 30.0
 
 
@@ -35,8 +35,7 @@ class Ledger:
         self.is_leaving = False
         #: A definition has settings that its jobs could lack.
         self.compares_settings = False
-        #: The job types whose handlers Pawl waits for after a timeout.
-        self.overrun_types = [job_type for job_type, handler in handlers.items() if is_async(handler)]
+        self.overrun_types = list(handlers)
         self._overrun_ends: dict[str, float] = {}
         #: Stuck handlers have left no thread for new attempts, so it asks for none.
         self.is_paused = False
@@ -65,16 +64,17 @@ class Ledger:
         return self.is_leaving or self.is_paused
 
     def is_running(self) -> bool:
-        return bool(self._running)
+        """Whether a handler is still waited for."""
+        return any(not attempt._is_withdrawn for attempt in list(self._running.values()))
 
     def is_empty(self) -> bool:
         with self._changed:
-            return not (self._running or self._waiting or self._reports)
+            return not (self.is_running() or self._waiting or self._reports)
 
     def cancellable(self) -> list[str]:
         """Leaves out attempts that were told to stop, or else every call would return at once to say so again."""
         with self._changed:
-            return [*self._waiting, *(token for token, attempt in self._running.items() if not attempt.cancelled)]
+            return [*self._waiting, *(token for token, attempt in self._running.items() if attempt._reason is None)]
 
     def take(self, attempts: list[dict[str, Any]], newest: int, start_by: float) -> None:
         with self._changed:
@@ -127,7 +127,7 @@ class Ledger:
             for token, attempt in [*self._running.items(), *self._waiting.items()]:
                 self._light.running(attempt.job_type, now - (attempt._started_at or now))
                 is_late = now >= attempt._hand_back_at
-                if is_late and token in self._running and not attempt.cancelled and attempt._withdraw():
+                if is_late and token in self._running and attempt._reason is None and attempt._withdraw():
                     self._report(attempt._declined())
                     self._pause("the event loop is blocked")
                 elif now >= self._overrun_ends.get(token, float("inf")) and not attempt._is_withdrawn:
@@ -200,7 +200,7 @@ class Ledger:
                 self._report(report)
             self._start_waiting()
             self.is_paused = self.is_paused and len(self._running) == self._concurrency
-            if self._warned and not self.is_paused and not any(attempt.cancelled for attempt in self._running.values()):
+            if self._warned and not self.is_paused and not any(attempt._reason for attempt in self._running.values()):
                 self._warned = ""
                 log.info("no handler is stuck any more")
 
@@ -233,8 +233,7 @@ class Ledger:
     def _stop(self, token: str, reason: StopReason) -> None:
         if token in self._waiting:
             self._report(self._waiting.pop(token)._declined())
-        elif (attempt := self._running.get(token)) is not None and not attempt.cancelled:
+        elif (attempt := self._running.get(token)) is not None and attempt._reason is None:
             attempt._stop(reason)
             self._runner.cancel(attempt)
-            if reason == "timeout" and attempt.job_type in self.overrun_types:
-                self._overrun_ends[token] = time.monotonic() + OVERRUN_MAX_SECONDS
+            self._overrun_ends[token] = time.monotonic() + OVERRUN_MAX_SECONDS

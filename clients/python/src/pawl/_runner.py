@@ -120,8 +120,8 @@ class Runner:
         self._tasks[attempt].add_done_callback(done)
 
     def _cancel_task(self, attempt: Attempt) -> None:
-        if attempt in self._tasks:
-            self._tasks[attempt].cancel()
+        if attempt in self._tasks and self._tasks[attempt].cancel():
+            attempt._has_heard_stop = True
 
     async def _await(self, attempt: Attempt) -> Report:
         return await await_handler(self._handlers[attempt.job_type], attempt) if attempt._begin() else attempt._declined()
