@@ -61,7 +61,8 @@ export type StepsAtStart = {
 /**
  * A request to continue a run later, sent as JSON in the text of a `snoozed` result. If `name` is set, the request is a sleep. Otherwise it
  * is a retry that doesn't count toward the attempt limit, and `reason` explains why it is needed. A workflow sends `seen` instead, and
- * then sleeps until one of its waits ends, unless `forMs` is 0. Its `note` says what may be wrong with that.
+ * then sleeps until one of its waits ends, unless `forMs` is 0. Its `note` says what may be wrong with that. With `awaitsRest`, it also
+ * wakes once no descendant is at work.
  */
 export type Snooze = {
   readonly name?: string | undefined;
@@ -71,6 +72,7 @@ export type Snooze = {
   readonly seen?: number | undefined;
   readonly note?: string | undefined;
   readonly ticket?: string | undefined;
+  readonly awaitsRest?: boolean | undefined;
   /** As JSON. */
   readonly progress?: string | undefined;
 };

@@ -57,6 +57,12 @@ export type WorkflowAtStart = {
   readonly timeoutMs: number;
   readonly waits: readonly WaitAtStart[];
   readonly canStop?: boolean | undefined;
+  /** How many attempts have failed since the run last got further. Without it, an error outside a step is final. */
+  readonly failures?: number | undefined;
+  /** An error has ended an attempt since then, so the handler must ask for all earlier work before it begins any more. */
+  readonly mustReplay?: boolean | undefined;
+  /** No worker has declared the run's type as a workflow. */
+  readonly isPromoted?: boolean | undefined;
 };
 
 /**
@@ -68,7 +74,17 @@ export type WorkflowNews = {
   readonly count: number;
   readonly outcomes: readonly { readonly name: string; readonly kind: OutcomeKind; readonly value?: string }[];
   readonly isCancelled?: boolean | undefined;
+  /** In response to a write without a record: a descendant is running, due or in a backoff. */
+  readonly isFamilyAtWork?: boolean | undefined;
+  /** In response to `PROMOTION`. */
+  readonly workflow?: WorkflowAtStart | undefined;
 };
+
+/**
+ * Asks to make a job's run a workflow. It has the form of a stray without a run, which a state before version 8 ignores. So a response
+ * without news means that the attempt has to use the protocol of plain steps.
+ */
+export const PROMOTION = { kind: "stray", name: "promotion", value: "", durationMs: 0 } as const;
 
 /** What every write of a workflow adds: how many outcomes the attempt has, and for how long its steps in flight may still run. */
 export type WorkflowSync = {

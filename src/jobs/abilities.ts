@@ -8,6 +8,8 @@ export const abilityBit = Object.fromEntries(abilities.map((name, at) => [name, 
 export const HOOK_BITS = abilityBit.onFailure | abilityBit.onCancel;
 /** A run with one of these marks continues only on a node that has the same ability. */
 export const BINDING_BITS = abilityBit.workflow;
+/** Marks a run that became a workflow at its first step. No node declares it, and any node with steps can continue the run. */
+export const PROMOTED_BIT = 1 << 4;
 
 const byOffer = new WeakMap<NodeOffer, ReadonlyMap<string, number>>();
 

@@ -9,9 +9,10 @@ import { limits } from "../limits.ts";
 import { durableMax } from "./capacity.ts";
 import type { State } from "./state.ts";
 import type { Space } from "./tables/groups.ts";
-import { isWorkflow, waitsAtStart, waitsOf } from "./waits.ts";
+import { isPromoted, isWorkflow, waitsAtStart, waitsOf } from "./waits.ts";
 import { runKind } from "./tables/livetable.ts";
 import { required, type StepLog } from "./tables/steplogs.ts";
+import type { WorkflowAtStart } from "../definition/workflows.ts";
 
 export function logOf({ live, steps }: State, slot: number): StepLog | undefined {
   return live.kindOf(slot) === runKind.plain ? undefined : required(steps.find(live.sequence[slot] as number));
@@ -42,7 +43,9 @@ export function countedAttempts(state: State, slot: number): number {
 /** Returns undefined if a failure of the running attempt would be retried. */
 export function lastAttemptOf(state: State, slot: number): LastAttempt | undefined {
   const { delivery, retry } = state.classOfLive(slot);
-  if (delivery === "at_most_once" || retry.maxAttempts === 1 || isWorkflow(state, slot)) return "always";
+  if (delivery === "at_most_once" || retry.maxAttempts === 1) return "always";
+  // That holds for a workflow on a worker of 0.7.0. Newer ones count its `failures`.
+  if (isWorkflow(state, slot) && !isPromoted(state.live.abilitiesOf(slot))) return "always";
   return countedAttempts(state, slot) >= retry.maxAttempts ? "unless_step" : undefined;
 }
 
@@ -85,14 +88,22 @@ export function stepsAtStart(state: State, slot: number): StepsAtStart | undefin
   const told = log && isWorkflow(state, slot) ? log.extras?.told : undefined;
   const all = log === undefined ? [] : state.steps.stepsOf(log);
   const stored = all.slice(0, told).map(({ name, kind, value }) => ({ name, kind, value }));
-  const { retry, timeoutMs } = state.classOfLive(slot);
-  const workflow = log && isWorkflow(state, slot) && { retry, timeoutMs, waits: waitsAtStart(state, log), canStop: true };
+  const workflow = log && isWorkflow(state, slot) && workflowAtStart(state, slot, log);
   return {
     key: executionId(state.idSpace, log?.root ?? (state.live.sequence[slot] as number)),
     stored,
     mustAsk: asks,
     ...(workflow && { workflow }),
   };
+}
+
+export function workflowAtStart(state: State, slot: number, log: StepLog): WorkflowAtStart {
+  const { retry, timeoutMs } = state.classOfLive(slot);
+  const own = { retry, timeoutMs, waits: waitsAtStart(state, log), canStop: true };
+  if (!supports(state, "oneSetOfRules")) return own;
+  const failures = Math.max(0, countedAttempts(state, slot) - 1);
+  const mustReplay = failures > 0 || log.extras?.hasThrown === true;
+  return { ...own, failures, ...(mustReplay && { mustReplay }), ...(isPromoted(state.live.abilitiesOf(slot)) && { isPromoted: true }) };
 }
 
 /** Estimates how many bytes a run's stored steps add to the message that starts its next attempt. */

@@ -4,12 +4,17 @@ import { digest } from "../base/checksum.ts";
 import { executionId } from "../base/token.ts";
 import type { TimelineStep } from "../definition/steps.ts";
 import type { CallOutcome, WaitAtStart } from "../definition/workflows.ts";
-import { abilityBit } from "./abilities.ts";
+import { PROMOTED_BIT, abilityBit } from "./abilities.ts";
 import type { State } from "./state.ts";
 import type { LoggedStep, OpenWait, StepLog } from "./tables/steplogs.ts";
 
 export function isWorkflow({ live }: State, slot: number): boolean {
-  return (live.abilitiesOf(slot) & abilityBit.workflow) !== 0;
+  return (live.abilitiesOf(slot) & (abilityBit.workflow | PROMOTED_BIT)) !== 0;
+}
+
+/** Whether a run with these marks is a workflow only because it has used a step. */
+export function isPromoted(marks = 0): boolean {
+  return (marks & (abilityBit.workflow | PROMOTED_BIT)) === PROMOTED_BIT;
 }
 
 export function waitsOf({ extras }: StepLog): readonly OpenWait[] {

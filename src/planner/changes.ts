@@ -41,7 +41,7 @@ import { servedOnNodeSince } from "../jobs/everynode.ts";
 import { ByteWriter } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
-import { signalCommand, withCallsJudged } from "./workflow-changes.ts";
+import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workflow-changes.ts";
 import { labelsAfterSet, relabeled, withParentsKeep } from "./inherited.ts";
 import { withLabels } from "../jobs/families/inheritance.ts";
 import { eraseFields } from "../jobs/erasure-commands.ts";
@@ -103,7 +103,7 @@ export function planChange(
   if (change.kind === "pod") return { settle: undefined, command: { kind: "pod", key, text: JSON.stringify(change.write) } };
   if (change.kind === "store_steps") {
     const { session = 0, declaresLargeValues } = change;
-    const writes = withCallsJudged(state, change.writes).map((write) => withParentsKeep(state, write));
+    const writes = withCallsJudged(state, withOldestSignalsFirst(state, change.writes)).map((write) => withParentsKeep(state, write));
     return { settle: undefined, command: { kind: "storeSteps", key, session, writes, declaresLargeValues } };
   }
   if (change.kind === "signal") {

@@ -11,6 +11,7 @@ import type { State } from "../jobs/state.ts";
 import { findEnded } from "../jobs/tables/endedrows.ts";
 import type { SignalChange } from "../jobs/views/runchanges.ts";
 import { limits } from "../limits.ts";
+import type { WaitRequest } from "../definition/workflows.ts";
 
 /** `create` gives the fields and due time of the job that the signal starts. */
 export function signalCommand(
@@ -39,6 +40,29 @@ export function withCallsJudged({ principals }: State, writes: readonly StepWrit
     const denied = isAllowed ? undefined : `its worker's token, ${who}, lacks the grant jobs:write@${spec.namespace}`;
     return { ...write, step: { ...step, child: { spec, denied, by: { ...by, index: principals.indexOf(by.number) } } } };
   });
+}
+
+/**
+ * Reorders the waits for signals that an attempt opens together, so that they take early signals in their order of arrival (H40b). A signal
+ * that the leader hasn't applied yet isn't confirmed, so nobody can count on its order.
+ */
+export function withOldestSignalsFirst(state: State, writes: readonly StepWrite[]): readonly StepWrite[] {
+  const places = [...writes.keys()].filter((at) => writes[at]?.step?.kind === "signal");
+  if (places.length < 2) return writes;
+  const ordered = [...writes];
+  for (const [sequence, own] of Map.groupBy(places, (at) => writes[at]?.sequence ?? 0)) {
+    const key = own.length < 2 ? undefined : state.steps.find(sequence)?.extras?.mailbox;
+    if (key === undefined) continue;
+    const { unread } = state.mailboxes.find(key);
+    const rankOf = (at: number): number => {
+      const { name, topics = [name] } = writes[at]?.step as WaitRequest;
+      const rank = unread.findIndex(({ topic }) => topics.includes(topic));
+      return rank === -1 ? unread.length : rank;
+    };
+    const ranked = own.map((at) => ({ at, rank: rankOf(at) })).sort((one, other) => one.rank - other.rank);
+    for (const [index, { at }] of ranked.entries()) ordered[own[index] as number] = writes[at] as StepWrite;
+  }
+  return ordered;
 }
 
 /** When children next have to be cancelled, by the cluster's clock. */

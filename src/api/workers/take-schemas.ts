@@ -47,6 +47,7 @@ const result = input({
   until: optional(Type.String({ description: "With `snoozed`, the time to wake, instead of `retry_after`" })),
   seen,
   ticket: optional(Type.String({ maxLength: 64, description: "With `seen`, a random text that lets you report a `stray` later" })),
+  awaits_rest: optional(Type.Boolean({ description: "With `seen`, also wakes it once no descendant is at work. Needs `failures`" })),
   note: optional(Type.String({ description: "With `seen`, what may be wrong with the wait. Needs `can_stop`" })),
   progress: optional(Type.Unknown({ description: "With `seen`, what callers see while the run waits" })),
   duration_ms: optional(Type.Number({ minimum: 0 })),
@@ -112,20 +113,31 @@ const outcomes = Type.Array(Type.Object({ name: text, kind: Type.Enum(stepKinds)
 const [integer, flag] = [Type.Integer(), optional(Type.Boolean())];
 
 // oxfmt-ignore
-const workflow = Type.Object({
-  outcomes,
+const workflowFields = {
   waits: Type.Array(Type.Object({
     name: text, kind: Type.Enum(waitKinds), in_ms: optional(integer), tries: optional(integer), unknown: flag,
     topics: optional(Type.Array(text)), stops: stoppedCalls,
   })),
   can_stop: flag,
+  failures: optional(Type.Integer({ description: "How many attempts have failed since the run last stored a step or waited" })),
+  must_replay: optional(Type.Boolean({ description: "Begin nothing until the handler has asked for every earlier step and call" })),
   retry: Type.Object({
     max_attempts: integer, backoff: Type.Enum(["exponential", "fixed"]), initial_ms: integer, max_ms: integer, multiplier: Type.Number(),
     jitter: Type.Number(),
   }),
-}, { description: "A workflow's run has this instead of `steps`" });
+};
 
-const news = Type.Object({ from: integer, count: integer, outcomes, cancelled: flag });
+const workflow = Type.Object({ outcomes, ...workflowFields }, { description: "A workflow's run has this instead of `steps`" });
+const forLibraries = { description: "For Pawl's libraries, which make a job's run a workflow at its first step. Other workers ignore it" };
+
+const news = Type.Object({
+  from: integer,
+  count: integer,
+  outcomes,
+  cancelled: flag,
+  family_at_work: optional(Type.Boolean({ description: "After a write without a name: a descendant is running, due or in a backoff" })),
+  promoted: optional(Type.Object({ ...workflowFields, timeout_ms: integer }, forLibraries)),
+});
 
 // oxfmt-ignore
 const attempt = Type.Object({
@@ -141,6 +153,7 @@ const attempt = Type.Object({
   heartbeat_timeout_ms: optional(Type.Integer({ minimum: 0 })),
   steps: optional(Type.Array(Type.Object({ name: text, kind: Type.Enum(jobStepKinds), value: text }), { description: "Don't run these" })),
   workflow: optional(workflow),
+  promoted: optional(Type.Object(workflowFields, forLibraries)),
   large_values: optional(Type.Boolean({ description: "Its result and steps can have up to 256 KiB each" })),
   chosen_settings: optional(Type.Array(text, { description: "With this feature: the job's fields that aren't at their defaults" })),
   step_key: optional(Type.String({ description: "The start of each step's key. Default: execution_id" })),

@@ -160,7 +160,8 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
   const { result, omission, largeResult, warning, error, refusal } = validReport(sent);
   if (outcome === "snoozed" && sent.seen !== undefined) {
     const [{ seen, ticket }, { progress, warning: note }] = [sent, validReport({ progress: sent.progress, warning: sent.note })];
-    return { token, outcome, durationMs, snooze: { seen, ticket, progress, note, forMs: after === undefined ? undefined : 0 } };
+    const rest = sent.awaits_rest === true && { awaitsRest: true };
+    return { token, outcome, durationMs, snooze: { seen, ticket, progress, note, forMs: after === undefined ? undefined : 0, ...rest } };
   }
   if (outcome === "snoozed") {
     // Job code chooses the name and the time, so a bad one fails only this run.
@@ -204,7 +205,7 @@ export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "t
     leave: taken.mayLeave,
     ...(taken.timedOut && { timed_out: taken.timedOut.map(({ token, error }) => ({ token: tokenText(token, SHARD), error })) }),
     features: FEATURES,
-    ...(taken.steps && { steps: taken.steps.map(sentVerdict) }),
+    ...(taken.steps && { steps: taken.steps.map(sentVerdict) as NonNullable<TakeReply["steps"]> }),
     ...(starts && { valid_for_ms: starts.notAfterMs }),
   };
 }

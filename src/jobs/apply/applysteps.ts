@@ -15,9 +15,11 @@ import { ending, suspendExecution } from "./executions.ts";
 import { changeKind, openLog } from "./steplife.ts";
 import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
 import { addStep, countSnooze, endRun, isUnwanted, type StepProblem } from "./step-attempts.ts";
-import { isWorkflow } from "../waits.ts";
-import { failStray, storeForWorkflow, suspendWorkflow } from "./workflows.ts";
+import { isPromoted, isWorkflow } from "../waits.ts";
+import { failStray, promote, sleepAsPlainRun, storeForWorkflow, suspendWorkflow } from "./workflows.ts";
 import { supports } from "../../base/state-versions.ts";
+import { PROMOTION } from "../../definition/workflows.ts";
+import { wakeRested } from "../families/activity.ts";
 
 type Refusal = Omit<RefusedJob, "at">;
 
@@ -38,7 +40,10 @@ export function applyStoreSteps(state: State, body: ByteReader, index: number): 
   for (let at = 0; at < writes.length; at++) {
     const write = writes[at] as StepWrite;
     const slot = runningSlot(state, write);
-    if (write.step?.kind === "stray") failStray(state, write, write.step);
+    if (isPromotion(write) && supports(state, "oneSetOfRules")) {
+      if (slot === 0) refusals.push({ at, ...OUTDATED });
+      else news.push({ at, ...promote(state, slot, write) });
+    } else if (write.step?.kind === "stray") failStray(state, write, write.step);
     else if (slot === 0 || !isWorkflow(state, slot) || isAskingForRoom(write)) {
       const refusal = slot === 0 ? OUTDATED : store(state, slot, write);
       if (refusal !== undefined) refusals.push({ at, ...refusal });
@@ -67,6 +72,10 @@ function runningSlot(state: State, { sequence, token }: StepWrite): number {
   const { live } = state;
   const slot = live.find(sequence);
   return slot === 0 || live.token[slot] !== token || !state.occupies(slot) ? 0 : slot;
+}
+
+function isPromotion({ step }: StepWrite): boolean {
+  return step?.kind === PROMOTION.kind && step.name === PROMOTION.name;
 }
 
 function isAskingForRoom({ step, seen }: StepWrite): boolean {
@@ -148,6 +157,7 @@ export function settleSnoozed(state: State, slot: number, text: string): void {
   if (snooze.seen !== undefined && isWorkflow(state, slot)) return suspendWorkflow(state, slot, snooze);
   if (isUnwanted(state, slot)) return endRun(state, slot, ending.cancelled, "cancelled before its sleep began");
   const { name, forMs, untilMs, reason } = snooze;
+  if (name !== undefined && isPromoted(live.abilitiesOf(slot))) return sleepAsPlainRun(state, slot, { ...snooze, name });
   const askedMs = typeof untilMs === "number" ? untilMs : clockMs + (typeof forMs === "number" ? forMs : Number.NaN);
   const wakeAtMs = Math.ceil(Math.max(clockMs, askedMs));
   const problem = snoozeProblem(state, slot, name, wakeAtMs);
@@ -155,6 +165,7 @@ export function settleSnoozed(state: State, slot: number, text: string): void {
   const times = { attempt: live.attempt[slot] as number, startAtMs: clockMs, endAtMs: wakeAtMs };
   if (name !== undefined && append(state, slot, { name, kind: "sleep", value: "", ...times }) !== undefined) return;
   if (!countSnooze(state, slot)) return;
+  if (isWorkflow(state, slot) && supports(state, "oneSetOfRules")) changeExtras(state, slot, (extras) => (extras.hasThrown = true));
   const noteKey = coldKeys.note(live.sequence[slot] as number);
   if (name === undefined && typeof reason === "string") {
     state.cold.put(noteKey, utf8Bytes(reason.slice(0, limits.errorTextMaxBytes)));
@@ -162,6 +173,7 @@ export function settleSnoozed(state: State, slot: number, text: string): void {
   } else if (times.attempt > 1) state.cold.del(noteKey);
   if (name !== undefined) uncacheDefinition(state, live.job[slot] as number);
   suspendExecution(state, slot, wakeAtMs, name !== undefined);
+  wakeRested(state, state.ties.of(live.job[slot] as number).parent?.root);
 }
 
 function snoozeProblem(state: State, slot: number, name: string | undefined, wakeAtMs: number): string | undefined {

@@ -51,7 +51,7 @@ import { countLostNode } from "./failing.ts";
 import { skipsPause } from "../key-order.ts";
 import { isSuspect } from "../suspects.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
-import { isWorkflow } from "../waits.ts";
+import { isPromoted, isWorkflow } from "../waits.ts";
 import { hasRunRoom } from "../run-room.ts";
 import { declaredAbilities } from "../abilities.ts";
 import { addHook, hookOf, owesOnCancel, unblock, yieldToSiblings } from "../families/hooks.ts";
@@ -125,7 +125,7 @@ export function startExecution(state: State, slot: number, node: NodeRow): void 
   const declared = supports(state, "abilities") ? declaredAbilities(node.offer, spec.jobType) : 0;
   if (declared !== 0) live.setAbilities(slot, live.abilitiesOf(slot) | declared);
   live.timerAtMs[slot] = state.clockMs + spec.timeoutMs + limits.timeoutGraceMs;
-  if (declared !== 0 && isWorkflow(state, slot)) beginWorkflowAttempt(state, slot);
+  if ((declared !== 0 || isPromoted(live.abilitiesOf(slot))) && isWorkflow(state, slot)) beginWorkflowAttempt(state, slot);
   state.armLive(slot);
   live.rows.touch(slot);
   countAt(node, spec, 1);

@@ -4,7 +4,7 @@ import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { dropDeadLetter, findDeadLetter } from "../tables/deadletters.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isWorkflow } from "../waits.ts";
+import { isPromoted, isWorkflow } from "../waits.ts";
 import { cancelLive } from "./executions.ts";
 import { supports } from "../../base/state-versions.ts";
 import { triggerRepeats } from "../repeats.ts";
@@ -13,13 +13,18 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { salvageMailbox } from "./mail.ts";
 import { attachMailbox } from "./steplife.ts";
 
-/** Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. */
-export function restartProblem(state: State, job: number, jobId: string): Reply | undefined {
-  const { jobs } = state;
+/**
+ * Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. A set may replace
+ * the run of a job that merely uses steps, because debouncing needs that.
+ */
+export function restartProblem(state: State, job: number, jobId: string, isSet = false): Reply | undefined {
+  const { jobs, live, steps } = state;
+  const counts = (marks: number | undefined): boolean => !isSet || !isPromoted(marks);
   if (job !== 0 && (!jobs.has(job, jobFlags.oneShot) || jobs.has(job, jobFlags.deleted))) return undefined;
   const mayBeDead = job === 0 ? state.deadLetters > 0 : jobs.has(job, jobFlags.dead);
-  const isDead = mayBeDead && findDeadLetter(state, jobId)?.steps?.isWorkflow === true;
-  if (!isDead && begunRuns(state, job).length === 0) return undefined;
+  const letter = mayBeDead ? findDeadLetter(state, jobId) : undefined;
+  const isDead = letter?.steps?.isWorkflow === true && counts(steps.find(letter.sequence)?.extras?.abilities);
+  if (!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))) return undefined;
   const instead = isDead ? "has failed; redrive it to go on" : "is under way; wake or signal it to go on";
   return {
     kind: "refused",

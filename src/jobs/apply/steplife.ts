@@ -19,7 +19,7 @@ import { emptyLog, required, stepCount, type LoggedStep, type OpenWait, type Ste
 import type { RedriveChoice } from "../commandtypes.ts";
 import { limits } from "../../limits.ts";
 import { abilityBit } from "../abilities.ts";
-import { isFailedStep, timelineStep, waitsOf } from "../waits.ts";
+import { isFailedStep, isPromoted, timelineStep, waitsOf } from "../waits.ts";
 import { workflowRedriveProblem } from "../families/redrives.ts";
 import { endTimers, setWaits } from "./waits.ts";
 import { joinedWarnings } from "../warnings.ts";
@@ -54,10 +54,10 @@ function adopt(state: State, slot: number, log: StepLog): StepLog {
 /** How much later than its timeout an attempt of a workflow must have reported. */
 export const WORKFLOW_EXTRA_MS = limits.overrunMaxMs + limits.workflowDeadlineSlackMs;
 
-/** Called when an attempt starts, after it got its deadline. */
+/** Called when an attempt starts, after it got its deadline, or when it makes its run a workflow. */
 export function beginWorkflowAttempt(state: State, slot: number): void {
   const log = openLog(state, slot);
-  log.extras = { ...log.extras, isWorkflow: true, ticket: undefined, abilities: state.live.abilitiesOf(slot) };
+  log.extras = { ...log.extras, isWorkflow: true, ticket: undefined, awaitsRest: undefined, abilities: state.live.abilitiesOf(slot) };
   endTimers(state, log);
   log.extras.told = stepCount(log);
   state.steps.write(state.live.sequence[slot] as number, log);
@@ -166,12 +166,14 @@ export function resumeLog(state: State, slot: number, failed: number, log: StepL
   if (isWorkflow) {
     const afresh = (wait: OpenWait): OpenWait => (wait.kind === "retry" ? { ...wait, tries: 0, attempt: 0, untilMs: state.clockMs } : wait);
     setWaits(log, waitsOf(log).map(afresh));
-    state.live.setAbilities(slot, abilityBit.workflow | (log.extras?.abilities ?? 0));
+    const marks = log.extras?.abilities ?? 0;
+    state.live.setAbilities(slot, isPromoted(marks) ? marks : marks | abilityBit.workflow);
     const family = log.extras?.hasFamily === true ? state.families.find(log.root) : undefined;
     const permitted = supports(state, "families") && { named: retry };
     if (family !== undefined) state.families.write({ ...family, ...permitted, sequence: state.live.sequence[slot] as number });
   }
-  adopt(state, slot, { ...log, snoozes: 0, forgiven: 0, extras: log.extras && { ...log.extras, fault: undefined, retries: undefined } });
+  const extras = log.extras && { ...log.extras, fault: undefined, retries: undefined, hasThrown: undefined };
+  adopt(state, slot, { ...log, snoozes: 0, forgiven: 0, extras });
 }
 
 function forget(state: State, log: StepLog, stored: readonly LoggedStep[], failures: ReadonlySet<LoggedStep>): void {

@@ -176,7 +176,7 @@ function upsert(state: State, asked: Request, index: number): Outcome {
   const outcome = outcomeWithoutChange(state, target, request.added.fields.specJson) ?? roomProblem(state, target, request);
   if (outcome !== undefined) return outcome;
   const [isRestart, isUnique] = [request.mode?.restart === true, request.mode?.ifExists === "keep_unfinished"];
-  const begun = isRestart || isUnique ? undefined : restartProblem(state, target.job, request.added.jobId);
+  const begun = isRestart || isUnique ? undefined : restartProblem(state, target.job, request.added.jobId, true);
   if (begun !== undefined) return begun;
   const { jobs } = state;
   const wasDeleted = jobs.has(target.job, jobFlags.deleted);

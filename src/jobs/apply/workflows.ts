@@ -8,20 +8,53 @@ import { stepLabel, stepNameProblem, stepSizeProblem, type Snooze, type StepReco
 import { IO_OUTSIDE_STEPS, waitLabel, type WaitRequest, type WorkflowNews } from "../../definition/workflows.ts";
 import { limits } from "../../limits.ts";
 import type { State } from "../state.ts";
-import { logOf } from "../steps.ts";
+import { logOf, workflowAtStart } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { uncacheDefinition } from "../tables/definitionrows.ts";
-import { runKind } from "../tables/livetable.ts";
+import { liveState, runKind } from "../tables/livetable.ts";
 import { stepCount, type OpenWait, type StepLog } from "../tables/steplogs.ts";
-import { byDeadline, isFailedStep, isWorkflow, pendingWaits, waitsOf } from "../waits.ts";
+import { byDeadline, childId, isFailedStep, isPromoted, isWorkflow, pendingWaits, waitsOf } from "../waits.ts";
 import { addStep, countSnooze, endRun, isUnwanted, type StepProblem } from "./step-attempts.ts";
 import { ending, suspendExecution } from "./executions.ts";
-import { WORKFLOW_EXTRA_MS, changeKind, openLog } from "./steplife.ts";
-import { endTimers, setWaits } from "./waits.ts";
+import { WORKFLOW_EXTRA_MS, beginWorkflowAttempt, changeKind, openLog } from "./steplife.ts";
+import { endTimers, endWait, setWaits } from "./waits.ts";
 import { openCall } from "../families/calls.ts";
 import { readEarlySignal, topicProblem } from "./mail.ts";
 import { supports } from "../../base/state-versions.ts";
 import { openStop, stoppedByAttempt } from "../families/stops.ts";
+import { PROMOTED_BIT } from "../abilities.ts";
+import { hasWorkBelow, wakeRested } from "../families/activity.ts";
+import { jobFlags } from "../tables/jobtable.ts";
+import { findChild } from "../families/relatives.ts";
+
+/** Makes the run of a job a workflow, as its handler begins its first step or sleep. */
+export function promote(state: State, slot: number, write: StepWrite): WorkflowNews {
+  if (!isWorkflow(state, slot)) {
+    state.live.setAbilities(slot, state.live.abilitiesOf(slot) | PROMOTED_BIT);
+    beginWorkflowAttempt(state, slot);
+    state.armLive(slot);
+  }
+  const news = storeForWorkflow(state, slot, [{ ...write, step: undefined }], limits.workflowNewsMaxBytes) as WorkflowNews;
+  return { ...news, workflow: workflowAtStart(state, slot, openLog(state, slot)) };
+}
+
+/** A worker that knows only plain steps may continue a promoted run. It reports a sleep as it ends its attempt. */
+export function sleepAsPlainRun(state: State, slot: number, { name, forMs, untilMs }: Snooze & { readonly name: string }): void {
+  const log = openLog(state, slot);
+  const isOver = state.steps.has(log, { name, kind: "sleep" });
+  const seen = stepCount(log);
+  const problem = record(state, slot, log, { kind: "sleep", name, value: "", durationMs: 0, forMs, untilMs }, false);
+  state.steps.write(state.live.sequence[slot] as number, log);
+  if (problem === undefined) suspendWorkflow(state, slot, { seen, ...(isOver && { forMs: 0 }) });
+  else endRun(state, slot, ending.failed, problem.message);
+}
+
+/** A set lets the attempt of a job go on until it would sleep, whether or not the job uses steps. */
+function mustStop(state: State, slot: number): boolean {
+  const { live, jobs } = state;
+  if (!isPromoted(live.abilitiesOf(slot))) return isUnwanted(state, slot);
+  return live.state[slot] === liveState.cancelling || jobs.has(live.job[slot] as number, jobFlags.deleted);
+}
 
 /** Applies a running attempt's writes, in order. The first that is refused fails the run. News can have about `bytesMax` of values. */
 export function storeForWorkflow(
@@ -32,7 +65,7 @@ export function storeForWorkflow(
 ): WorkflowNews | (StepProblem & { readonly from: number }) {
   const { live } = state;
   const log = openLog(state, slot);
-  const isCancelled = isUnwanted(state, slot);
+  const isCancelled = mustStop(state, slot);
   endTimers(state, log);
   if (supports(state, "stoppingWork") && writes.some((write) => write.stopsOnFailure)) log.extras = { ...log.extras, stopsOnFailure: true };
   for (const [from, { step }] of writes.entries()) {
@@ -47,7 +80,9 @@ export function storeForWorkflow(
   renewDeadline(state, slot, Math.max(...writes.map(({ timeoutMs = 0 }) => timeoutMs)));
   const count = stepCount(log);
   const from = Math.max(0, Math.min(count, writes.at(-1)?.seen ?? count));
-  return { from, count, outcomes: outcomesFrom(state, slot, log, from, bytesMax), ...(isCancelled && { isCancelled }) };
+  const isFamilyAtWork = writes.at(-1)?.step === undefined && supports(state, "oneSetOfRules") && hasWorkBelow(state, log);
+  const outcomes = outcomesFrom(state, slot, log, from, bytesMax);
+  return { from, count, outcomes, ...(isCancelled && { isCancelled }), ...(isFamilyAtWork && { isFamilyAtWork }) };
 }
 
 function outcomesFrom({ live, steps }: State, slot: number, log: StepLog, from: number, bytesMax: number): WorkflowNews["outcomes"] {
@@ -91,9 +126,20 @@ function record(state: State, slot: number, log: StepLog, step: StepRecord, isCa
   }
   if (isCancelled || state.steps.has(log, { name: step.name, kind: step.kind === "retry" ? "step" : step.kind })) return undefined;
   if (stoppedByAttempt(state, slot, log).includes(label)) return undefined;
+  if (step.kind === "call" && step.forMs === 0 && open !== undefined && supports(state, "oneSetOfRules")) {
+    return void stopChild(state, log, open);
+  }
   return open === undefined || step.kind === "retry" || open.blocked !== undefined
     ? openWait(state, slot, log, step, { ...times, open })
     : undefined;
+}
+
+/** A call that is repeated without any time left cancels its child, as its deadline would. */
+function stopChild(state: State, log: StepLog, wait: OpenWait): void {
+  const { job } = findChild(state, log.root, wait.name);
+  if (job !== 0 && wait.blocked === undefined) return state.ties.change(job, { deadlineMs: state.clockMs });
+  const outcome = { status: "cancelled", job_id: childId(state, log.root, wait.name), error: "it was stopped before it could be created" };
+  if (wait.blocked !== undefined) endWait(state, log, wait, JSON.stringify(outcome));
 }
 
 function without(log: StepLog, wait: OpenWait | undefined): OpenWait[] {
@@ -154,7 +200,7 @@ function noteFault({ live, steps }: State, slot: number, log: StepLog, name: str
 }
 
 /** The run sleeps until its earliest deadline. It is due at once if the log has more than the attempt has seen, so no wake-up is lost. */
-export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticket, progress, note }: Snooze): void {
+export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticket, progress, note, awaitsRest }: Snooze): void {
   const { live, clockMs, cold } = state;
   if (isUnwanted(state, slot)) return endRun(state, slot, ending.cancelled, "cancelled between two steps");
   if (!countSnooze(state, slot)) return;
@@ -164,10 +210,16 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   const isJson = orElse(() => JSON.parse(textWithin(progress, limits.progressMaxBytes) ?? "") !== undefined, false);
   log.extras = { ...log.extras, ticket: textWithin(ticket, limits.stepNameMaxBytes), ...(isJson && { progress }) };
   if (supports(state, "stoppingWork")) log.extras = { ...log.extras, note: textWithin(note, limits.errorTextMaxBytes), stopped: undefined };
+  const isHeld = awaitsRest === true && supports(state, "oneSetOfRules");
+  if (supports(state, "oneSetOfRules")) {
+    // The handler has got past whatever failed its earlier attempts.
+    log.forgiven = Math.max(0, (live.attempt[slot] as number) - live.lossesOf(slot) - log.snoozes);
+    log.extras = { ...log.extras, hasThrown: undefined, awaitsRest: isHeld || undefined };
+  }
   state.steps.write(sequence, log);
   const pending = pendingWaits(state, slot, log);
   const timed = byDeadline(pending);
-  const isDue = seen !== stepCount(log) || forMs === 0 || pending.length === 0;
+  const isDue = seen !== stepCount(log) || forMs === 0 || (isHeld ? !hasWorkBelow(state, log) : pending.length === 0);
   const wakeAtMs = isDue ? clockMs : Math.max(clockMs, timed[0]?.untilMs ?? clockMs + limits.sleepMaxMs);
   const backoff = timed.find(({ kind }) => kind === "retry");
   const error = backoff && `${waitLabel(backoff)}: ${backoff.error}`;
@@ -176,6 +228,7 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   if (error !== undefined) state.events.attemptErrors.add(live.token[slot] as number, error);
   else if (!isDue) uncacheDefinition(state, live.job[slot] as number);
   suspendExecution(state, slot, wakeAtMs, backoff === undefined);
+  wakeRested(state, state.ties.of(live.job[slot] as number).parent?.root);
 }
 
 function textWithin(text: unknown, maxChars: number): string | undefined {

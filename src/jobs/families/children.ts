@@ -21,6 +21,7 @@ import { escapeBytes } from "../../definition/large-values.ts";
 import { enlargedBytes } from "../results.ts";
 import { limits } from "../../limits.ts";
 import { utf8Length } from "../../definition/steps.ts";
+import { wakeRested } from "./activity.ts";
 
 const BEYOND_CHILDREN = `a run gets ${limits.largeValuesMaxBytes} bytes of children's results with large_values; read this one by its id`;
 
@@ -63,6 +64,7 @@ export function reportChild(state: State, job: number, { status, ...details }: O
     own.children = own.children.filter((each) => each !== job);
     own.doomed &&= own.doomed.filter((each) => each !== job);
   });
+  wakeRested(state, root);
 }
 
 /** Counts a child's result, unless the parent has no room for it (H47). The caller must write the family afterward. */

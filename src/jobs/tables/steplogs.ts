@@ -71,6 +71,11 @@ export type LogExtras = {
   escapeBytes?: number;
   /** The calls that the attempt with this token has stopped. */
   stopped?: { readonly token: number; readonly labels: readonly string[] } | undefined;
+  // Since state version 8. Both describe how the last attempt asked to go on.
+  /** It has a call to begin once no descendant is at work. */
+  awaitsRest?: true | undefined;
+  /** Its handler threw a `Retry` that doesn't count. */
+  hasThrown?: true | undefined;
 };
 
 /**
