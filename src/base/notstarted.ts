@@ -15,6 +15,9 @@ export function wasNeverStarted({ attempt, losses, error }: RunCounts): boolean 
 
 export const NO_ROOM_FOR_STEPS = "no room for its steps yet";
 
+/** Starts the error of an attempt that its worker hands back, so that one with newer code can take it (H16.17). */
+export const UNREADABLE = "can't read the payload";
+
 const UNSENT = "request not sent: ";
 /** Why else a node hands back a request: its circuit breaker is open, or it is a worker that is too old. */
 const HELD_BACK = [/^\S+ not attempted because \d+ connections in a row failed; /, /^the worker \S+ runs an older version of Pawl /];

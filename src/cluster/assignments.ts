@@ -19,6 +19,7 @@ import { limits } from "../limits.ts";
 import type { CallResult, OwnAttempt, TimedOut } from "../worker/remote/calls.ts";
 import { pinned, startBatch } from "../worker/session.ts";
 import type { StartBatch } from "../worker/types.ts";
+import { isAtMostOnce } from "../jobs/delivery.ts";
 
 export type CallClocks = { readonly nowMs: number; readonly wallMs: number };
 
@@ -242,7 +243,7 @@ export class Assignments {
       return this.write(assigned, isFinal ? resultOutcome.gaveUp : resultOutcome.failed, startAtMs, error, clocks, retryAfterMs);
     }
     // An interrupted at-most-once job may have partly run. Report a timeout, which ends the run as unknown.
-    const isUnsure = outcome === "interrupted" && this.state.classOfLive(assigned.slot).delivery === "at_most_once";
+    const isUnsure = outcome === "interrupted" && isAtMostOnce(this.state, assigned.slot);
     if (outcome === "timeout" || isUnsure) return this.write(assigned, resultOutcome.timeout, startAtMs, error, clocks, retryAfterMs);
     const why = result.error ?? `${outcome} by its worker`;
     this.write(assigned, resultOutcome.notStarted, 0, why, clocks, result.retryAfterMs || limits.takeGivenBackMs);

@@ -7,10 +7,10 @@ import { policyFields, valuesOf } from "./table.ts";
 
 const { retry } = valuesOf(policyFields, "default") as Pick<ClassSpec, "retry">;
 
-/** By their names in the API. */
-export function chosenSettings({ class: own, namespace, keep }: SpecSettings): string[] {
+/** By their names in the API. `deliverOnce` is that of the run, which its worker can decide too. */
+export function chosenSettings({ class: own, namespace, keep }: SpecSettings, deliverOnce = false): string[] {
   const isChosen = {
-    delivery: own.delivery === "at_most_once",
+    delivery: deliverOnce || own.delivery === "at_most_once",
     retry: own.retry.maxAttempts !== retry.maxAttempts || own.retry.initialMs !== retry.initialMs,
     timeout: own.timeoutMs !== limits.timeoutDefaultMs,
     heartbeat_timeout: own.heartbeatMs !== undefined,

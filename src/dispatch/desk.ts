@@ -28,6 +28,7 @@ import type { LeaderMessage, Refused, WorkerMessage } from "./messages.ts";
 import { runTimes } from "./runtimes.ts";
 import { sessionEndText, type EndedSession } from "./session-ends.ts";
 import { unconfirmedStarts } from "./unconfirmed.ts";
+import { isUnreadable, unreadablePauseMs } from "./unreadable.ts";
 
 /** What became of results beside verdicts, for as long as who made this lives. `refused`: by whose or which attempt they were of. */
 export class ResultCounts {
@@ -337,6 +338,11 @@ export class LeaderDesk {
       // The attempt may outlive this result, and then has another.
       if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
       if (runs) this.fitness.ended(slot, item.outcome, nowMs);
+      if (runs && isUnreadable(item)) {
+        const pauseMs = unreadablePauseMs(this.state, slot);
+        if (pauseMs === undefined) item.outcome = resultOutcome.gaveUp;
+        item.retryAtMs = pauseMs === undefined ? 0 : item.endAtMs + pauseMs;
+      }
       const isUnsent = item.outcome === resultOutcome.unsent;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout || isUnsent;
       // A distance: both instants are of the node's clock, which may be another time than the leader's.

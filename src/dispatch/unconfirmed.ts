@@ -7,6 +7,7 @@
 
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import type { State } from "../jobs/state.ts";
+import { isAtMostOnce } from "../jobs/delivery.ts";
 
 /** Returns the unconfirmed attempts, as slots in `state.live`. `newest` maps each session to the last token its worker confirmed. */
 export function unconfirmedStarts(state: State, newest: ReadonlyMap<number, number>): number[] {
@@ -18,5 +19,5 @@ export function unconfirmedStarts(state: State, newest: ReadonlyMap<number, numb
 }
 
 function mayRunAgain(state: State, slot: number): boolean {
-  return state.occupies(slot) && state.classOfLive(slot).delivery !== "at_most_once";
+  return state.occupies(slot) && !isAtMostOnce(state, slot);
 }

@@ -5,6 +5,7 @@ import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
 import { IS_FINAL, IS_UNCOUNTED, WAIT_MS } from "./errors.ts";
+import { IS_UNREADABLE } from "./unreadable.ts";
 
 export const DELAY_CUT = "Retry waits at most an hour, whatever maxDelay is; to wait longer, pass `count: false`";
 
@@ -14,8 +15,9 @@ const UNREADABLE = "the handler threw a value that can't be read";
 /** Turns a thrown error into a failed outcome. Also writes its stack trace and causes to the attempt's output. */
 export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
   const error = thrownText(thrown);
-  output.write("log", `error ${orElse(() => (typeof thrown === "string" ? thrown : inspect(thrown, { depth: CAUSES_MAX })), error)}\n`);
   const mark = (name: symbol): unknown => orElse(() => (thrown as Record<symbol, unknown>)[name], undefined);
+  if (mark(IS_UNREADABLE) === true) return { ok: false, error, waitMs: limits.unreadablePauseMaxMs, isGivenBack: true };
+  output.write("log", `error ${orElse(() => (typeof thrown === "string" ? thrown : inspect(thrown, { depth: CAUSES_MAX })), error)}\n`);
   if (mark(IS_FINAL) === true) return { ok: false, error, isFinal: true };
   const waitMs = mark(WAIT_MS);
   const isCut = typeof waitMs === "number" && waitMs > limits.retryAfterMaxMs && mark(IS_UNCOUNTED) !== true;

@@ -26,7 +26,7 @@ export type RetrySettings = {
   readonly multiplier?: number | undefined;
   /** The fraction, from 0 to 1, by which a delay varies at random. Defaults to 0.1. */
   readonly jitter?: number | undefined;
-  /** In a definition: also retries a payload that the worker's `input` refuses, as an old worker does during a deployment. */
+  /** With false in a definition, a payload that the worker's `input` refuses fails at once, instead of waiting for a newer worker. */
   readonly invalid?: boolean | undefined;
 };
 

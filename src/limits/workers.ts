@@ -86,6 +86,9 @@ export const workerLimits = {
   unfitGivenBackMs: 100,
   /** How deeply a handler's payload, result, checkpoint or progress can be nested. */
   valueMaxDepth: 256,
+  /** How long a run whose payload its workers can't read waits for one that can, and the longest pause between two offers. */
+  unreadableWaitMs: 600_000,
+  unreadablePauseMaxMs: 15_000,
   /** How long a handler that is still executing after a stop keeps its slot, job and key. */
   overrunMaxMs: 30_000,
   /** The leader ends such an attempt this long after its timeout, if its worker hasn't. It replaces `timeoutGraceMs`. */

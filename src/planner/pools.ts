@@ -16,6 +16,7 @@ import type { RunLine } from "./line.ts";
 import type { Reserved } from "./reserved.ts";
 import { isNodeTag, nodeInTag } from "../definition/copies.ts";
 import { limits } from "../limits.ts";
+import { declaresAtMostOnce } from "../jobs/delivery.ts";
 
 /** What the leader knows about the nodes' health. dispatch/fitness.ts explains each member. */
 export interface Fitness {
@@ -175,8 +176,9 @@ export class Pools {
   take(line: RunLine, isClaimed: IsBarred = () => false, attempts = 0, takeSpare?: () => number): number {
     const fitting = this.fitting(line.needs);
     if (fitting.shunned.length === 0) return this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
-    const { delivery, retry } = line.needs;
-    const canFail = delivery !== "at_most_once" && attempts + 1 < retry.maxAttempts;
+    const { delivery, retry, jobType } = line.needs;
+    const isOnce = delivery === "at_most_once" || declaresAtMostOnce(fitting.shunned, jobType);
+    const canFail = !isOnce && attempts + 1 < retry.maxAttempts;
     const nodeCount = fitting.sessions.length + fitting.shunned.length;
     const takeShunned = (as: ShunnedUse): number => {
       const hasRoom = (node: NodeRow): boolean => this.reserved.shortage(node, line.needs) === 0 && !isClaimed(node);

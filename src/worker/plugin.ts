@@ -19,6 +19,7 @@ import { chosenSettings } from "../definition/chosen-settings.ts";
 import type { HostAdvice } from "../handler/advice.ts";
 import { runHandler } from "../handler/run.ts";
 import { payloadWith } from "./inputs.ts";
+import { UnreadablePayload } from "../handler/unreadable.ts";
 
 export type { HandlerLogger } from "../handler/context.ts";
 
@@ -87,7 +88,11 @@ export function pluginExecutor(plugin: Plugin): Executor {
     run: (context) => runHandler(context, { signal: context.signal }, (given) => {
       const { namespace = "default", news, executionId } = context;
       const payload = payloadWith(context.payload, context.inputs);
-      validate(payload);
+      try {
+        validate(payload);
+      } catch (error) {
+        throw new UnreadablePayload(messageOf(error));
+      }
       // A copy would read the lazy signal.
       const own = Object.assign(given, { jobType: plugin.type, namespace, payload });
       if (news === undefined) return plugin.run(own);
@@ -97,8 +102,8 @@ export function pluginExecutor(plugin: Plugin): Executor {
   };
 }
 
-function adviceIn({ settings, logger }: RunContext): HostAdvice {
-  return { chosenSettings: () => settings && chosenSettings(settings), warn: (message) => logger.warn({}, message) };
+function adviceIn({ settings, deliverOnce, logger }: RunContext): HostAdvice {
+  return { chosenSettings: () => settings && chosenSettings(settings, deliverOnce), warn: (message) => logger.warn({}, message) };
 }
 
 function handlerNews({ events, more, runs = [], undelivered, late }: Briefing, { title, text, details }: TemplateValues): HandlerNews {

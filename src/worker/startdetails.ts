@@ -131,7 +131,7 @@ export function withOpenSecrets(
   return { idSpace: columns.idSpace, ends, bytes: out.take() };
 }
 
-type HandlerFields = "steps" | "lastAttempt";
+type HandlerFields = "steps" | "lastAttempt" | "deliverOnce";
 type PodFields = "isPod" | "takeover" | "alternative";
 type Besides = Pick<StartDetails, "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | HandlerFields | PodFields>;
 

@@ -334,7 +334,7 @@ class WorkerTest(unittest.TestCase):
 
     def test_a_handler_that_ignores_its_cancellation_is_no_longer_listed(self):
         started, release = threading.Event(), threading.Event()
-        self.start(lambda each: (started.set(), release.wait(), each.cancelled)[2], {"attempts": [attempt(1)]})
+        self.start(lambda each: (started.set(), release.wait())[1], {"attempts": [attempt(1)]})
         until(lambda: started.is_set() and self.polls[-1]["running"])
         self.answers.put({"cancel": ["1", "5"]})
         until(lambda: not self.polls[-1]["running"])
@@ -378,14 +378,21 @@ class WorkerTest(unittest.TestCase):
 
         @worker.handler("t")
         def forks(_):
-            if (pid := os.fork()) == 0:
-                signal.raise_signal(signal.SIGTERM)
-                os._exit(0)
-            codes.append(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+            for _ in range(20):
+                read, write = os.pipe()
+                if (pid := os.fork()) == 0:
+                    os.close(write)
+                    os.read(read, 1)
+                    os._exit(0)
+                # This reaches the child while it is still starting. It exits with 0 only if it has lost the signal.
+                os.kill(pid, signal.SIGTERM)
+                os.close(write)
+                os.close(read)
+                codes.append(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
             os.kill(os.getpid(), signal.SIGTERM)
 
         worker.run()
-        self.assertEqual((codes, signal.getsignal(signal.SIGTERM)), ([-signal.SIGTERM], signal.SIG_DFL))
+        self.assertEqual((codes, signal.getsignal(signal.SIGTERM)), ([-signal.SIGTERM] * 20, signal.SIG_DFL))
 
     def test_a_final_refusal_stops_the_attempts_and_is_raised(self):
         started = []

@@ -49,7 +49,7 @@ export function sharedFilters(query: URLSearchParams): Readonly<Record<"match" |
 export function choicesOf(facet: Facet, values: readonly string[], text: string): readonly Choice[] {
   const words = text.toLowerCase().split(/\s+/);
   return [...new Set(values)]
-    .filter((value) => facet !== TYPE || !value.endsWith("~workflow"))
+    .filter((value) => facet !== TYPE || !/~(?:workflow|atMostOnce)$/.test(value))
     .filter((value) => facet.source === "suggestions" || words.every((word) => wordingOf(facet, value).toLowerCase().includes(word)))
     .sort((a, b) => Number(b === text) - Number(a === text))
     .map((value) => ({ facet, value }));

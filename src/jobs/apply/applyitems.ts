@@ -28,6 +28,7 @@ import { coversSkip, takeSkip } from "./skipping.ts";
 import { carryFailures, countFailure } from "./failing.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 import { applyParking, awaitTarget } from "./target-waits.ts";
+import { isAtMostOnce } from "../delivery.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;
@@ -260,7 +261,7 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   }
   state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
   // What was cut off may have had its effect: of a job that runs at most once nobody can say that it failed (H7).
-  const unsure = outcome === resultOutcome.timeout && state.classOfLive(slot).delivery === "at_most_once";
+  const unsure = outcome === resultOutcome.timeout && isAtMostOnce(state, slot);
   // On an unknown outcome, these two words mean that the cluster was restored or recovered (applyrestored.ts).
   const note = unsure && state.version >= 4 && (error === "restore" || error === "forced") ? `timed out: ${error}` : error;
   endExecution(state, slot, unsure ? ending.unknown : ending.failed, item.endAtMs, note, item.startAtMs);
@@ -284,7 +285,6 @@ function keepResult({ cold, clockMs, version, links }: State, sequence: number, 
 }
 
 export function mayRetry(state: State, slot: number): boolean {
-  const spec = state.classOfLive(slot);
-  if (spec.delivery === "at_most_once") return false;
-  return countedAttempts(state, slot) < spec.retry.maxAttempts;
+  if (isAtMostOnce(state, slot)) return false;
+  return countedAttempts(state, slot) < state.classOfLive(slot).retry.maxAttempts;
 }

@@ -24,6 +24,7 @@ import { putBackupRecord } from "../backups.ts";
 import { specOf } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findJob, pauseRow, revise } from "./applychanges.ts";
+import { declaresAtMostOnce, isAtMostOnce } from "../delivery.ts";
 
 /** Starts per execution that token floors leave room for: execution numbers are raised to a 16th of the token floor. */
 const TOKENS_PER_SEQUENCE = 16;
@@ -73,10 +74,16 @@ function endAttempts(state: State, reason: RestoredCommand["reason"], isWhole: b
     if (occupies) watcher.stopped(live.sequence[slot] as number, live.token[slot] as number, live.session[slot] as number, "void");
     if (live.state[slot] === liveState.cancelling) endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${reason}`);
     // Also one that waits here may have been started there: a second start of a job that runs at most once is never allowed.
-    else if (state.classOfLive(slot).delivery === "at_most_once" || (occupies && !mayRetry(state, slot))) {
+    else if (mayBeAtMostOnce(state, slot) || (occupies && !mayRetry(state, slot))) {
       endExecution(state, slot, ending.unknown, state.clockMs, reason);
     } else if (occupies) retryExecution(state, slot, state.clockMs, reason);
   }
+}
+
+/** A run that waits has no mark yet, although it may have got one after the backup. */
+function mayBeAtMostOnce(state: State, slot: number): boolean {
+  if (isAtMostOnce(state, slot)) return true;
+  return supports(state, "declaredDelivery") && declaresAtMostOnce(state.nodes.rows, state.classOfLive(slot).jobType);
 }
 
 /** The nodes of the new cluster count their starts anew. */

@@ -1,5 +1,5 @@
-// Remembers which runs keep being handed back, for the health check. Every replica notes it as it applies, so a new leader knows too. It is
-// memory of this process, not state: a run's own count of losses also includes those of long ago.
+// Remembers which runs keep being handed back, for the health check and for unreadable payloads. Every replica notes it as it applies, so a
+// new leader knows too. It is memory of this process, not state: a run's own count of losses also includes those of long ago.
 
 import { healthLimits } from "../../limits/health.ts";
 import { liveState, type LiveTable } from "./livetable.ts";
@@ -36,6 +36,14 @@ export class HandBacks {
     columns.tookMs[slot] = Math.min(Math.max(0, nowMs - startedAtMs), healthLimits.handBackMaxMs);
     columns.hasReason[slot] = Number(hasReason);
     this.highest = Math.max(this.highest, slot);
+  }
+
+  /** The attempts that were handed back in a row, right before the run's current one. */
+  before(slot: number): Pick<HandBackStreak, "count" | "sinceMs"> | undefined {
+    const { live, columns } = this;
+    const previous = (live.attempt[slot] as number) - 1;
+    if (previous === 0 || columns?.attempt[slot] !== previous || columns.sequence[slot] !== live.sequence[slot]) return undefined;
+    return { count: columns.count[slot] as number, sinceMs: columns.sinceMs[slot] as number };
   }
 
   /** The runs whose next attempt hasn't begun, or hasn't yet outlasted the last one. */

@@ -23,6 +23,7 @@ import { findEnded } from "../tables/endedrows.ts";
 import { limits } from "../../limits.ts";
 import { utf8Length } from "../../definition/steps.ts";
 import { enlargedBytes } from "../results.ts";
+import { isMarkedAtMostOnce } from "../delivery.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -109,12 +110,14 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const steps = stepsAtStart(state, slot);
   const hasDetails = !BUILT_IN_TYPES.has(state.classOfLive(slot).jobType);
   const lastAttempt = hasDetails ? lastAttemptOf(state, slot) : undefined;
-  if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? isPod ?? lastAttempt) === undefined) return "";
+  const deliverOnce = isMarkedAtMostOnce(state, slot) || undefined;
+  if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? isPod ?? lastAttempt ?? deliverOnce) === undefined) return "";
   const upstream = after && upstreamRuns(state, definition, after, recordOf, { withErrors: hasDetails, isNeeded: true });
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
   const clockMs = news !== undefined ? state.clockMs : undefined;
-  return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative, lastAttempt });
+  const handler = { steps, lastAttempt, deliverOnce };
+  return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, isPod, takeover, alternative, ...handler });
 }
 
 /** A definition up to this size lists few upstream jobs. Unless their results are large, they don't count toward the size of a batch. */

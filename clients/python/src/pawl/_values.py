@@ -23,6 +23,8 @@ _COLLECTIONS: dict[object, type] = {
     abc.Sequence: list, abc.MutableSequence: list, abc.Collection: list, abc.Iterable: list, abc.Set: set,
 }
 _MAPPINGS = (dict, abc.Mapping, abc.MutableMapping)
+# What Pydantic writes for a secret.
+_MASK = "**********"
 
 
 class Mismatch(ValueError):
@@ -31,6 +33,13 @@ class Mismatch(ValueError):
     def __init__(self, field: str, problem: str) -> None:
         super().__init__(f"{field}: {problem}")
         self.field = field
+
+
+class Omitted:
+    """Stands for a result that can't be stored. The work is done, so the run completes without it."""
+
+    def __init__(self, why: Exception) -> None:
+        self.why = why
 
 
 def signature_of(function: Callable[..., Any], *, with_types: bool = False) -> inspect.Signature:
@@ -42,7 +51,7 @@ def signature_of(function: Callable[..., Any], *, with_types: bool = False) -> i
     return inspect.signature(function)
 
 
-def simplify(value: Any) -> Any:
+def simplify(value: Any, path: str = "value") -> Any:
     """Converts a value that the json module can't write, one level deep."""
     if isinstance(value, (UUID, Decimal)):
         return str(value)
@@ -57,9 +66,25 @@ def simplify(value: Any) -> Any:
         return value.value
     if dataclasses.is_dataclass(type(value)):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    if isinstance(value, Omitted):
+        raise value.why
     if hasattr(type(value), "model_dump"):
-        return value.model_dump(mode="json", by_alias=True, round_trip=True)
+        dumped = value.model_dump(mode="json", by_alias=True, round_trip=True)
+        if _MASK in repr(dumped):
+            _refuse_masked(value.model_dump(by_alias=True, round_trip=True), dumped, path)
+        return dumped
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+
+
+def _refuse_masked(own: Any, dumped: Any, path: str) -> None:
+    if dumped == _MASK and hasattr(own, "get_secret_value"):
+        raise Mismatch(path, "a secret would arrive as asterisks; pass its id, or give it a serializer to store it in the clear")
+    if isinstance(dumped, dict) and isinstance(own, Mapping):
+        for each, (key, written) in zip(own.values(), dumped.items()):
+            _refuse_masked(each, written, f"{path}.{key}")
+    elif isinstance(dumped, list) and isinstance(own, abc.Collection):
+        for at, (each, written) in enumerate(zip(own, dumped)):
+            _refuse_masked(each, written, f"{path}.{at}")
 
 
 def encode(value: object, path: str) -> Any:
@@ -75,7 +100,7 @@ def encode(value: object, path: str) -> Any:
         # A set's order differs between processes, and equal payloads must have equal JSON.
         return sorted(items, key=json.dumps) if isinstance(value, (set, frozenset)) else items
     try:
-        simple = simplify(value)
+        simple = simplify(value, path)
     except TypeError:
         raise Mismatch(path, f"JSON can't hold a value of type {type(value).__name__}") from None
     return encode(simple, path)

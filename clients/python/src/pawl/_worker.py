@@ -7,9 +7,7 @@ import itertools
 import os
 import queue
 import re
-import signal
 import socket
-import threading
 import uuid
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +19,7 @@ from ._client import Client
 from ._ledger import Ledger
 from ._runner import Handler, is_async, log, own_loop
 from ._session import Mailbox, Session
+from ._stop_signals import stopping_on_signals
 
 H = TypeVar("H", bound=Handler)
 
@@ -77,24 +76,8 @@ class Worker:
 
     def run(self) -> None:
         """Works until `stop`, SIGTERM or SIGINT. Raises a PawlError if the cluster permanently refuses the worker."""
-        signals = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
-        pid = os.getpid()
-
-        def on_signal(number: int, _: object) -> None:
-            if os.getpid() == pid:
-                self.stop()
-            else:
-                # A process that a handler forked inherits this function, and multiprocessing relies on SIGTERM ending it.
-                signal.signal(number, signal.SIG_DFL)
-                signal.raise_signal(number)
-
-        before = {number: signal.signal(number, on_signal) for number in signals}
-        try:
-            with own_loop() if any(map(is_async, self._handlers.values())) else nullcontext() as loop:
-                self._prepare(loop)()
-        finally:
-            for number, handler in before.items():
-                signal.signal(number, handler)
+        with stopping_on_signals(self.stop), own_loop() if any(map(is_async, self._handlers.values())) else nullcontext() as loop:
+            self._prepare(loop)()
 
     async def run_async(self) -> None:
         """Like `run`, on your event loop. It leaves signals to you; `stop` or cancelling it stops the worker gracefully."""
