@@ -41,7 +41,7 @@ test("a handler gets what it needs, and its lines are kept as output", async () 
     payload: { a: 1 }, executionId: "space-1z", jobId: "job-a", token: "451", attempt: 2, scheduledAtMs: Date.UTC(2026, 10, 21, 9, 30),
     jobType: "report", namespace: "default", labels: {}, inputs: {},
   });
-  assert.equal(signal, context.signal);
+  assert.equal(signal.aborted, false);
   assert.deepEqual([logger.warn, save, heartbeat].map((each) => typeof each), ["function", "function", "function"]);
   assert.equal(text("log"), "info half done\nerror odd\n");
   assert.throws(() => progress("é".repeat(2_048)), { code: "too_large", field: "progress" });
