@@ -6,7 +6,7 @@ import type { CallOutcome, SignalOutcome, StoppedCall, WaitAtStart } from "../de
 import { waitLabel } from "../definition/workflows.ts";
 import type { CallPromise } from "./call-promise.ts";
 import { stepErrorOf } from "./step-errors.ts";
-import type { NumberedStep, StepOptions } from "./step-runtime.ts";
+import type { NumberedStep } from "./step-runtime.ts";
 import type { WorkOutcome } from "./workflow-types.ts";
 
 /** `after` is the position after the newest outcome that the handler had when it made the call. */
@@ -21,7 +21,6 @@ export class CallHistory {
   readonly stopped = new Map<string, StoppedCall>();
   private readonly stored: ReadonlyMap<string, NumberedStep>;
   private readonly waits: ReadonlyMap<string, WaitAtStart>;
-  private readonly reported = new Set<string>();
   private changedTopics: string | undefined;
 
   constructor(stored: ReadonlyMap<string, NumberedStep>, waits: ReadonlyMap<string, WaitAtStart>) {
@@ -70,37 +69,22 @@ export class CallHistory {
     return undefined;
   }
 
-  /** Names an outcome that the handler should have read. It ended at the position `given`. */
+  /** Names a signal that the handler can't have read. It ended at the position `given`. */
   unread(awaited: ReadonlySet<string>, given: number): string | undefined {
-    for (const [label, outcome] of this.stored) {
-      const { kind, value, position } = outcome;
-      const isStopped = this.stopped.has(label);
-      if (!isStopped && awaited.has(label) && position < given && !this.promises.get(label)?.hasLost(kind !== "signal")) continue;
-      if (kind === "signal" && value !== "") return `${label} arrived, but was never read`;
-      const own = this.made.get(label);
-      if (own === undefined || isStopped || !isWork(own) || !awaited.has(label) || outcomeOf(outcome).status !== "completed") continue;
-      const [later] = [...this.made].find(([, each]) => isWork(each) && each.after > own.after && each.after <= position) ?? [];
-      if (later !== undefined) return `${label} succeeded after ${later} began, and was never read; call stopWork before you go on`;
+    for (const [label, { kind, value, position }] of this.stored) {
+      const isGiven = !this.stopped.has(label) && awaited.has(label) && position < given;
+      if (kind === "signal" && value !== "" && !isGiven) return `${label} arrived, but was never read`;
     }
     return undefined;
   }
 
-  /** Call it as a stop returns. A stop that an earlier attempt has got beyond was reported then. */
-  reportLateSuccesses(advise: StepOptions["advise"]): void {
-    const late = [...this.stopped].flatMap(([label, call]) => {
-      const stored = this.stored.get(label);
-      return isWork(call) && !this.reported.has(label) && stored !== undefined && outcomeOf(stored).status === "completed" ? label : [];
-    });
-    for (const label of late) this.reported.add(label);
-    const isReplayed = [...this.stored.keys(), ...this.waits.keys()].some((label) => !this.made.has(label) && !this.stopped.has(label));
-    if (late.length === 0 || isReplayed) return;
-    advise?.(`${listed(late)} succeeded during stopWork. A stopped call never returns, so undo it by the outcomes that stopWork returns`);
+  /** The steps and children that earlier attempts began, and that this one hasn't asked for. */
+  unaskedWork(): string[] {
+    return [...this.stored.keys(), ...this.waits.keys()].filter((label) => isWorkLabel(label) && !this.made.has(label));
   }
 
-  reportChildrenBesideHook(advise: StepOptions["advise"]): void {
-    const open = [...this.waits].flatMap(([label, { kind }]) => (kind === "call" ? label : []));
-    if (open.length === 0) return;
-    advise?.(`onFailure starts although ${listed(open)} may still be running; wait with Promise.allSettled, or set stopOnFailure`);
+  get hasChildren(): boolean {
+    return [...this.stored.values(), ...this.waits.values()].some(({ kind }) => kind === "call");
   }
 
   compareTopics(label: string, asked: readonly string[] = []): void {
@@ -120,7 +104,11 @@ export class CallHistory {
   }
 }
 
-function listed(labels: readonly string[]): string {
+export function isWorkLabel(label: string): boolean {
+  return label.startsWith("step") || label.startsWith("call");
+}
+
+export function listed(labels: readonly string[]): string {
   return labels.slice(0, NAMED_MAX).join(", ") + (labels.length > NAMED_MAX ? ` and ${labels.length - NAMED_MAX} more` : "");
 }
 

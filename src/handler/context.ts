@@ -63,15 +63,23 @@ export function withSignalOf<Context extends object>(source: SignalSource, conte
   return Object.defineProperty(context, "signal", lazySignal) as Context & SignalSource;
 }
 
-/** The key of a function that tells whether a failure would be final. A context has it only in an attempt that begins as the last. */
+/** The key of a function that tells whether a failure would be final. */
 export const IS_LAST_ATTEMPT = Symbol.for("pawl.isLastAttempt");
 export type LastAttemptSource = { readonly [IS_LAST_ATTEMPT]?: (() => boolean) | undefined };
 
-/** Adds `isLastAttempt`, which is a getter where a stored step can change it. */
+const lastAttempt = {
+  enumerable: true,
+  configurable: true,
+  get(this: LastAttemptSource): boolean {
+    return this[IS_LAST_ATTEMPT]?.() === true;
+  },
+};
+
+/** Adds `isLastAttempt` as a getter, because steps change it. */
 export function withLastAttemptOf<Context extends object>(
-  { [IS_LAST_ATTEMPT]: get }: LastAttemptSource,
+  source: LastAttemptSource,
   context: Context,
 ): Context & { readonly isLastAttempt: boolean } {
-  const plain = Object.assign(context, { isLastAttempt: false });
-  return get === undefined ? plain : Object.defineProperty(plain, "isLastAttempt", { get });
+  (context as Record<symbol, unknown>)[IS_LAST_ATTEMPT] = source[IS_LAST_ATTEMPT];
+  return Object.defineProperty(context, "isLastAttempt", lastAttempt) as Context & { readonly isLastAttempt: boolean };
 }

@@ -57,15 +57,15 @@ export class GiveUp extends Error {
 }
 
 /**
- * A step's stored failure. It has the original error's `name`, `message`, `cause` and JSON fields, up to 4 KiB in all. A workflow gets it
- * once the step has used its retries. Any other job gets it in the attempts after the one that caught the original.
+ * A step's stored failure. It has the original error's `name`, `message`, `cause` and JSON fields, up to 4 KiB in all. The handler gets it
+ * once the step has used its retries.
  */
 export class StepError extends Error {
   /** The step's name. */
   readonly step: string;
   declare readonly code?: unknown;
   declare readonly status?: unknown;
-  /** In a workflow, "unknown" if a try timed out, so that the step may have taken effect. */
+  /** "unknown" if a try timed out, so that the step may have taken effect. */
   declare readonly outcome?: unknown;
 
   constructor(step: string, message = `step "${step}" failed`, name = "StepError") {

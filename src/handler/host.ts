@@ -21,17 +21,11 @@ export type StepDisplay = { readonly system: System; readonly show: (step: Runni
 
 /** How an attempt's steps reach the cluster. */
 export type StepHost = {
-  readonly system: Pick<System, "monotonicMs">;
+  readonly system: System;
   readonly atStart: StepsAtStart | undefined;
   readonly display?: StepDisplay | undefined;
   /** Resolves once the step is stored, or with a refusal, which aborts the attempt's signal. Without arguments, it asks for room. */
   store(step: StepRecord | undefined, sync?: WorkflowSync): Promise<StoreVerdict>;
-};
-
-/** What the host of a workflow's attempt adds. */
-export type WorkflowHost = StepHost & {
-  readonly system: System;
-  readonly atStart: StepsAtStart;
   /** Moves the attempt's timeout to this long from now. */
   renew(timeoutMs: number): void;
   isLeaving(): boolean;

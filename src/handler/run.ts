@@ -13,7 +13,6 @@ import { HandlerStop } from "./stops.ts";
 import { thrownText } from "./thrown.ts";
 import { followedRun } from "./upstream.ts";
 import { Losses, checkpointText, progressJson, succeededWith } from "./values.ts";
-import type { LastAttempt } from "../definition/steps.ts";
 
 /** An attempt, and the transport for its reports. Checkpoints, progress and results travel as JSON text. */
 export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
@@ -23,7 +22,6 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
     readonly inputs?: AttemptContext["inputs"] | undefined;
     readonly upstream?: readonly UpstreamRun[] | undefined;
     readonly checkpoint?: string | undefined;
-    readonly lastAttempt?: LastAttempt | undefined;
     readonly keepsResult?: boolean | undefined;
     readonly heartbeat?: (() => void) | undefined;
     readonly save?: ((text: string) => void) | undefined;
@@ -31,7 +29,7 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
     readonly stepHost?: (() => StepHost) | undefined;
   };
 
-type Facts = { isLast: boolean; progress: string | undefined };
+type Facts = { progress: string | undefined };
 
 /**
  * Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. A success stands even
@@ -45,10 +43,10 @@ export async function runHandler(
 ): Promise<RunOutcome> {
   const advisor = new Advisor(host, worker);
   const { advise } = advisor;
-  const facts: Facts = { isLast: host.lastAttempt !== undefined, progress: undefined };
+  const facts: Facts = { progress: undefined };
   const stepHost = (): StepHost => {
     assert(host.stepHost !== undefined, "an attempt that uses steps has a step host");
-    return host.lastAttempt === "unless_step" ? onStored(host.stepHost(), () => void (facts.isLast = false)) : host.stepHost();
+    return host.stepHost();
   };
   const steps = new AttemptSteps(host, () => ({
     ...host,
@@ -75,21 +73,12 @@ export async function runHandler(
   }
 }
 
-function onStored(host: StepHost, stored: () => void): StepHost {
-  const store: StepHost["store"] = async (step) => {
-    const refusal = await host.store(step);
-    if (step !== undefined && refusal === undefined) stored();
-    return refusal;
-  };
-  return { ...host, store };
-}
-
 function contextOf(
   host: HostedAttempt,
-  { step, sleep, supervise, workflow }: AttemptSteps,
+  { step, sleep, supervise, workflow, isLastAttempt }: AttemptSteps,
   facts: Facts,
   advisor: Advisor,
-): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown; [WORKFLOW]: unknown; [ADVISOR]: Advisor } {
+): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown; [WORKFLOW]: unknown; [IS_LAST_ATTEMPT]: unknown; [ADVISOR]: Advisor } {
   const { payload, executionId, jobId, token, attempt, scheduledAtMs, traceparent, upstream, checkpoint, output } = host;
   const line = (level: string) => (message: string) => output.write("log", `${level} ${message}\n`);
   let losses: Losses | undefined;
@@ -110,7 +99,7 @@ function contextOf(
     [SUPERVISE]: supervise,
     [WORKFLOW]: workflow,
     [ADVISOR]: advisor,
-    ...(host.lastAttempt !== undefined && { [IS_LAST_ATTEMPT]: () => facts.isLast }),
+    [IS_LAST_ATTEMPT]: isLastAttempt,
     ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
     ...(traceparent !== undefined && { traceparent }),
     ...(upstream !== undefined && { upstream: upstream.map(followedRun) }),

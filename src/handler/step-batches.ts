@@ -67,10 +67,14 @@ export class StepBatches<Write extends { readonly step?: StepRecord | undefined 
       const { step } = each.write;
       if (step !== undefined)
         chars += step.name.length + step.value.length + ("stops" in step ? JSON.stringify(step.stops ?? []).length : 0);
-      if (batch.length === limits.takeBatchMax || (batch.length > 0 && chars > BATCH_MAX_CHARS)) break;
-      this.waiting.delete(each);
+      if (batch.length === limits.takeBatchMax || (batch.length > 0 && chars > BATCH_MAX_CHARS)) {
+        // Waits that begin together must share a batch, so that the oldest early signal wins (H40b).
+        if (step?.kind === "signal") batch.length = batch.findLastIndex(({ write }) => write.step?.kind !== "signal") + 1 || batch.length;
+        break;
+      }
       batch.push(each);
     }
+    for (const each of batch) this.waiting.delete(each);
     return batch;
   }
 

@@ -1,4 +1,4 @@
-// What the steps of jobs and of workflows share in one attempt (H30): names, limits, values, and replay in stored order.
+// The bookkeeping of one attempt's steps (H30): names, limits, values, and replay in stored order.
 // A suspended handler waits for a promise that never settles. Unlike an exception, this can't be intercepted by a `catch` block. The
 // handler is eventually garbage collected.
 
@@ -7,28 +7,27 @@ import { nextTick as currentNextTick } from "node:process";
 import { durationMsOf } from "../base/duration-option.ts";
 import { orElse } from "../base/values.ts";
 import { withSizeRemedy } from "../definition/large-values.ts";
-import { stepLabel, stepNameProblem, stepSizeProblem, type FinishedStep, type Snooze, type StoredStep } from "../definition/steps.ts";
+import { stepLabel, stepNameProblem, stepSizeProblem, type FinishedStep, type LastAttempt, type Snooze, type StoredStep } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import { CurrentStep } from "./current-step.ts";
 import { GiveUp } from "./errors.ts";
 import type { OutputSink, RunOutcome, StepHost } from "./host.ts";
 import { stepErrorOf } from "./step-errors.ts";
-import type { StepContext } from "./step-types.ts";
 import { thrownText } from "./thrown.ts";
-import type { WorkflowStepOptions } from "./workflow-types.ts";
 import { Losses } from "./values.ts";
 
 export type Unfinished = Extract<RunOutcome, { ok: false }>;
 export type HandlerEnd = { readonly value: unknown } | { readonly error: unknown };
 export type NumberedStep = StoredStep & { readonly position: number };
-/** The step that an error came from. */
-export type Fault = { readonly name: string; readonly durationMs: number; readonly isReplayed?: boolean; readonly warning?: string };
+/** The step that an error came from. With `hasTriesLeft`, its failure isn't stored. */
+export type Fault = { readonly name: string; readonly hasTriesLeft?: true };
 
 export type StepOptions = {
   readonly host: StepHost;
   readonly executionId: string;
   readonly attempt: number;
   readonly deliverOnce: boolean;
+  readonly lastAttempt?: LastAttempt | undefined;
   readonly hasLargeValues?: boolean | undefined;
   readonly signal: AbortSignal;
   readonly output: OutputSink;
@@ -49,21 +48,6 @@ export const ignore = (): void => undefined;
  * versions of Node.js.
  */
 let enclosing: AsyncLocalStorage<{ owner: StepRuntime | undefined; readonly name: string }> | undefined;
-
-/** A promise that calls `onAwait` when it is awaited. It must be a subclass, because `await` bypasses a plain promise's `then`. */
-class WatchedPromise extends Promise<unknown> {
-  static override readonly [Symbol.species] = Promise;
-  onAwait: () => void = ignore;
-
-  // oxlint-disable-next-line unicorn/no-thenable -- it is a promise
-  override then<A, B>(
-    onValue?: ((value: unknown) => A | PromiseLike<A>) | null,
-    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B> {
-    this.onAwait();
-    return super.then(onValue, onError);
-  }
-}
 
 export abstract class StepRuntime {
   suspension: Unfinished | undefined;
@@ -102,8 +86,6 @@ export abstract class StepRuntime {
     }
   }
 
-  abstract step(name: string, run: (step: StepContext) => unknown, options?: WorkflowStepOptions): Promise<unknown>;
-  abstract sleep(name: string, until: unknown): Promise<unknown>;
   /** Called when no step is in flight and the handler has had a chance to start another. */
   protected abstract whenIdle(): void;
 
@@ -124,17 +106,6 @@ export abstract class StepRuntime {
     return undefined;
   }
 
-  protected watched(label: string, work: () => Promise<unknown>): Promise<unknown> {
-    const promise = new WatchedPromise((resolve, reject) => void work().then(resolve, reject));
-    promise.catch((error: unknown) => this.rejections.set(label, { error }));
-    promise.onAwait = () => this.noteAwaited(label);
-    return promise;
-  }
-
-  protected noteAwaited(label: string): void {
-    this.awaited.add(label);
-  }
-
   protected get unawaitedError(): { readonly error: unknown } | undefined {
     return [...this.rejections].find(([label]) => !this.awaited.has(label))?.[1];
   }
@@ -149,7 +120,6 @@ export abstract class StepRuntime {
     if (outer?.owner === this) this.giveUp(`${label} is inside step "${outer.name}", but steps can't be nested; move it out`);
     const isRepeated = this.used.has(label);
     this.used.add(label);
-    if (this.hasEnded) throw new Error(`${label} didn't start, because its handler has ended`);
     if (isRepeated) this.giveUp(`${label} is used twice in one attempt; ${this.renamingAdvice(label)}`);
     const stored = this.stored.get(label);
     if (stored === undefined && !isCounted) this.needRoom(name, 0, this.count++);
@@ -158,7 +128,7 @@ export abstract class StepRuntime {
 
   private renamingAdvice(label: string): string {
     if (!this.rejections.has(label)) return "in a loop, add the item's id or index to the name";
-    return "it has just failed, and another name would change its key. Retry inside its function, or with `retry` in defineWorkflow";
+    return "it has just failed, and another name would change its key. To try it more often, give it a `retry` option";
   }
 
   /** Resolves when it is this outcome's turn. Outcomes return in the order they were stored, so a race always has the same winner. */
@@ -172,17 +142,19 @@ export abstract class StepRuntime {
   }
 
   /** Returns a stored value, or throws a stored failure. */
-  protected valueOf({ name, kind, value }: StoredStep, isReplayed: boolean): unknown {
+  protected valueOf({ name, kind, value }: StoredStep): unknown {
     const parsed: unknown =
       value === "" ? undefined : this.orGiveUp(`${stepLabel(kind, name)}: its stored value isn't JSON`, () => JSON.parse(value));
     if (kind !== "failure") return parsed;
     const error = stepErrorOf(name, parsed);
-    this.faults.set(error, { name, durationMs: 0, isReplayed });
+    this.faults.set(error, { name });
     throw error;
   }
 
-  protected get isInsideStep(): boolean {
-    return enclosing?.getStore()?.owner === this;
+  /** The name of the step whose function has led to the current code. */
+  protected get enclosingStep(): string | undefined {
+    const scope = enclosing?.getStore();
+    return scope?.owner === this ? scope.name : undefined;
   }
 
   protected keyOf(name: string): string {
@@ -259,12 +231,6 @@ export abstract class StepRuntime {
     this.halted ??= { error: new GiveUp(problem) };
     throw this.halted.error;
   }
-}
-
-/** Marks the promise as handled, so that it can't crash the process if it rejects before the handler awaits it. */
-export function handled<T>(promise: Promise<T>): Promise<T> {
-  promise.catch(ignore);
-  return promise;
 }
 
 /** Resolves once the microtask queue is empty. It needs no timer, so it works while a test's clock stands still. */

@@ -1,26 +1,28 @@
-// One try of a workflow's step, with its timeout. An aborted try is awaited for a while, because it may still take effect.
+// One try of a step, with its timeout. An aborted try is awaited for a while, because it may still take effect.
 
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
 import { withSignalOf } from "./context.ts";
-import type { WorkflowHost } from "./host.ts";
+import type { StepHost } from "./host.ts";
 import type { WorkflowStepContext } from "./workflow-types.ts";
 
 type TryEnd = { readonly value: unknown } | { readonly error: unknown; readonly isTimeout: boolean };
 
 export class StepTry {
   readonly timeoutAtMs: number;
+  readonly isLast: boolean;
   durationMs = 0;
-  private readonly host: WorkflowHost;
+  private readonly host: StepHost;
   private readonly startAtMs: number;
   private end: (ending: TryEnd) => void = () => undefined;
   private controller: AbortController | undefined;
   private aborted: Extract<TryEnd, { error: unknown }> | undefined;
   private timer: Timer;
 
-  constructor(host: WorkflowHost, timeoutMs: number) {
+  constructor(host: StepHost, timeoutMs: number, isLast: boolean) {
     const { system, simulation = system } = host;
     this.host = host;
+    this.isLast = isLast;
     this.startAtMs = system.monotonicMs();
     this.timeoutAtMs = this.startAtMs + timeoutMs;
     this.timer = simulation.after(timeoutMs, () => this.abort(new DOMException(`timed out after ${timeoutMs} ms`, "TimeoutError"), true));

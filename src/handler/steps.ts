@@ -4,23 +4,22 @@
 import { orElse } from "../base/values.ts";
 import { stepLabel, type StoredStep } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
-import { IS_UNCOUNTED, WAIT_MS } from "./errors.ts";
-import { JobSteps } from "./job-steps.ts";
-import { handled, type HandlerEnd, type StepOptions, type StepRuntime, type Unfinished } from "./step-runtime.ts";
+import { IS_UNCOUNTED } from "./errors.ts";
+import type { HandlerEnd, StepOptions, Unfinished } from "./step-runtime.ts";
 import type { StepFunctions } from "./step-types.ts";
 import { thrownOutcome } from "./thrown.ts";
 import { WorkflowSteps } from "./workflow-steps.ts";
 import type { WorkflowStepOptions } from "./workflow-types.ts";
 
-type Attempt = Pick<StepOptions, "output" | "deliverOnce">;
+type Attempt = Pick<StepOptions, "output" | "deliverOnce" | "lastAttempt">;
 
 const NAMED_MAX = 3;
 
-/** A thin wrapper that creates the StepRuntime on first use, so that attempts without steps stay cheap. */
+/** A thin wrapper that creates the runtime on first use, so that attempts without steps stay cheap. */
 export class AttemptSteps {
   private readonly attempt: Attempt;
   private readonly options: () => StepOptions;
-  private runtime: StepRuntime | undefined;
+  private runtime: WorkflowSteps | undefined;
   /** Settles the innermost open call of `supervise`. */
   private settle: ((ending: HandlerEnd) => void) | undefined;
 
@@ -30,12 +29,14 @@ export class AttemptSteps {
   }
 
   readonly step = ((name, run, options?: WorkflowStepOptions) => this.started().step(name, run, options)) as StepFunctions["step"];
-  readonly sleep = ((name, until) => handled(this.started().sleep(name, until))) as StepFunctions["sleep"];
+  readonly sleep = ((name, until) => this.started().sleep(name, until)) as StepFunctions["sleep"];
 
-  /** A run is marked as a workflow only if its worker has declared the type as one. */
+  readonly isLastAttempt = (): boolean => this.runtime?.isLastAttempt ?? this.attempt.lastAttempt !== undefined;
+
+  /** For a handler with signals or children, whose run must not go on at a worker that lacks them. */
   readonly workflow = (): WorkflowSteps => {
-    const runtime = this.started();
-    if (runtime instanceof WorkflowSteps) return runtime;
+    const { workflow } = this.options().host.atStart ?? {};
+    if (workflow !== undefined && workflow.isPromoted !== true) return this.started();
     throw new Error("this worker hasn't declared the job as a workflow; give it all the handlers that toHandlers returns");
   };
 
@@ -53,6 +54,7 @@ export class AttemptSteps {
       };
       const own = this.settle;
       const end = (ending: HandlerEnd): void => {
+        if (this.settle !== own) this.runtime?.noteReturn();
         if (this.runtime === undefined) own(ending);
         else if (this.settle === own) this.runtime.end(ending);
       };
@@ -94,36 +96,28 @@ export class AttemptSteps {
   /** The outcome of an attempt for which `supervise` has rejected. If a step caused that, the cluster is told first. */
   async failure(thrown: unknown): Promise<Unfinished> {
     if (this.runtime?.refusal !== undefined) return this.runtime.refusal;
-    const outcome = this.outcomeOf(thrown);
-    const fault = outcome.snooze === undefined ? this.runtime?.faultOf(thrown) : undefined;
-    if (fault === undefined) return outcome;
+    const fault = this.runtime?.faultOf(thrown);
+    const outcome = this.outcomeOf(thrown, fault !== undefined && fault.hasTriesLeft !== true);
+    if (fault === undefined || outcome.snooze !== undefined) return outcome;
     const { host, output } = this.options();
-    const { isReplayed, ...step } = fault;
     const skipped = this.unreached(host.atStart?.stored ?? []);
     if (skipped !== undefined) output.write("log", `warn didn't reach ${skipped}; names must be the same in every attempt\n`);
-    await host.store({ ...step, kind: "fault", value: "" });
-    return isReplayed === true ? { ...outcome, error: `${outcome.error} (replayed: step "${step.name}" didn't run again)` } : outcome;
+    await host.store({ name: fault.name, kind: "fault", value: "", durationMs: 0 });
+    return outcome;
   }
 
-  private outcomeOf(thrown: unknown): Unfinished {
+  /** A retry would only replay a stored failure. */
+  private outcomeOf(thrown: unknown, isStored: boolean): Unfinished {
     const { output, deliverOnce } = this.attempt;
     const outcome = thrownOutcome(thrown, output) as Unfinished;
-    if (this.runtime instanceof WorkflowSteps && this.runtime.hasThrown) {
-      const isRetry = orElse(() => WAIT_MS in (thrown as object), false);
-      return { ok: false, error: isRetry ? `${outcome.error} (in a workflow, throw Retry inside a step)` : outcome.error, isFinal: true };
-    }
+    if (isStored || this.runtime?.isErrorFinal === true) return { ok: false, error: outcome.error, isFinal: true };
     if (!orElse(() => IS_UNCOUNTED in (thrown as object), false)) return outcome;
     const { error, waitMs = limits.takeGivenBackMs } = outcome;
     if (deliverOnce) return { ok: false, error: `an at-most-once job can't be retried, even with count: false: ${error}`, isFinal: true };
     return { ok: false, error, snooze: { forMs: Math.min(waitMs, limits.sleepMaxMs) } };
   }
 
-  private started(): StepRuntime {
-    if (this.runtime !== undefined) return this.runtime;
-    const options = this.options();
-    const workflow = options.host.atStart?.workflow;
-    const settle = (ending: HandlerEnd): void => this.settle?.(ending);
-    const hasEnded = this.settle === undefined;
-    return (this.runtime = workflow ? new WorkflowSteps(options, settle, workflow) : new JobSteps(options, settle, hasEnded));
+  private started(): WorkflowSteps {
+    return (this.runtime ??= new WorkflowSteps(this.options(), (ending) => this.settle?.(ending), this.settle === undefined));
   }
 }

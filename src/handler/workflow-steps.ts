@@ -1,10 +1,12 @@
-// Runs one attempt of a workflow (H39). The handler only ever sees outcomes that are in the step log, in the log's order.
+// Runs the steps and waits of one attempt (H39). The handler only ever sees outcomes that are in the step log, in the log's order.
+// - The run of a job becomes a workflow at its first call. Nothing begins until the cluster has answered that.
 // - A call first asks for its outcome. If the log has none, the work that leads to one starts in the background.
 // - A cancellation or a broken rule throws nothing. The handler's calls just never return, so no `catch` can swallow it.
 // - The attempt ends once no step is in flight, and the handler has ended or awaits an open wait.
 
-import { stepLabel, type FinishedStep, type StoredStep } from "../definition/steps.ts";
+import { stepLabel, type FinishedStep, type LastAttempt, type StoredStep } from "../definition/steps.ts";
 import {
+  PROMOTION,
   waitLabel,
   type CallOutcome,
   type SignalOutcome,
@@ -17,13 +19,15 @@ import {
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
 import { CallPromise } from "./call-promise.ts";
-import type { WorkflowHost } from "./host.ts";
+import type { StepHost } from "./host.ts";
 import { errorJson } from "./step-errors.ts";
 import { afterFailure, knownOptions, policyOf, type StepPolicy } from "./step-policy.ts";
 import { StepRuntime, ignore, wakeOf, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
 import { StepTry } from "./step-try.ts";
 import { thrownOutcome, thrownText } from "./thrown.ts";
-import { CallHistory } from "./call-history.ts";
+import { CallHistory, isWorkLabel, listed } from "./call-history.ts";
+import { HeldCalls } from "./held-calls.ts";
+import { PlainLog } from "./plain-log.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
 
 /** `dueAtMs` is on the worker's monotonic clock. */
@@ -41,10 +45,16 @@ type StepFunction = (step: WorkflowStepContext) => unknown;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class WorkflowSteps extends StepRuntime {
-  /** Whether the handler itself has thrown, rather than the code around it. */
-  hasThrown = false;
-  private readonly host: WorkflowHost;
-  private readonly job: StepPolicy;
+  /** The handler of a declared workflow has thrown, and the cluster can't make its retry safe. */
+  isErrorFinal = false;
+  private readonly host: StepHost;
+  private job = PlainLog.workflow;
+  private hasAskedToPromote = false;
+  private plain: PlainLog | undefined;
+  private lastAttempt: LastAttempt | undefined;
+  private readonly held = new HeldCalls();
+  /** What the cluster has said about the descendants since the handler's last call or outcome. */
+  private family: "asked" | "at_work" | "at_rest" | undefined;
   /** All keyed by label: the open waits, the calls that have no outcome yet, and the values that this attempt has sent. */
   private readonly waits = new Map<string, OpenWait>();
   private readonly pending = new Map<string, (outcome: NumberedStep) => void>();
@@ -52,7 +62,6 @@ export class WorkflowSteps extends StepRuntime {
   private readonly tries = new Map<string, StepTry>();
   private readonly calls: CallHistory;
   private stopsOnFailure = false;
-  private hasOnFailure = false;
   /** The label of the stop that is under way. Until it returns, every other call is stopped as well. */
   private stopping: string | undefined;
   private readonly backoffs = new Set<Timer>();
@@ -60,7 +69,7 @@ export class WorkflowSteps extends StepRuntime {
   private given = 0;
   private room: Promise<void> | undefined;
   /** Steps that end by this time are within the deadline that the cluster has for the attempt. */
-  private coveredUntilMs: number;
+  private coveredUntilMs = 0;
   private pollMs: number = limits.workflowPollFirstMs;
   private polling: Timer | undefined;
   private pollAtMs = NEVER;
@@ -75,17 +84,49 @@ export class WorkflowSteps extends StepRuntime {
   /** Set once the run is suspended on its waits. It lets this attempt fail the run afterward. */
   private ticket: string | undefined;
 
-  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, { retry, timeoutMs, waits }: WorkflowAtStart) {
-    super(options, settle, false);
-    this.host = options.host as WorkflowHost;
-    this.job = { retry, timeoutMs };
-    this.coveredUntilMs = this.nowMs + timeoutMs;
+  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, hasEnded: boolean) {
+    super(options, settle, hasEnded);
+    this.host = options.host;
+    this.lastAttempt = options.lastAttempt;
+    const workflow = this.host.atStart?.workflow;
+    const waits = workflow?.waits ?? [];
     for (const { inMs = NEVER, ...wait } of waits) this.waits.set(waitLabel(wait), { ...wait, dueAtMs: this.nowMs + inMs });
     this.count += waits.length;
     this.calls = new CallHistory(this.stored, this.waits);
+    if (workflow !== undefined) this.adopt(workflow);
     options.signal.addEventListener("abort", () => {
       for (const each of this.tries.values()) each.abort(options.signal.reason);
       this.checkSoon();
+    });
+  }
+
+  /** Whether an error would be final: in a step, its own. Elsewhere, a step's failure that the handler has got counts too. */
+  get isLastAttempt(): boolean {
+    const own = this.enclosingStep === undefined ? undefined : this.tries.get(stepLabel("step", this.enclosingStep));
+    return own?.isLast ?? (this.lastAttempt !== undefined || this.faults.size > 0);
+  }
+
+  private adopt(workflow: WorkflowAtStart): void {
+    const { retry, timeoutMs, failures, mustReplay } = workflow;
+    this.job = workflow;
+    this.coveredUntilMs = this.nowMs + timeoutMs;
+    if (failures !== undefined && retry.maxAttempts > 1 && !this.options.deliverOnce) {
+      this.lastAttempt = failures + 1 >= retry.maxAttempts ? "unless_step" : undefined;
+    }
+    this.held.unasked = new Set(mustReplay === true ? this.calls.unaskedWork() : []);
+  }
+
+  private promote(): void {
+    if (this.held.unasked !== undefined || this.hasAskedToPromote) return;
+    this.hasAskedToPromote = true;
+    this.background(async () => {
+      const verdict = await this.host.store(PROMOTION, { seen: this.stored.size });
+      if (verdict !== undefined && "code" in verdict) this.refused(verdict);
+      if (verdict === undefined) this.plain = new PlainLog(this.host);
+      this.adopt(verdict?.workflow ?? PlainLog.workflow);
+      if (verdict !== undefined) this.hear(verdict);
+      this.renewDeadline();
+      this.held.release(false);
     });
   }
 
@@ -97,20 +138,22 @@ export class WorkflowSteps extends StepRuntime {
     return this.isOver || this.isCancelled || this.halted !== undefined || this.options.signal.aborted;
   }
 
-  /** Calls the user's function. */
-  async run(handler: () => unknown, stopsOnFailure = false, hasOnFailure = false): Promise<unknown> {
+  /** Calls the function of a declared workflow. */
+  async run(handler: () => unknown, stopsOnFailure = false): Promise<unknown> {
     this.stopsOnFailure = stopsOnFailure;
-    this.hasOnFailure = hasOnFailure;
     try {
       return await handler();
     } catch (error) {
-      this.hasThrown = true;
+      this.isErrorFinal = this.job.failures === undefined;
       // The run's earlier writes may come from code without the option.
       if (stopsOnFailure) this.poll();
       throw error;
-    } finally {
-      this.reportStray();
     }
+  }
+
+  /** Called when the handler has returned or thrown, even after its attempt has ended. */
+  noteReturn(): void {
+    this.reportStray();
   }
 
   step(name: string, run: StepFunction, options?: WorkflowStepOptions): Promise<unknown> {
@@ -150,7 +193,7 @@ export class WorkflowSteps extends StepRuntime {
       const { status, result = "", result_omitted: omitted } = outcome;
       if (status !== "completed") {
         const error = errorOf(outcome);
-        this.faults.set(error, { name, durationMs: 0 });
+        this.faults.set(error, { name });
         throw error;
       }
       if (!wantsResult) return undefined;
@@ -174,6 +217,7 @@ export class WorkflowSteps extends StepRuntime {
       this.wasQuiet = false;
       calls.stop(stops);
       pending.clear();
+      this.held.clear();
     }
     return this.ask(
       "sleep",
@@ -183,10 +227,9 @@ export class WorkflowSteps extends StepRuntime {
     );
   }
 
-  protected override watched(label: string, work: () => Promise<unknown>): Promise<unknown> {
+  private watched(label: string, work: () => Promise<unknown>): Promise<unknown> {
     const promise = new CallPromise((resolve, reject) => void work().then(resolve, reject));
     void promise.observe(undefined, (error) => this.rejections.set(label, { error }));
-    promise.isWork = label.startsWith("step") || label.startsWith("call");
     promise.onAwait = () => this.noteAwaited(label);
     this.calls.promises.set(label, promise);
     return promise;
@@ -203,18 +246,20 @@ export class WorkflowSteps extends StepRuntime {
           if (this.isStopped || this.hasEnded) return this.reportStray();
           const stored = this.claim(kind, name, this.waits.has(label));
           this.calls.made.set(label, { kind, name, after: this.given });
-          if (this.calls.stopped.has(label)) return;
+          if (this.calls.stopped.has(label)) return this.held.add(label, undefined, true);
           if ((this.stopping ?? label) !== label) return this.calls.stop([{ kind, name }]);
           this.pending.set(label, resolve);
-          if (stored === undefined) begin(label);
-          else this.deliver(label, stored);
+          this.promote();
+          if (stored !== undefined) this.deliver(label, stored);
+          this.held.add(label, stored === undefined ? () => this.beginIfOpen(label, begin) : undefined, this.waits.has(label));
         });
         // Otherwise the enclosing step would hang until its timeout.
-        if (this.isInsideStep) reject(this.halted?.error ?? new Error("steps can't be nested"));
+        if (this.enclosingStep !== undefined) reject(this.halted?.error ?? new Error("steps can't be nested"));
       });
       try {
         return read(outcome);
       } catch (error) {
+        this.held.noteFailure();
         if (this.halted === undefined) throw error;
         this.checkSoon();
         return new Promise(ignore);
@@ -222,7 +267,12 @@ export class WorkflowSteps extends StepRuntime {
     });
   }
 
-  private readonly read = (outcome: StoredStep): unknown => this.valueOf(outcome, false);
+  private readonly read = (outcome: StoredStep): unknown => this.valueOf(outcome);
+
+  /** A wait from an earlier attempt may have ended while it was held. */
+  private beginIfOpen(label: string, begin: (label: string) => void): void {
+    if (!this.stored.has(label)) this.guarded(() => begin(label));
+  }
 
   /** Whatever throws here has halted the attempt. */
   private guarded(work: () => void): void {
@@ -251,6 +301,8 @@ export class WorkflowSteps extends StepRuntime {
       this.isQuiet = this.awaitedWaits().next().done === false;
       this.pollMs = limits.workflowPollFirstMs;
       this.renewDeadline();
+      this.family = undefined;
+      this.held.noteOutcome(label);
       resolve(outcome);
     });
   }
@@ -268,7 +320,7 @@ export class WorkflowSteps extends StepRuntime {
 
   /** A run's first write may have to ask whether its namespace has room for steps. */
   private hasRoom(): Promise<void> | undefined {
-    return this.host.atStart.mustAsk ? (this.room ??= this.sync(undefined, "room")) : undefined;
+    return this.host.atStart?.mustAsk === true ? (this.room ??= this.sync(undefined, "room")) : undefined;
   }
 
   private nextTry(name: string, run: StepFunction, policy: StepPolicy): void {
@@ -287,15 +339,18 @@ export class WorkflowSteps extends StepRuntime {
 
   /** A step that lost a race gets no further try once the handler has ended. One that nobody awaited still has to succeed. */
   private isAbandoned(name: string): boolean {
-    return this.ending !== undefined && ("error" in this.ending || this.awaited.has(stepLabel("step", name)));
+    const label = stepLabel("step", name);
+    return this.ending !== undefined && this.waits.has(label) && ("error" in this.ending || this.awaited.has(label));
   }
 
   private async tryOnce(name: string, run: StepFunction, policy: StepPolicy): Promise<void> {
-    if (this.host.atStart.mustAsk) await this.hasRoom();
-    this.isHandedBack ||= this.host.isLeaving();
+    if (this.host.atStart?.mustAsk === true) await this.hasRoom();
+    this.isHandedBack ||= this.plain === undefined && this.host.isLeaving();
     const label = stepLabel("step", name);
     if (this.isStopped || this.isHandedBack || this.calls.stopped.has(label)) return;
-    const own = new StepTry(this.host, policy.timeoutMs);
+    const before = this.waits.get(label);
+    const retry = this.plain !== undefined && this.lastAttempt !== undefined ? { ...policy.retry, maxAttempts: 1 } : policy.retry;
+    const own = new StepTry(this.host, policy.timeoutMs, this.options.deliverOnce || (before?.tries ?? 0) + 1 >= retry.maxAttempts);
     this.tries.set(label, own);
     this.renewDeadline();
     if (own.timeoutAtMs > this.coveredUntilMs + limits.workflowDeadlineSlackMs / 2) this.poll();
@@ -308,9 +363,8 @@ export class WorkflowSteps extends StepRuntime {
     if ("value" in ending) return this.sync(this.finishedStep(name, ending.value, own.durationMs));
     // The abort may be what made it fail, so the error says nothing about the step.
     if (this.options.signal.aborted || this.halted !== undefined) return;
-    const before = this.waits.get(label);
     const isUnknown = ending.isTimeout || before?.isUnknown === true;
-    const { tries, forMs } = afterFailure(policy.retry, before?.tries ?? 0, ending.error, this.host.system.random());
+    const { tries, forMs } = afterFailure(retry, before?.tries ?? 0, ending.error, this.host.system.random());
     const { mask = String, output, deliverOnce } = this.options;
     output.write("log", `warn ${label} failed\n`);
     const { error: text } = thrownOutcome(ending.error, output) as { error: string };
@@ -320,6 +374,7 @@ export class WorkflowSteps extends StepRuntime {
       return this.sync({ name, kind: "failure", value, durationMs: own.durationMs });
     }
     this.waits.set(label, { kind: "retry", name, tries, isUnknown, dueAtMs: this.nowMs + forMs });
+    if (this.plain !== undefined) return void this.plain.errors.set(label, ending.error);
     const value = mask(text).slice(0, limits.errorTextMaxBytes).toWellFormed().replaceAll("\0", "");
     await this.sync({ name, kind: "retry", value, durationMs: own.durationMs, forMs, tries, isUnknown });
     this.nextTry(name, run, policy);
@@ -334,11 +389,15 @@ export class WorkflowSteps extends StepRuntime {
 
   private renewDeadline(): void {
     const stepsMs = this.longestMs + limits.overrunMaxMs + limits.workflowDeadlineSlackMs / 2;
-    this.host.renew(this.tries.size === 0 ? this.job.timeoutMs : stepsMs);
+    this.renew(this.tries.size === 0 ? this.job.timeoutMs : stepsMs);
+  }
+
+  private renew(timeoutMs: number): void {
+    if (this.job !== PlainLog.workflow) this.host.renew(timeoutMs);
   }
 
   /** Sends a write, and takes in the outcomes that come back. */
-  private async sync(record: FinishedStep | WaitRequest | undefined, purpose?: "room"): Promise<void> {
+  private async sync(record: FinishedStep | WaitRequest | undefined, purpose?: "room" | "family"): Promise<void> {
     const timeoutMs = Math.max(this.longestMs, this.job.timeoutMs);
     this.coveredUntilMs = Math.max(this.coveredUntilMs, this.nowMs + timeoutMs);
     if (record?.kind === "step" || record?.kind === "failure") this.sent.set(stepLabel("step", record.name), record.value);
@@ -347,10 +406,30 @@ export class WorkflowSteps extends StepRuntime {
       after: this.calls.made.get(stepLabel(record.kind === "retry" ? "step" : record.kind, record.name))?.after,
     };
     const sync = { seen: this.stored.size, timeoutMs, ...(this.stopsOnFailure && { stopsOnFailure: true }) };
-    const verdict = await this.host.store(write, purpose === "room" ? undefined : sync);
+    const verdict = await (this.plain ?? this.host).store(write, purpose === "room" ? undefined : sync);
     if (verdict !== undefined && "code" in verdict) this.refused(verdict);
     if (verdict !== undefined) this.hear(verdict);
+    const isStored = record?.kind === "step" || (record?.kind === "failure" && this.plain === undefined);
+    if (isStored) this.regainRetries();
+    if (purpose === "family" && this.family === "asked") this.family = verdict && (verdict.isFamilyAtWork === true ? "at_work" : "at_rest");
     this.schedulePoll();
+  }
+
+  private regainRetries(): void {
+    if (this.lastAttempt === "unless_step") this.lastAttempt = undefined;
+  }
+
+  /** Returns whether there were any. */
+  private storePlainFailures(): boolean {
+    const failures = this.plain?.failures.splice(0) ?? [];
+    for (const failure of failures) {
+      this.background(async () => {
+        const verdict = await this.host.store(failure);
+        if (verdict !== undefined && "code" in verdict) this.refused(verdict);
+        this.regainRetries();
+      });
+    }
+    return failures.length > 0;
   }
 
   private hear({ from, count, outcomes, isCancelled = false }: WorkflowNews): void {
@@ -371,7 +450,10 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   private *awaitedWaits(): Generator<OpenWait, void> {
-    for (const [label, wait] of this.waits) if (this.awaited.has(label) && this.pending.has(label)) yield wait;
+    for (const [label, wait] of this.waits) {
+      // A held call waits for all other work, whether or not the handler does.
+      if (this.pending.has(label) && (this.awaited.has(label) || (this.held.size > 0 && isWorkLabel(label)))) yield wait;
+    }
   }
 
   /** Only the cluster can end a wait, so an attempt that is busy with other things asks it now and then. */
@@ -393,8 +475,10 @@ export class WorkflowSteps extends StepRuntime {
     });
   }
 
-  protected override noteAwaited(label: string): void {
-    super.noteAwaited(label);
+  private noteAwaited(label: string): void {
+    this.awaited.add(label);
+    // The handler may get to a failure long after it came.
+    if (this.rejections.has(label)) this.held.noteFailure();
     if (!this.waits.has(label)) return;
     this.noteActivity();
     this.schedulePoll();
@@ -403,6 +487,7 @@ export class WorkflowSteps extends StepRuntime {
 
   private noteActivity(): void {
     this.isQuiet = false;
+    this.family = undefined;
     this.stopIdling();
   }
 
@@ -422,21 +507,40 @@ export class WorkflowSteps extends StepRuntime {
     if (options.signal.aborted) this.halted ??= { error: options.signal.reason };
     if (this.halted !== undefined) return this.close(this.halted);
     if (this.isCancelled) return this.suspend("the run was cancelled");
+    if (this.held.unasked?.size && (ending === undefined || "value" in ending)) return this.failReplay([...this.held.unasked]);
+    if (this.held.size > 0 && this.held.unasked?.size === 0 && this.beginReactions()) return;
     if (ending !== undefined) return this.finish(ending);
     if (this.isHandedBack) return this.suspend("its worker is stopping", 0);
     if (this.stopping !== undefined && this.stored.has(this.stopping)) return this.endStop(this.stopping);
     const waits = [...this.awaitedWaits()];
     const [first] = waits;
-    if (first === undefined) return this.failIfStuck();
+    if (first === undefined && this.held.size === 0) return this.failIfStuck();
     const mayBeBusy = this.isQuiet || this.wasQuiet || !waits.some((wait) => this.calls.promises.get(waitLabel(wait))?.hasWaiter);
     if (mayBeBusy && !this.hasIdled) return this.idle(limits.workflowIdleMs);
     this.ticket = this.host.system.random().toString(36).slice(2);
-    this.suspend(`waits for ${waitLabel(first)}`);
+    this.suspend(first === undefined ? "waits for its descendants" : `waits for ${waitLabel(first)}`);
+  }
+
+  /** Returns false while the run's other work holds them back. */
+  private beginReactions(): boolean {
+    const isInBackoff = (label: string): boolean => label.startsWith("step") && !this.held.has(label);
+    if ([...this.pending.keys()].some(isInBackoff) || this.family === "at_work") return false;
+    if (this.family === undefined && this.job.failures !== undefined && this.calls.hasChildren) {
+      this.family = "asked";
+      this.background(() => this.sync(undefined, "family"));
+    } else if (!this.storePlainFailures()) this.held.release(true);
+    return true;
+  }
+
+  /** The handler has taken another way than the attempt that failed, which may have undone the run's work in a `catch`. */
+  private failReplay(unasked: readonly string[]): void {
+    if (this.ending === undefined && !this.hasIdled) return this.idle(limits.workflowStuckMs);
+    const problem = `after an error outside a step, the retry didn't ask for ${listed(unasked)} again`;
+    this.guarded(() => this.giveUp(`${problem}, so it can't safely go on; keep whatever can fail in steps`));
   }
 
   private endStop(label: string): void {
     this.stopping = undefined;
-    this.calls.reportLateSuccesses(this.options.advise);
     this.given = Math.max(this.given, this.calls.reach);
     this.deliver(label, this.stored.get(label) as NumberedStep);
   }
@@ -456,7 +560,7 @@ export class WorkflowSteps extends StepRuntime {
       this.checkSoon();
     };
     this.idling ??= this.host.simulation?.idle(over) ?? this.host.system.after(forMs, over);
-    this.host.renew(this.job.timeoutMs + forMs);
+    this.renew(this.job.timeoutMs + forMs);
     this.schedulePoll();
   }
 
@@ -466,9 +570,7 @@ export class WorkflowSteps extends StepRuntime {
     const step = forgotten.find((label) => label.startsWith("step"));
     if (step !== undefined) return this.suspend(`waits for ${step}`, this.isHandedBack ? 0 : undefined);
     this.warning ??= this.leftBehind();
-    const { unawaitedError } = this;
-    this.hasThrown = unawaitedError !== undefined;
-    this.close(unawaitedError ?? ending);
+    this.close(this.unawaitedError ?? ending);
   }
 
   private leftBehind(): string | undefined {
@@ -479,6 +581,7 @@ export class WorkflowSteps extends StepRuntime {
   }
 
   private suspend(reason: string, forMs?: number): void {
+    if (this.plain !== undefined) return this.endPlainAttempt(this.plain);
     const unasked = [...this.waits].filter(([label, { kind }]) => kind === "retry" && !this.used.has(label));
     if (unasked.length >= limits.workflowUnaskedRetriesMax && this.backoffs.size > 0) {
       const problem = `${unasked.length} steps that failed, such as ${unasked[0]?.[0]}, weren't called again`;
@@ -487,17 +590,30 @@ export class WorkflowSteps extends StepRuntime {
     const mismatch = this.ticket === undefined ? undefined : this.calls.mismatch();
     if (mismatch !== undefined) this.options.output.write("log", `warn ${mismatch}\n`);
     const note = mismatch?.slice(0, limits.errorTextMaxBytes).toWellFormed();
-    const snooze = { seen: this.stored.size, forMs, note, ticket: this.ticket, progress: this.options.lastProgress?.() };
+    const rest = this.family === "at_work" && { awaitsRest: true };
+    const snooze = { seen: this.stored.size, forMs, note, ticket: this.ticket, progress: this.options.lastProgress?.(), ...rest };
     this.suspension = { ok: false, error: reason, snooze };
     this.close({ value: undefined });
   }
 
+  private endPlainAttempt({ errors, sleeps }: PlainLog): void {
+    this.ticket = undefined;
+    for (const [label, error] of errors) {
+      this.faults.set(error, { name: (this.waits.get(label) as OpenWait).name, hasTriesLeft: true });
+      return this.close({ error });
+    }
+    if (this.storePlainFailures()) return;
+    const [first] = this.awaitedWaits();
+    this.suspension = { ok: false, error: `stopped at sleep "${first?.name}"`, snooze: sleeps.get(first?.name ?? "") ?? { forMs: 0 } };
+    this.close({ value: undefined });
+  }
+
   private close(ending: HandlerEnd): void {
-    const isFinal = "error" in ending && !this.isCancelled && !this.options.signal.aborted && this.refusal === undefined;
-    if (isFinal && this.hasOnFailure && !this.stopsOnFailure) this.calls.reportChildrenBesideHook(this.options.advise);
     this.isOver = true;
     this.ending = undefined;
     for (const timer of [this.polling, this.idling, ...this.backoffs]) timer?.cancel();
+    // Otherwise a context that is kept would keep the suspended handler alive.
+    for (const calls of [this.pending, this.held, this.calls.promises]) calls.clear();
     this.settle(ending);
   }
 

@@ -1,30 +1,11 @@
 // The public types of what a workflow's handler can call.
 
 import type { AfterJson } from "../base/json-types.ts";
-import type { StepContext } from "./step-types.ts";
+import type { StepContext, WorkflowStepOptions } from "./step-types.ts";
 
 /** The argument passed to the function of a workflow's step. */
-export type WorkflowStepContext = StepContext & {
-  /** Aborts at the step's timeout, or when the run is stopped. Pass it to `fetch` and other slow calls. */
-  readonly signal: AbortSignal;
-};
-
-/** What a step leaves out comes from its job. */
-export type WorkflowStepOptions = {
-  /** How often the step is tried, and how long it waits in between. */
-  readonly retry?:
-    | {
-        readonly attempts?: number | undefined;
-        readonly delay?: string | number | undefined;
-        readonly maxDelay?: string | number | undefined;
-        readonly backoff?: "exponential" | "fixed" | undefined;
-        readonly multiplier?: number | undefined;
-        readonly jitter?: number | undefined;
-      }
-    | undefined;
-  /** The time limit for each try. */
-  readonly timeout?: string | number | undefined;
-};
+export type WorkflowStepContext = StepContext;
+export type { WorkflowStepOptions };
 
 /** Matches an Error, and a Response, Blob, ArrayBuffer or Headers, without needing the DOM's types. */
 type Emptied = Error | ArrayBuffer | { arrayBuffer(): unknown } | { append(...field: never[]): unknown; has(name: never): boolean };

@@ -124,7 +124,7 @@ async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostC
       runtime.call(name, childRequest(host, job, payload, own)),
   };
   const run = (): unknown => options.run?.(verdict.value, Object.assign(context, waits));
-  return await runtime.run(run, options.stopOnFailure, options.onFailure !== undefined);
+  return await runtime.run(run, options.stopOnFailure);
 }
 
 async function runHook(job: JobDefinition, hook: HookName, host: HostContext, around: AroundHook | undefined): Promise<void> {

@@ -24,10 +24,8 @@ function validate(schema: TSchema, value: unknown, make: () => Validator): unkno
   return found.value;
 }
 
-/** Called with the error for a body that the server's parser would refuse. Unless it throws, the body is accepted. */
-export type BodyRefused = (error: PawlError) => void;
-
-export function routeTransport(routes: readonly Route[], refused?: BodyRefused): Transport {
+/** With `checksBodies`, it refuses what the server's parser would. */
+export function routeTransport(routes: readonly Route[], checksBodies = false): Transport {
   const table = routes.map((row) => ({ row, pattern: patternOf(row.path) }));
   return {
     close: async () => undefined,
@@ -36,7 +34,7 @@ export function routeTransport(routes: readonly Route[], refused?: BodyRefused):
       for (const { row, pattern } of table) {
         const params = row.method === request.method ? pattern.exec(path)?.groups : undefined;
         if (params !== undefined || (row.method === request.method && row.path === path))
-          return callRoute(row, request, params ?? {}, refused, search);
+          return callRoute(row, request, params ?? {}, checksBodies, search);
       }
       throw new PawlError("unprocessable", `a simulated cluster doesn't support ${request.method} ${path}`);
     },
@@ -51,11 +49,11 @@ async function callRoute(
   row: Route,
   { path: url, headers, body }: TransportRequest,
   found: Readonly<Record<string, string>>,
-  refused: BodyRefused | undefined,
+  checksBodies: boolean,
   search = "",
 ): Promise<TransportResponse> {
   try {
-    if (refused !== undefined && body !== undefined && !row.isList) checkBody(row, Buffer.from(body), refused);
+    if (checksBodies && body !== undefined && !row.isList) checkBody(row, Buffer.from(body));
     const params = Object.fromEntries(Object.entries(found).map(([name, value]) => [name, decodeURIComponent(value)]));
     const query = validate(row.query, Object.fromEntries(new URLSearchParams(search)), () => validator(row.query, false));
     const call = callOf(row, { params, headers, body: bodyOf(row, body), query, url }, admin, "");
@@ -68,14 +66,9 @@ async function callRoute(
   }
 }
 
-function checkBody(row: Route, body: Uint8Array, refused: BodyRefused): void {
-  try {
-    if (body.length > limits.bodyMaxBytes) throw new PawlError("too_large", `the body is larger than ${limits.bodyMaxBytes} bytes`);
-    parseBody(body, row.isSecret, row.opaqueFields);
-  } catch (error) {
-    if (!(error instanceof PawlError)) throw error;
-    refused(error);
-  }
+function checkBody(row: Route, body: Uint8Array): void {
+  if (body.length > limits.bodyMaxBytes) throw new PawlError("too_large", `the body is larger than ${limits.bodyMaxBytes} bytes`);
+  parseBody(body, row.isSecret, row.opaqueFields);
 }
 
 function bodyOf({ body: schema, revised, isList }: Route, text: string | Uint8Array | undefined): unknown {

@@ -33,7 +33,7 @@ import { Vault } from "../worker/secrets/vault.ts";
 import { simulatedBackend } from "./backend.ts";
 import { SimulatedClock } from "./clock.ts";
 import { SimulatedCluster } from "./cluster.ts";
-import { routeTransport, type BodyRefused } from "./door.ts";
+import { routeTransport } from "./door.ts";
 import { seeded } from "./eventqueue.ts";
 import type { MemberIo, SimulatedMachine } from "./member.ts";
 import { collectResults, type SimulatedRun } from "./run.ts";
@@ -103,7 +103,7 @@ function checkNames(options: SimulateOptions): void {
 type Harness = {
   readonly remote?: StandInParts["remote"] | undefined;
   readonly supervisor?: Supervisor;
-  readonly bodyRefused?: BodyRefused | undefined;
+  readonly checksBodies?: boolean;
   /** What to do about a handler that doesn't finish. */
   readonly advice?: string;
 };
@@ -150,7 +150,7 @@ export class Simulation {
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax, vault, types: [...executors.keys()], executorsOf });
     const backend = simulatedBackend({ cluster: this.cluster, executors, workerTypes: this.workerTypes, vault, isOver: () => this.isOver });
     const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_SEED_SALT) };
-    const direct = routeTransport(routesOf(backend, reading), harness.bodyRefused);
+    const direct = routeTransport(routesOf(backend, reading), harness.checksBodies);
     const transport: Transport = {
       ...direct,
       send: async (request) => {

@@ -14,7 +14,7 @@ import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { invalidOption, type Script } from "./script.ts";
 import type { UserCodeRunner } from "./usercode.ts";
-import { isWorkflowAttempt, onSimulatedClock } from "./workflow-time.ts";
+import { currentWait, handlerSupervisor } from "./handler-time.ts";
 
 /** The usual handler context, plus access to simulated time. */
 export type SimulatedContext = HandlerContext & {
@@ -90,14 +90,14 @@ async function attempt({ system, script, begun }: StandInParts, work: Work, cont
 }
 
 function callHandler(
-  { system, userCode, supervisor }: StandInParts,
+  { system, userCode, supervisor = handlerSupervisor(0) }: StandInParts,
   type: string,
   handler: SimulatedHandler,
   context: RunContext,
 ): Promise<RunOutcome> {
   return userCode.run(`the handler of ${context.jobId}`, async (wait) => {
     const pass = async (duration: string, signal: AbortSignal): Promise<void> => {
-      await wait(delay(system, parseDuration(duration, "sleep"), signal));
+      await (currentWait.getStore() ?? wait)(delay(system, parseDuration(duration, "sleep"), signal));
       signal.throwIfAborted();
     };
     const run = (given: HandlerContext): unknown => {
@@ -106,8 +106,7 @@ function callHandler(
       return handler({ ...given, sleep });
     };
     const work: Work = (own) => pluginExecutor({ type, run }).run(own);
-    if (supervisor !== undefined) return supervisor(context, wait, work);
-    return work(isWorkflowAttempt(context) ? onSimulatedClock(context, wait, (_, flight) => flight(), 0) : context);
+    return supervisor(context, wait, work);
   });
 }
 

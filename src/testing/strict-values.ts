@@ -1,4 +1,4 @@
-// Under `strict`, drops the results and checkpoints that the server wouldn't take from `work`.
+// Drops the results and checkpoints that the server wouldn't take from `work`.
 
 import { checkValue, opaque } from "../api/json.ts";
 import { messageOf } from "../base/errors.ts";

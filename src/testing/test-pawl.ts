@@ -29,11 +29,8 @@ import { TestWorkers, type TestWorkersIo } from "./workers.ts";
 export type TestPawlOptions = Pick<SimulateOptions, "seed" | "nodes" | "setTime"> & {
   /** The definitions to run. `work` can add more. Jobs of other types can be enqueued, but they don't start. */
   readonly jobs: readonly JobDefinition[];
-  /**
-   * Makes jobs end as they would on a real cluster: with the concurrency and tags of `work`, the server's limits, and timeouts. Handlers
-   * can await results. Without it, a difference is only a warning.
-   */
-  readonly strict?: boolean | undefined;
+  /** Has no effect. Jobs always end as they would on a real cluster. */
+  readonly strict?: true | undefined;
   /** Where the clock starts, such as "2027-03-27T00:00:00Z". Defaults to the real time. */
   readonly now?: string | Date | undefined;
   /** Wraps every attempt, as in `work`. */
@@ -64,7 +61,7 @@ export type TestPawl = PawlConnection & {
  * Starts Pawl's real scheduler in memory, with a clock that your test moves.
  *
  * @example
- * await using pawl = await testPawl({ jobs: [welcome], strict: true });
+ * await using pawl = await testPawl({ jobs: [welcome] });
  * await pawl.enqueue(welcome, { userId: "ann" }, { in: "10m" });
  * await pawl.advance("10m");
  */
@@ -125,8 +122,6 @@ export class Stepper implements OutcomeSource {
   readonly waiters = new Set<PendingResult>();
   /** The waiters that are handlers, each with the function that ends its wait for the clock. */
   private readonly inHandlers = new Map<PendingResult, () => void>();
-  private readonly warned = new Set<string>();
-  private readonly isStrict: boolean;
   private readonly patienceMs: number;
   private readonly endMs: number;
   /** The jobs that were set to run immediately since the last step. */
@@ -136,35 +131,32 @@ export class Stepper implements OutcomeSource {
   private watchdog: Timer | undefined;
 
   constructor(
-    { jobs, strict = false, now, around, namespace = "default", patience, seed = 1, nodes, setTime }: TestPawlOptions,
+    { jobs, strict = true, now, around, namespace = "default", patience, seed = 1, nodes, setTime }: TestPawlOptions,
     remote?: StandInParts["remote"],
   ) {
     if (!Number.isSafeInteger(seed)) throw invalid("seed", "expected a whole number");
     const fromMs = now === undefined ? realSystem.wallMs() : instantMs(now, "now");
     this.endMs = fromMs + testingLimits.simulatedSpanMaxMs;
     this.patienceMs = durationMsOf(patience ?? testingLimits.simulatedPatienceMs, "patience");
-    if (typeof strict !== "boolean") throw invalid("strict", "expected true or false");
-    if (strict && nodes !== undefined) throw invalid("nodes", "can't be combined with `strict`; pass `concurrency` and `tags` to work()");
-    this.isStrict = strict;
+    if (strict !== true) throw invalid("strict", "a test is always strict; leave it out, and pass `concurrency` and `tags` to work()");
     const runnable = Array.isArray(jobs) ? jobs.filter(hasRun) : jobs;
     const handlers = toHandlers(runnable, { around });
-    const onNodes = strict ? {} : handlers;
-    const tags = strict ? [] : [...new Set(jobs.flatMap(({ options }) => options.tags ?? []))];
+    const onNodes = nodes === undefined ? {} : handlers;
+    const supervisor = handlerSupervisor(this.patienceMs);
     const options: SimulateOptions = {
       jobs: [],
       handlers: this.observed(onNodes),
       from: formatInstant(fromMs),
       for: formatDuration(testingLimits.simulatedSpanMaxMs),
       patience: formatDuration(this.patienceMs),
-      nodes: nodes ?? [{ tags }],
+      nodes: nodes ?? [{ tags: [] }],
       setTime,
     };
-    const warn = (difference: string): void => this.warn(difference);
     this.simulation = new Simulation(options, seed, testingLimits.steppedJobsMax, {
       remote,
-      supervisor: strict ? withStrictValues(handlerSupervisor(this.patienceMs, undefined)) : handlerSupervisor(this.patienceMs, warn),
-      bodyRefused: remote === undefined ? (error) => this.bodyRefused(error) : undefined,
-      advice: `To let time pass, await pawl.delay()${strict ? "" : ". To await a result in a handler, pass `strict: true`"}`,
+      supervisor: nodes === undefined ? withStrictValues(supervisor) : supervisor,
+      checksBodies: true,
+      advice: "To let time pass, await pawl.delay()",
     });
     for (const { type } of jobs) if (!Object.hasOwn(onNodes, type)) this.simulation.workerTypes.add(type);
     const { clock, transport: direct } = this.simulation;
@@ -181,22 +173,10 @@ export class Stepper implements OutcomeSource {
     });
     const io: TestWorkersIo = {
       onNodes,
-      warn,
-      nodeTags: typeof nodes === "number" ? [] : (nodes?.flatMap((node) => node.tags ?? []) ?? tags),
       settingsOf: (given, own) => workSettings(this.link, given, own, around),
       attach: (worker, own, graceMs) => this.simulation.attach(worker, this.observed(own), graceMs),
     };
-    this.workers = new TestWorkers(io, strict ? runnable : []);
-  }
-
-  private warn(difference: string): void {
-    if (!this.warned.has(difference)) this.link.options.warn(`on a real cluster, ${difference}. Pass \`strict: true\` to testPawl`);
-    this.warned.add(difference);
-  }
-
-  private bodyRefused(error: PawlError): void {
-    if (this.isStrict) throw error;
-    this.warn(`a request would be refused: ${error.message}`);
+    this.workers = new TestWorkers(io, nodes === undefined ? runnable : []);
   }
 
   /** Looks up each handler when it is called, because `work` may replace it. */
@@ -272,7 +252,7 @@ export class Stepper implements OutcomeSource {
 
   add(waiter: PendingResult): void {
     this.waiters.add(waiter);
-    const resume = this.isStrict ? releaseClock(this.system) : undefined;
+    const resume = releaseClock(this.system);
     // The step that runs the handler will update it.
     if (resume !== undefined) return void this.inHandlers.set(waiter, resume);
     if (this.isCheckQueued) return;

@@ -1,7 +1,7 @@
-// Connects a workflow's attempt to the simulated clock. Its steps run side by side, so time may pass only while all of them wait for it.
+// Connects an attempt's steps to the simulated clock. They run side by side, so time may pass only while all of them wait for it.
 
 import type { RunContext } from "../worker/executor.ts";
-import type { WorkflowHost } from "../handler/host.ts";
+import type { StepHost } from "../handler/host.ts";
 import { realSystem, type Timer } from "../system.ts";
 
 export type ClockWait = (time: Promise<void>) => Promise<void>;
@@ -19,13 +19,9 @@ function afterIdling(run: () => void): Timer {
   return { cancel: () => timer.cancel() };
 }
 
-export function isWorkflowAttempt({ stepHost }: RunContext): boolean {
-  return stepHost?.()?.atStart?.workflow !== undefined;
-}
-
 /** A step's timeout also passes in real time if it is shorter than `patienceMs`, unless a step has waited for the clock. */
 export function onSimulatedClock(context: RunContext, wait: ClockWait, withWait: WithWait, patienceMs: number): RunContext {
-  const host = context.stepHost?.() as WorkflowHost;
+  let host: StepHost;
   const flights = new Set<{ sleeps: number }>();
   const realTimers = new Set<Timer>();
   let resume: (() => void) | undefined;
@@ -41,7 +37,7 @@ export function onSimulatedClock(context: RunContext, wait: ClockWait, withWait:
     resume?.();
     resume = undefined;
   };
-  const simulation: WorkflowHost["simulation"] = {
+  const simulation: StepHost["simulation"] = {
     idle: afterIdling,
     after(delayMs, run) {
       const timers = [host.system, ...(delayMs < patienceMs ? [realSystem] : [])].map((system) => system.after(delayMs, run));
@@ -60,5 +56,5 @@ export function onSimulatedClock(context: RunContext, wait: ClockWait, withWait:
       return withWait(ownWait, work).finally(() => flights.delete(flight) && changed());
     },
   };
-  return { ...context, stepHost: () => ({ ...host, simulation }) };
+  return { ...context, stepHost: () => ({ ...(host ??= context.stepHost?.() as StepHost), simulation }) };
 }

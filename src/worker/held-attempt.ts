@@ -27,7 +27,7 @@ export type RunnerAttempt = {
   /** A handler can't be killed, so it is waited for after a stop, and its success stands (handler/stops.ts). */
   readonly isHandler: boolean;
   /** A workflow waits for its aborted steps itself. */
-  readonly isWorkflow: boolean;
+  isWorkflow: boolean;
   readonly isAlert: boolean;
   reported: boolean;
   isHung?: boolean;

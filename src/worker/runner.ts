@@ -40,7 +40,6 @@ import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 import type { LiveReport } from "../jobs/results.ts";
 import { stepDisplay, throttledProgress } from "./progress.ts";
 import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
-import type { WorkflowHost } from "../handler/host.ts";
 import { stopReason } from "../handler/stops.ts";
 
 export type RunnerOptions = {
@@ -371,17 +370,16 @@ export class Runner {
       return verdict;
     };
     const display = stepDisplay(system, (step) => this.options.reportProgress?.({ executionId, token, step }));
-    if (atStart?.workflow === undefined) return { system, atStart, store, display };
     const renew = (timeoutMs: number, attempt = own()): void => {
       if (attempt === undefined || attempt.verdict !== undefined) return;
+      attempt.isWorkflow = true;
       attempt.deadlineMs = system.monotonicMs() + timeoutMs;
       attempt.timer?.cancel();
       this.watch(attempt);
     };
     // A first step may begin before the attempt is held.
     const renewSoon = (timeoutMs: number): void => queueMicrotask(() => renew(timeoutMs));
-    const host: WorkflowHost = { system, atStart, store, display, renew: renewSoon, isLeaving: () => this.refusing };
-    return host;
+    return { system, atStart, store, display, renew: renewSoon, isLeaving: () => this.refusing };
   }
 
   private contextOf(batch: StartBatch, i: number, details: StartDetails, signal: AbortSignal): RunContext {

@@ -2,49 +2,16 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defineJob, defineWorkflow, stopWork, type JobSettings } from "../../src/library/index.ts";
+import { defineJob, defineWorkflow, type JobSettings } from "../../src/library/index.ts";
 import { Application } from "../lifecycle/application.ts";
-import { WorkflowPlay, down, type Program } from "./workflow-play.ts";
 
 const once = { retry: { attempts: 1 } };
 const run = (): void => undefined;
-const parcel = defineWorkflow("parcel", { run: (_: void, { sleep }) => sleep("pack", "1h") });
 
 async function adviceFor({ pawl }: Pick<Application, "pawl">, id: string): Promise<string[]> {
   const { output = "" } = await pawl.status(id, { output: true });
   return output.split("\n").filter((line) => line.startsWith("warn ") && !line.endsWith(" failed"));
 }
-
-test("a success during a stop is logged once, however often the stop is replayed", async () => {
-  const program: Program = async (ctx, { pawl }) => {
-    const work = [ctx.step("flight", () => pawl.delay("10s")), ctx.step("hotel", down, once), ctx.call("parcel", parcel)];
-    await Promise.all(work).catch(() => stopWork(ctx, "stop"));
-    await ctx.sleep("rest", "1m");
-    await stopWork(ctx, "again");
-  };
-  await using play = await WorkflowPlay.start(program, { others: [parcel] });
-  await play.pawl.advance("1d");
-  const [advice, ...more] = await adviceFor(play, play.id);
-  assert.match(String(advice), /^warn step "flight" succeeded during stopWork/);
-  assert.deepEqual([more, (await play.run()).status, (await play.run()).warning], [[], "completed", undefined]);
-});
-
-test("an onFailure hook that starts beside a child is logged, unless the failure stops the child or waits for it", async () => {
-  const racing: Program = ({ call, step }) => Promise.all([call("parcel", parcel), step("invoice", down, once)]);
-  const waiting: Program = ({ call, step }) => Promise.allSettled([call("parcel", parcel), step("invoice", down, once)]).then(down);
-  for (const [program, options, count] of [
-    [racing, { onFailure: run }, 1],
-    [racing, { onFailure: run, stopOnFailure: true }, 0],
-    [racing, {}, 0],
-    [waiting, { onFailure: run }, 0],
-  ] as const) {
-    await using play = await WorkflowPlay.start(program, { others: [parcel], ...options });
-    await play.pawl.advance("2h");
-    const advice = await adviceFor(play, play.id);
-    assert.deepEqual([(await play.run()).status, advice.length], ["failed", count]);
-    for (const each of advice) assert.match(each, /onFailure starts although call "parcel" may still be running/);
-  }
-});
 
 test("a worker names, once, the settings of its definition that a job lacks", async () => {
   // oxfmt-ignore

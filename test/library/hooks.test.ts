@@ -11,8 +11,8 @@ const fail = (message = "boom"): never => {
   throw new Error(message);
 };
 
-for (const strict of [true, false]) {
-  test(`onFailure gets the payload, the error and the stored steps, inside \`around\` (strict: ${strict})`, async () => {
+for (const nodes of [undefined, 1]) {
+  test(`onFailure gets the payload, the error and the stored steps, inside \`around\` (nodes: ${nodes})`, async () => {
     const calls: [unknown, HookContext][] = [];
     const wrapped: string[] = [];
     const order = defineJob("order", {
@@ -26,7 +26,7 @@ for (const strict of [true, false]) {
       onFailure: (payload, ctx) => calls.push([payload, ctx]),
     });
     const around = (ctx: JobContext, next: () => unknown): unknown => [wrapped.push(ctx.hook ?? ctx.jobType), next()];
-    await using pawl = await testPawl({ jobs: [order], strict, around });
+    await using pawl = await testPawl({ jobs: [order], nodes, around });
     const { id } = await pawl.enqueue(order, { when: new Date(0) }, { key: 7 });
     await pawl.advance("1h");
     const [run] = await pawl.runs(order);

@@ -48,7 +48,7 @@ async function runWorkflow(pawl: PawlConnection, client: Client, host: HostName)
 
 test("on a simulated cluster", async (t) => {
   for (const host of ["strict", "testPawl"] as const) {
-    await using pawl = await testPawl({ jobs: [jobOf(host)], strict: host === "strict" });
+    await using pawl = await testPawl({ jobs: [jobOf(host)], nodes: host === "strict" ? undefined : 1 });
     await runCases(t, host, pawl, pawl.client);
   }
 });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defineJob, defineWorkflow } from "../../src/library/index.ts";
+import { GiveUp, defineJob, defineWorkflow } from "../../src/library/index.ts";
 import { limits } from "../../src/limits.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { WorkflowPlay, down, now, type Program } from "./workflow-play.ts";
@@ -195,7 +195,7 @@ test("a restart with keepSignals passes on what a waiting or failed run hasn't r
     await using play = await enqueue(async (ctx, own) => {
       if (!isFirst) return listener(ctx, own);
       await ctx.waitFor("a", { timeout: "1h" });
-      await (fails ? down() : ctx.waitFor("b", { timeout: "1h" }));
+      await (fails ? Promise.reject(new GiveUp()) : ctx.waitFor("b", { timeout: "1h" }));
     });
     const { pawl, job, id } = play;
     await pawl.signal(id, "a", 1);
@@ -210,5 +210,21 @@ test("a restart with keepSignals passes on what a waiting or failed run hasn't r
     await pawl.signal(id, "a", 4);
     await pawl.advance("1m");
     assert.deepEqual(play.notes.join().match(/\d(?=})/g), ["2", "3", "4"], `${way} ${fails}`);
+  }
+});
+
+test("waits that begin together take early signals in their order of arrival", async () => {
+  for (const [first, second] of [
+    ["reject", "approve"],
+    ["approve", "reject"],
+  ] as const) {
+    await using play = await enqueue(async ({ waitFor, step, sleep }, { note }) => {
+      const wait = async (topic: string) => (await waitFor(topic, { timeout: "1h" }))?.topic;
+      const winner = await Promise.race([wait("never"), wait("approve"), sleep("limit", "1m"), wait("reject")]);
+      await step("decide", () => note(winner));
+    });
+    for (const topic of [first, second]) await play.pawl.signal(play.id, topic);
+    await play.pawl.advance("1m");
+    assert.deepEqual(play.notes, [`0 ${first}`]);
   }
 });

@@ -106,22 +106,6 @@ test("with stopOnFailure, onFailure waits for all descendants, even if the dead 
   }
 });
 
-test("a run is warned if abandoned work succeeds after later work began, unless the handler reads it", async () => {
-  const refund = ({ step }: WorkflowContext): Promise<unknown> => step("refund", () => current.pawl.delay("20s"));
-  const cases: [boolean, (ctx: WorkflowContext, work: Promise<unknown>) => Promise<unknown>][] = [
-    [true, (ctx, work) => Promise.all([work, hotel(ctx)]).catch(() => refund(ctx))],
-    [true, (ctx, work) => Promise.race([work.then(() => "done"), ctx.sleep("limit", "1s")]).then(() => refund(ctx))],
-    [false, (ctx, work) => Promise.race([work, ctx.sleep("limit", "1s")]).then(() => refund(ctx).then(() => work))],
-    [false, (ctx, work) => Promise.all([work, hotel(ctx).catch(() => refund(ctx))])],
-    [false, (ctx, work) => Promise.allSettled([work, hotel(ctx)]).then(() => refund(ctx))],
-  ];
-  for (const [at, [isWarned, go]] of cases.entries()) {
-    const begin = (ctx: WorkflowContext): Promise<unknown> => (at % 2 === 0 ? ctx.step("ship", slowly("shipped")) : ctx.call("ship", ship));
-    const { run } = await finish((ctx, play) => ((current = play), go(ctx, begin(ctx))), { others });
-    assert.match(`${run.status} ${run.warning}`, isWarned ? /"ship" succeeded after step "\w+" began/ : /^completed undefined$/, `${at}`);
-  }
-});
-
 test("a run is warned if it completes while a descendant that its refund has overtaken is running", async () => {
   for (const child of others) {
     const program: Program = async ({ call, sleep, step }, play) => {
@@ -133,50 +117,6 @@ test("a run is warned if it completes while a descendant that its refund has ove
     assert.deepEqual(notes, ["1 refund", "10 shipped"]);
     assert.match(String(run.warning), /^call "child" was still running after later work/);
   }
-});
-
-test("a signal that loses a race gives a warning, and the winner stays", async () => {
-  const races: ((ctx: WorkflowContext) => Promise<unknown>)[] = [
-    ({ waitFor, sleep }) => Promise.race([sleep("now", 0), waitFor("paid", day)]),
-    ({ waitFor }) => Promise.race([Promise.resolve(), waitFor("paid", day)]),
-    async ({ waitFor, sleep, step }) => {
-      const limit = sleep("limit", 0);
-      await step("slow", () => 1);
-      return Promise.race([limit, waitFor("paid", day).then((signal) => signal?.topic)]);
-    },
-  ];
-  for (const race of races) {
-    await using play = await enqueue((ctx, { note }) => race(ctx).then((winner) => ctx.step("expire", () => note(winner))));
-    await play.pawl.signal(play.id, "paid");
-    await play.pawl.advance("1m");
-    assert.deepEqual([play.notes, (await play.run()).warning], [["0 undefined"], 'signal "paid" arrived, but was never read']);
-  }
-});
-
-test("a pool that races its steps for a free place gives no warning", async () => {
-  const { run } = await finish(async ({ step }, { pawl }) => {
-    const pool = new Set<Promise<unknown>>();
-    for (const at of [1, 2, 3]) {
-      const item: Promise<unknown> = step(`item-${at}`, () => pawl.delay(at * 1_000)).then(() => pool.delete(item));
-      if (pool.add(item).size < 2) continue;
-      await Promise.race(pool);
-      await step(`page-${at}`, () => pawl.delay("5s"));
-    }
-    await Promise.all(pool);
-  });
-  assert.deepEqual([run.status, run.warning], ["completed", undefined]);
-});
-
-test("a signal that a callback keeps gives no warning, although it lost a race", async () => {
-  await using play = await start(async ({ waitFor, sleep, step }, { note }) => {
-    let topic: string | undefined;
-    await Promise.race([sleep("brief", 0), waitFor("paid", day).then((signal) => void (topic = signal?.topic))]);
-    await sleep("grace", "10s");
-    await step("decide", () => note(topic));
-  });
-  await play.pawl.signal(play.id, "paid");
-  await play.pawl.advance("1m");
-  assert.deepEqual([play.notes, (await play.run()).warning], [["10 paid"], undefined]);
 });
 
 test("`why` shows at once where a deployment doesn't match a waiting run", async () => {

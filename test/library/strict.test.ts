@@ -1,4 +1,4 @@
-// What `testPawl` does with `work`, timeouts and limits, with and without `strict`. hosts.test.ts compares it with real hosts.
+// What `testPawl` does with `work`, timeouts and limits. hosts.test.ts compares it with real hosts.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { testPawl } from "../../src/testing/index.ts";
 const retry = { attempts: 1 };
 
 /** A job that takes as long as its payload says, whatever its signal does. `starts` has the second at which each attempt began. */
-async function started(settings: JobSettings = {}, strict = true) {
+async function started(settings: JobSettings = {}) {
   const starts: number[] = [];
   const slow = defineJob("slow", {
     retry,
@@ -19,7 +19,7 @@ async function started(settings: JobSettings = {}, strict = true) {
       return pawl.delay(duration);
     },
   });
-  const pawl = await testPawl({ jobs: [slow], now: "2027-03-27T00:00:00Z", strict });
+  const pawl = await testPawl({ jobs: [slow], now: "2027-03-27T00:00:00Z" });
   const endings = async (): Promise<string[]> => (await pawl.runs()).map(({ status, error }) => error ?? status);
   return { pawl, slow, starts, endings };
 }
@@ -52,12 +52,12 @@ test("a handler that outlasts its timeout keeps its key, for up to 30 seconds", 
   for (const duration of ["35s", "1h", "9s"]) await pawl.enqueue(slow, duration);
   await pawl.advance("2h");
   assert.deepEqual(starts, [0, 35, 75]);
-  assert.deepEqual(await endings(), ["timed out after 10000 ms", "timed out after 10000 ms", "completed"]);
+  assert.deepEqual(await endings(), ["completed", "timed out after 10000 ms", "completed"]);
 });
 
 test("a handler that outlasts its timeout in real time fails too", async () => {
   const hung = defineJob("hung", { retry, timeout: 1, run: (_, { signal }) => once(signal, "abort") });
-  await using pawl = await testPawl({ jobs: [hung], strict: true });
+  await using pawl = await testPawl({ jobs: [hung] });
   await assert.rejects((await pawl.enqueue(hung)).result(), { name: "JobFailed", message: "timed out after 1 ms" });
 });
 
@@ -94,9 +94,9 @@ test("a handler can await a result that takes time, and its real work after that
 });
 
 test("work() adds handlers, also for a definition that had none", async () => {
-  for (const strict of [false, true]) {
+  for (const nodes of [undefined, 1]) {
     const declared = defineJob<void, number>("late");
-    await using pawl = await testPawl({ jobs: [declared], strict });
+    await using pawl = await testPawl({ jobs: [declared], nodes });
     const job = await pawl.enqueue(declared);
     const other = defineJob("other", { run: () => 2 });
     void pawl.work([defineJob("late", { run: () => 1 }), other]);
@@ -104,19 +104,16 @@ test("work() adds handlers, also for a definition that had none", async () => {
   }
 });
 
-test("without strict, jobs end as they always have, and each difference is one warning", async (t) => {
-  const warnings: string[] = [];
-  const timeouts = new EventTarget();
-  t.mock.method(console, "warn", (text: string) => warnings.push(text) && timeouts.dispatchEvent(new Event("warning")));
-  const job = defineJob("job", { tags: ["gpu"], run: async (isLate: boolean) => void (isLate && (await once(timeouts, "warning"))) });
-  await using pawl = await testPawl({ jobs: [job] });
-  void pawl.work([job], { concurrency: 1, tags: ["eu"] });
-  await pawl.enqueueMany(job, [false, false, false]);
-  await pawl.advance();
-  await (await pawl.enqueue(job, true, { timeout: 1 })).result();
-  const unpaired = { job_type: "noop", description: "\ud83d" };
-  await pawl.client.jobs.submit(unpaired);
-  assert.equal(warnings.length, 5);
-  assert.match(warnings.join(), /tag eu.*tag gpu.*only 1 at a time.*timed out after 1 ms.*would be refused/);
-  await assert.rejects((await started()).pawl.client.jobs.submit(unpaired), /unpaired Unicode surrogate/);
+test("a test is strict without being asked, and with `nodes` the jobs run there", async (t) => {
+  const warn = t.mock.method(console, "warn", () => undefined);
+  const job = defineJob("job", { tags: ["gpu"], run: () => 1 });
+  for (const nodes of [undefined, [{ tags: ["gpu"] }]]) {
+    await using pawl = await testPawl({ jobs: [job], nodes });
+    const { id } = await pawl.enqueue(job);
+    await pawl.advance("1m");
+    assert.equal((await pawl.status(id)).done, nodes !== undefined);
+    await assert.rejects(pawl.client.jobs.submit({ job_type: "noop", description: "\ud83d" }), /unpaired Unicode surrogate/);
+  }
+  assert.equal(warn.mock.callCount(), 0);
+  await assert.rejects(testPawl({ jobs: [], strict: false as never }), { code: "invalid", field: "strict" });
 });

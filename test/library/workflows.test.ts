@@ -37,10 +37,9 @@ test("Retry and GiveUp apply to the step, and an at-most-once step has one try",
   assert.deepEqual([once.notes, once.run.status], [["0 a"], "failed"]);
 });
 
-test("an error outside a step, a failure that nobody awaits and a broken rule fail the run at once", async () => {
+test("GiveUp, a failure that nobody awaits and a broken rule fail the run at once", async () => {
   const cases: [Program, RegExp][] = [
-    [down, /^503$/],
-    [() => Promise.reject(new Retry({ count: false })), /throw Retry inside a step/],
+    [() => Promise.reject(new GiveUp("no")), /^no$/],
     [({ step }) => void step("a", down, { retry: { attempts: 1 } }), /^503$/],
     [({ step }) => step("a", () => 1, { timeuot: 1 } as object).catch(() => 1), /timeuot: unknown option/],
     [({ step }) => Promise.allSettled([step("a", () => 1), step("a", () => 1)]), /"a" is used twice/],

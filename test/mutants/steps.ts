@@ -18,9 +18,9 @@ const redriving = "src/jobs/apply/applyfailures.ts";
 
 // oxfmt-ignore
 export const steps: readonly Mutant[] = [
-  mutant("H30i", "a stored sleep beats the step that won the race", handlers, {
-    file: "src/handler/job-steps.ts", find: "await this.track(this.inOrder(stored));",
-    put: 'if (stored.kind !== "sleep") await this.track(this.inOrder(stored));',
+  mutant("H30i", "a stored sleep beats the step that won the race", "test/library/workflows.test.ts", {
+    file: "src/handler/workflow-steps.ts", find: "await this.inOrder(outcome);",
+    put: 'if (outcome.kind !== "sleep") await this.inOrder(outcome);',
   }),
   mutant("H30f", "a redrive that retries a step replays its failure", handlers, {
     file: life, find: " && retry.includes(step.name)", put: " && retry.includes(step.value)",

@@ -8,6 +8,7 @@ const signals = "test/library/signals.test.ts";
 const children = "test/library/children.test.ts";
 const childRoom = "test/jobs/child-room.test.ts";
 const stops = "test/library/stop-work.test.ts";
+const reactions = "test/library/reactions.test.ts";
 const stopping = "src/jobs/families/stops.ts";
 const runtime = "src/handler/workflow-steps.ts";
 const storing = "src/jobs/apply/workflows.ts";
@@ -33,10 +34,20 @@ export const workflows: readonly Mutant[] = [
     file: storing, find: "if (deadlineMs <= (live.timerAtMs[slot] as number)) return;", put: "if (deadlineMs > 0) return;",
   }),
   mutant("H39f", "a set starts a workflow over that has begun", steps, {
-    file: "src/jobs/apply/restarts.ts", find: "!isDead && begunRuns(state, job).length === 0", put: "!isDead",
+    file: "src/jobs/apply/restarts.ts", find: "!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))", put: "!isDead",
   }),
   mutant("H39f", "a resume retries the loser of a race after its refund", steps, {
     file: "src/jobs/families/resumes.ts", find: "(step.after ?? at) > setback", put: "at > setback",
+  }),
+  mutant("H39g", "a refund begins beside a step's backoff", reactions, {
+    file: runtime, find: "[...this.pending.keys()].some(isInBackoff) || ", put: "",
+  }),
+  mutant("H39g", "a refund waits for a family that has gone to sleep", reactions, {
+    file: "src/jobs/families/activity.ts", find: "log?.extras?.awaitsRest === true", put: "log === undefined",
+  }),
+  mutant("H39h", "a retry ships after a refund", reactions, { file: runtime, find: "mustReplay === true ?", put: "false ?" }),
+  mutant("H40b", "a newer early signal wins a race", signals, {
+    file: "src/planner/workflow-changes.ts", find: "one.rank - other.rank", put: "one.at - other.at",
   }),
   mutant("H40a", "a wait ignores the signals that came before it", signals, {
     file: storing, find: "readEarlySignal(state, log, wait, request.untilMs);", put: "void readEarlySignal;",

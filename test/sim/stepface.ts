@@ -13,6 +13,7 @@ import type { LedgerAttempt } from "./stepledger.ts";
 import type { Action, StepPrograms } from "./steps.ts";
 import { warningOf } from "./warnings.ts";
 import type { Process } from "./world.ts";
+import { PROMOTION } from "../../src/definition/workflows.ts";
 
 export type StepWorker = {
   readonly node: string;
@@ -57,7 +58,7 @@ export class StepFace {
   }
 
   private async attempt(
-    { jobId, executionId, steps: atStart }: StartDetails,
+    { jobId, executionId, steps: atStart, lastAttempt }: StartDetails,
     sequence: number,
     token: number,
   ): Promise<Omit<CallResult, "token">> {
@@ -69,15 +70,20 @@ export class StepFace {
     const [attempt, actions] = this.programs.began(jobId, sequence, token);
     if (!attempt.isOnce && this.byBadLuck(0.05)) return { outcome: "snoozed", snooze: { forMs: 200, reason: "429" } };
     const store = async (step: StepRecord | undefined): Promise<Exclude<StepVerdict, "stored"> | undefined> => {
+      // This worker stands for those that know only the protocol of plain steps.
+      if (step === PROMOTION) return undefined;
       const verdict = await new Promise<StepVerdict>((resolve) => worker.store({ token, step }, resolve));
       return verdict === "stored" ? undefined : verdict;
     };
-    const host = { atStart, store, system: world.systemOf(worker.process, () => 0, world.random) };
+    const system = world.systemOf(worker.process, () => 0, world.random);
+    const after: typeof system.after = (delayMs, run) => system.after(delayMs, () => (run(), world.drain()));
+    const host = { atStart, store, system: { ...system, after }, renew: () => undefined, isLeaving: () => false };
     const options = {
       host,
       executionId,
       attempt: 1,
       deliverOnce: attempt.isOnce,
+      lastAttempt,
       signal: abort.signal,
       output: { write: () => undefined },
     };

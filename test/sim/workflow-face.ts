@@ -1,7 +1,7 @@
 // Runs workflows, their children and their hooks in a simulated HTTP worker, with the real library and runtime.
 
 import { withChild } from "../../src/api/workers/children.ts";
-import type { RunOutcome, WorkflowHost } from "../../src/handler/host.ts";
+import type { RunOutcome, StepHost } from "../../src/handler/host.ts";
 import { runHandler } from "../../src/handler/run.ts";
 import { defineJob, defineWorkflow, toHandlers } from "../../src/library/exports.ts";
 import type { HostContext } from "../../src/library/handlers.ts";
@@ -97,12 +97,12 @@ export class WorkflowFace {
     worker.report({ token, ...(abort.signal.aborted ? { outcome: "interrupted" } : resultOf(outcome, token)) });
   }
 
-  private hostOf({ steps: atStart, jobId }: StartDetails, attempt: FlowAttempt): WorkflowHost {
+  private hostOf({ steps: atStart, jobId }: StartDetails, attempt: FlowAttempt): StepHost {
     const { worker, flows } = this;
     const { world } = this.around;
     const system = world.systemOf(worker.process, () => 0, world.random);
     return {
-      atStart: atStart as WorkflowHost["atStart"],
+      atStart,
       system: { ...system, after: (delayMs, run) => system.after(delayMs, () => (run(), world.drain())) },
       renew: () => undefined,
       isLeaving: () => worker.isLeaving(),

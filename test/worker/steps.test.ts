@@ -10,6 +10,8 @@ import { handlerExecutor, type Handler } from "../../src/worker/plugin.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 import { allRefused, type StoreVerdicts } from "../../src/handler/step-batches.ts";
 import { runnerWith, settled, startBatch, type Start } from "./fixtures.ts";
+import { PROMOTION } from "../../src/definition/workflows.ts";
+import { GiveUp } from "../../src/handler/errors.ts";
 
 const vault = new Vault();
 vault.take(["k".repeat(43)]);
@@ -18,6 +20,8 @@ function running(handler: Handler, details: Start["details"] = {}, count = 1) {
   const { runner, system, rows, log } = runnerWith([handlerExecutor("job", handler)], 100, vault);
   const sent: ({ writes: readonly StepWrite[] } & PromiseWithResolvers<StoreVerdicts>)[] = [];
   log.storeSteps = (writes) => {
+    // As under a hold at state version 7.
+    if (writes.every(({ step }) => step === PROMOTION)) return Promise.resolve([]);
     const answer = Promise.withResolvers<StoreVerdicts>();
     sent.push({ writes, ...answer });
     return answer.promise;
@@ -25,9 +29,7 @@ function running(handler: Handler, details: Start["details"] = {}, count = 1) {
   const starts = Array.from({ length: count }, (_, i) => ({ sequence: i + 1, token: i + 1, type: "job", details }));
   runner.start(startBatch(starts));
   const outcomes = async (afterMs = 0): Promise<string[]> => {
-    await settled();
-    system.advance(afterMs);
-    await settled();
+    for (const ms of [0, 0, 0, afterMs, 0, 0]) await settled().then(() => (system.advance(ms), system.turn()));
     return rows().map(({ outcome }) => outcome);
   };
   return { runner, sent, outcomes };
@@ -65,9 +67,9 @@ test("no function runs before the run has room", async () => {
 test("a stored failure has its secrets masked", async () => {
   const secret = 'sk_"live"_12345678';
   const secrets = { stripe: vault.encrypt("default", "stripe", secret, new Uint8Array(12)) };
-  const handler: Handler = ({ step, sleep }) => step("a", () => Promise.reject(new Error(`bad ${secret}`))).catch(() => sleep("b", 1));
+  const handler: Handler = ({ step, sleep }) => step("a", () => Promise.reject(new GiveUp(`bad ${secret}`))).catch(() => sleep("b", 1));
   const { sent, outcomes } = running(handler, { secrets });
-  assert.deepEqual([await outcomes(), sent[0]?.writes[0]?.step?.value], [[], '{"name":"Error","message":"bad [secret stripe]"}']);
+  assert.deepEqual([await outcomes(), sent[0]?.writes[0]?.step?.value], [[], '{"tries":1,"name":"GiveUp","message":"bad [secret stripe]","final":true}']);
 });
 
 test("a step that a shutdown cuts off isn't stored, and a handler that swallows its error hasn't completed", async () => {

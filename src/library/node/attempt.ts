@@ -2,7 +2,7 @@
 
 import type { TakeResult, TakenAttempt } from "../../client/take.ts";
 import type { StepRecord } from "../../definition/steps.ts";
-import type { RunningStep, RunOutcome, StoreVerdict, WorkflowHost } from "../../handler/host.ts";
+import type { RunningStep, RunOutcome, StepHost, StoreVerdict } from "../../handler/host.ts";
 import { runHandler, type HostedAttempt } from "../../handler/run.ts";
 import type { StepBatches } from "../../handler/step-batches.ts";
 import { stopReason } from "../../handler/stops.ts";
@@ -41,6 +41,7 @@ export class TakenRun {
   private readonly controller = new AbortController();
   private stopped: { readonly ending: Ending; readonly atMs: number } | undefined;
   private ending: Ending | undefined;
+  private hasSteps = false;
   private durationMs = 0;
   private output = "";
   private checkpoint: string | undefined;
@@ -81,14 +82,17 @@ export class TakenRun {
     this.end(outcome.ok || this.stopped === undefined ? this.endingOf(outcome) : this.stopped.ending);
   }
 
-  private stepHost(): WorkflowHost {
+  private stepHost(): StepHost {
     const { owner, taken } = this;
     return {
       system: owner.system,
       atStart: takenStart(taken),
       store: (step, sync) => this.store(step, sync),
       display: { system: owner.system, show: (step) => this.showStep(step ?? null) },
-      renew: (timeoutMs) => void (this.deadlineMs = owner.system.monotonicMs() + timeoutMs),
+      renew: (timeoutMs) => {
+        this.hasSteps = true;
+        this.deadlineMs = owner.system.monotonicMs() + timeoutMs;
+      },
       isLeaving: () => owner.isLeaving,
     };
   }
@@ -158,9 +162,9 @@ export class TakenRun {
     const { isFinal, waitMs, snooze } = outcome;
     const error = outcome.error.slice(0, ERROR_MAX_CHARS).toWellFormed();
     if (snooze?.seen !== undefined) {
-      const { seen, ticket, forMs, progress, note } = snooze;
+      const { seen, ticket, forMs, progress, note, awaitsRest } = snooze;
       const own = { ...(ticket && { ticket }), ...(note && { note }), ...(progress && { progress: JSON.parse(progress) as unknown }) };
-      return { outcome: "snoozed", seen, ...own, ...(forMs === 0 && { retry_after: "0s" }) };
+      return { outcome: "snoozed", seen, ...own, ...(forMs === 0 && { retry_after: "0s" }), ...(awaitsRest && { awaits_rest: true }) };
     }
     if (snooze !== undefined) {
       const { name, forMs, untilMs } = snooze;
@@ -210,7 +214,7 @@ export class TakenRun {
       this.stop(error, { outcome: "timeout", error });
     }
     // A workflow waits for its aborted steps itself.
-    const waitMs = limits.overrunMaxMs + (taken.workflow === undefined ? 0 : limits.workflowIdleMs);
+    const waitMs = limits.overrunMaxMs + (this.hasSteps ? limits.workflowIdleMs : 0);
     if (stopped !== undefined && nowMs - stopped.atMs >= waitMs) {
       this.owner.warn(`the handler of ${taken.job_id} ignores ctx.signal, and is no longer waited for`);
       this.end(stopped.ending);
