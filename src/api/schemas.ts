@@ -221,7 +221,7 @@ export type PreviewItem = PreviewBody["schedules"][number];
 /** More lines than any list has. */
 const LINES_MAX = 1_000_000_000_000;
 const restart = optional(Type.Boolean({ description: "Cancels a one-off job's runs first. A workflow that has begun needs this" }));
-const keepSignals = optional(Type.Boolean({ description: "With `restart`, the new run gets the signals that the old one hasn't read" }));
+const keepSignals = optional(Type.Boolean({ description: "With `restart`, false drops the old run's unread signals, and the ids of its signals" }));
 const hold = optional(Type.Boolean({ description: "Start no attempt until the next request for this job that doesn't have hold" }));
 const creating = {
   if_exists: optional(Type.Enum([...ifExistsModes], { description: "What to do if the id is taken. A job without a time is due now" })),

@@ -74,6 +74,7 @@ import { closedHistory, ignoring, type StateHash, type Timers, type Watcher } fr
 import { FamilyTable } from "./families/family-table.ts";
 import { Mailboxes } from "./tables/mailboxes.ts";
 import { Ties } from "./tables/ties.ts";
+import { KeptPlaces } from "./tables/kept-places.ts";
 
 /** Lanes of the wheel: due jobs and ready executions by priority, then deadlines. */
 export const lane = { jobs: 0, ready: 3, deadline: 6, count: 7 } as const;
@@ -117,6 +118,7 @@ export class State {
   readonly completions: CompletedRuns;
   readonly streaks: Streaks;
   readonly targetWaits: TargetWaits;
+  readonly keptPlaces: KeptPlaces;
   readonly steps: StepLogs;
   readonly ties: Ties;
   readonly mailboxes: Mailboxes;
@@ -228,6 +230,7 @@ export class State {
     this.completions = new CompletedRuns(this.cold);
     this.streaks = new Streaks(this.cold);
     this.targetWaits = new TargetWaits(this.cold);
+    this.keptPlaces = new KeptPlaces(this.cold);
     this.steps = new StepLogs(this.cold, ({ root, extras }) => {
       if (extras?.mailbox !== undefined) this.mailboxes.drop(extras.mailbox);
       if (extras?.hasFamily === true) this.families.close(root);
@@ -434,6 +437,7 @@ export class State {
       [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
       [coldKeys.streaks, (key, value) => this.streaks.restore(number(key), value)],
       [coldKeys.targetWaits, (key, value) => this.targetWaits.restore(number(key), value)],
+      [coldKeys.keptPlaces, (key, value) => this.keptPlaces.restore(number(key), value)],
       [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],
       [coldKeys.formerNodes, (key, value) => formerNodes.restore(key, value)],
       [coldKeys.parents, (key, value) => this.everyNode.restoreParent(number(key), value)],

@@ -1,14 +1,14 @@
 // Holds a run back while an earlier one with its key waits in the same queue and priority (H46). Each key line is in order by itself, so
-// this looks at the other places where the earlier run can be: another line, a backlog, or an entry in flight.
+// this looks at the other places where the earlier run can be: another line, a backlog, an entry in flight, or a backoff.
 
 import { hasResources, mayRun } from "../jobs/apply/admission.ts";
-import { isExclusive } from "../jobs/key-order.ts";
+import { isExclusive, retriesAhead } from "../jobs/key-order.ts";
 import type { State } from "../jobs/state.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
 import { jobOf } from "./line-index.ts";
-import type { Line, RunLine } from "./line.ts";
+import { Line, type RunLine } from "./line.ts";
 import type { Lines } from "./lines.ts";
 import type { Pools } from "./pools.ts";
 import { add } from "./reserved.ts";
@@ -67,13 +67,14 @@ export class KeyOrder {
     const { first } = line;
     const heldSinceMs = this.heldSinceMs.size === 0 ? undefined : this.heldSinceMs.get(orderOf(line));
     const sinceMs = Math.max(heldSinceMs ?? nowMs, lines.waitingSinceMs(lines.head(line)));
-    const counts = (other: Line): boolean => this.competes(line, other, sinceMs, nowMs);
+    const competes = (other: Line): boolean => this.competes(line, other, sinceMs, nowMs);
+    const counts = (other: Line): boolean => !other.flow.hasSteps && competes(other);
     if (isReading || !lines.splitBefore(line, counts)) {
       lines.shares.closeFlow(line.flow);
       return true;
     }
     if (line.first !== first) return true;
-    if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts)) return false;
+    if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts) && !this.awaitsRetry(line, competes)) return false;
     if (this.heldSinceMs.size >= HELD_KEYS_MAX) this.heldSinceMs.clear();
     if (heldSinceMs === undefined) this.heldSinceMs.set(orderOf(line), nowMs);
     // It couldn't use a node that it has reserved.
@@ -82,13 +83,24 @@ export class KeyOrder {
     return true;
   }
 
+  /** Once its backoff is over, a retry holds others back only as any earlier run would. */
+  private awaitsRetry(line: RunLine, competes: (other: Line) => boolean): boolean {
+    const { state, lines } = this;
+    if (state.keptPlaces.withKey(line.key).size === 0) return false;
+    const item = lines.head(line);
+    return retriesAhead(state, jobOf(state, item), lines.waitingSinceMs(item)).some((slot) => {
+      const list = lines.listOf(state.itemOfLive(slot));
+      return list === undefined || (list instanceof Line && competes(list));
+    });
+  }
+
   /**
    * A run that can't start even on an idle cluster holds nobody back. A node that is full or silent counts until it has stalled, because
    * its handlers may be waiting for the later job (H46f).
    */
   private competes({ flow, key }: RunLine, other: Line, sinceMs: number, nowMs: number): boolean {
     const { shared, needs } = other;
-    if (other.flow.share !== flow.share || other.flow.priority !== flow.priority || other.flow.hasSteps) return false;
+    if (other.flow.share !== flow.share || other.flow.priority !== flow.priority) return false;
     if (!isExclusive(shared) || this.lines.lacksRoom(other) || this.state.keys.opensAtMs(key as KeyId, shared) > nowMs) return false;
     const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
     const isClaimed = other.flow.yieldedAtMs > other.flow.startedAtMs && nowMs - other.flow.yieldedAtMs <= limits.claimLookMs;

@@ -7,7 +7,7 @@
 //      Both are rechecked when an execution of that key or job ends. The first few parked entries are also polled, in case a wakeup is
 //      missed or a limit changes.
 
-import { keepsKeyOrder } from "../jobs/key-order.ts";
+import { keepsKeyOrder, placeMs } from "../jobs/key-order.ts";
 import { stepsObstacle } from "../jobs/steps.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
@@ -215,6 +215,14 @@ export class Lines {
     else if (key !== undefined) this.joinKey(line, key, place, inFront);
     if (rank !== undefined) this.backlogged.add(line);
     this.placed(line);
+    // The runs that waited for its backoff are parked, perhaps in the key line that it has joined.
+    if (key !== undefined && this.state.keptPlaces.of(this.state.liveOfItem(item)) !== undefined) this.reopen(key);
+  }
+
+  /** Where a due item waits. Undefined if it hasn't been read yet, or is in flight. */
+  listOf(item: number): WaitList | undefined {
+    const place = this.places.of(item);
+    return place === 0 || !this.isDue(item) ? undefined : this.index.lines[this.places.line[place] as number];
   }
 
   /** A run with a key moves if its rank has changed. In a fair queue, so does one that is now due last, and would delay its line's turn. */
@@ -287,7 +295,7 @@ export class Lines {
     const wasDueTime =
       slot !== 0 &&
       (live.attempt[slot] === 0 ? !live.isOfPast(slot) : this.isDue(item) && live.awaitsAttempt(slot) && this.keepsOrder(item));
-    return (wasDueTime ? live.scheduledAtMs[slot] : memory.dueAtMs[item]) as number;
+    return wasDueTime ? placeMs(this.state, slot) : (memory.dueAtMs[item] as number);
   }
 
   private append(line: WaitList, place: number): void {

@@ -12,10 +12,12 @@ const ROWS: readonly Row[] = [
   ["nothing_to_redrive", "conflict", /^the newest execution of \S+ did not fail, or somebody has decided/],
   ["needs_force", "conflict", /^\S+ may have been undone, because /],
   ["needs_force", "conflict", /; resume \S+, or use force$/],
+  ["needs_force", "conflict", /\. Check that, and then redrive it with force$/],
   ["needs_retry", "conflict", /resume with retry: /],
   ["needs_steps", "conflict", /say whether to resume or to start fresh$/],
   ["needs_fresh", "conflict", /^\S+ can't resume, because .* start fresh$/],
   ["needs_restart", "conflict", /, or use restart to run every step again$/],
+  ["being_cancelled", "conflict", /^job \S+ is being cancelled/],
   ["bad_token", "unauthorized", /^this token is |^send the header Authorization/],
   // This one comes from the schema check.
   ["unknown_field", "invalid", /^[^\s:]+: unknown field/],

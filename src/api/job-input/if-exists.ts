@@ -31,7 +31,8 @@ export function modeOf({
   return ifExists && { ifExists, atLatestMs, declaresType, ...(hold === true && { hold }), ...restarting };
 }
 
-export function restartOf(restart = false, keepsSignals = false): { readonly restart?: true; readonly keepsSignals?: true } {
+/** Signals are sent to a job's key, so a restart passes them on unless it is told not to (H40). */
+export function restartOf(restart = false, keepsSignals = restart): { readonly restart?: true; readonly keepsSignals?: true } {
   if (keepsSignals && !restart) throw invalid("keep_signals", "needs restart");
   return { ...(restart && { restart }), ...(keepsSignals && { keepsSignals }) };
 }
@@ -46,7 +47,6 @@ export function specInMode(body: NewJobBody, mode: CreateMode | undefined, known
   const types = mode.declaresType && !BUILT_IN_TYPES.has(body.job_type) ? declaring(known, body.job_type) : known;
   const spec = jobSpecOf(body, types, nowMs, jobId, { kind: "at", atMs: Math.trunc(nowMs) });
   if (mode.atLatestMs !== undefined && spec.schedule.kind !== "at") throw invalid("at_latest", "applies only to a one-off job");
-  if (mode.keepsSignals === true && spec.schedule.kind !== "at") throw invalid("keep_signals", "applies only to a one-off job");
   return spec;
 }
 

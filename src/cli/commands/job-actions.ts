@@ -18,10 +18,11 @@ import { repeatTexts, repeatWarning } from "../../descriptions/consequences.ts";
 import { foreseeDeletion, jobsWithActions, tell, tellOfRedrives, tellsConsequences } from "../format/consequences.ts";
 import { addSignal } from "./signal.ts";
 import { isAboutUnknownId, suggestIds } from "../format/key-hints.ts";
+import { dropSignalsFlag, keepSignalsFlag } from "../flags/restart.ts";
 
 type Done = Pick<Triggered, "job_id" | "repeats"> & { readonly status: string; readonly execution_id?: string };
 type JobAction = (typeof actions)[number][1];
-type Options = BulkFlags & StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly keepSignals?: true };
+type Options = BulkFlags & StepFlags & { readonly set?: readonly string[]; readonly restart?: true; readonly keepSignals?: boolean };
 type Failure = { readonly id: string; readonly error: PawlError };
 
 const actions = [
@@ -50,7 +51,7 @@ export function addSwitches(job: Command, context: Context): void {
     if (name === "redrive") addStepFlags(command);
     if (name === "trigger") command.option("--set <name=value>", "set an input for this run; repeat it for several", collect);
     if (name === "trigger") command.option("--restart", "cancel a one-off job's run first; a workflow that has begun needs this");
-    if (name === "trigger") command.option("--keep-signals", "with --restart, pass the unread signals to the new run");
+    if (name === "trigger") command.addOption(keepSignalsFlag()).addOption(dropSignalsFlag());
     command.action((ids: readonly string[]) => {
       const options = command.optsWithGlobals<Options>();
       if (options.set && ids.length === 0) throw new PawlError("invalid", "--set needs the job's name");

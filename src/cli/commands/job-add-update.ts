@@ -18,6 +18,7 @@ import { ownTimesNote } from "../flags/placement.ts";
 import { blockersOf, showDone, tellBlockers, warnIfEveryNode, printNextRun, tellPlaces, printSchedule, whyNow } from "../format/results.ts";
 import { ifExistsModes } from "../../jobs/bulk.ts";
 import { urlSecretOf } from "../../definition/secret-addresses.ts";
+import { dropSignalsFlag, keepSignalsFlag } from "../flags/restart.ts";
 
 type IfExists = (typeof ifExistsModes)[number];
 type Flags = GlobalOptions &
@@ -26,7 +27,7 @@ type Flags = GlobalOptions &
     readonly ifExists?: IfExists;
     readonly atLatest?: string;
     readonly restart?: true;
-    readonly keepSignals?: true;
+    readonly keepSignals?: boolean;
   };
 
 const NO_WORK = 'say what to run: a command after --, or --url, or --image. For example: pawl job add --cron "0 3 * * *" -- echo hello';
@@ -54,7 +55,8 @@ export function addDefine(job: Command, context: Context): void {
     .option("--key <key>", "idempotency key: repeating the command with the same key doesn't add a second job")
     .addOption(new Option("--if-exists <action>", "what to do if a job has this id, instead of failing").choices(ifExistsModes))
     .option("--restart", "with --if-exists replace, cancel the job's run first; a workflow that has begun needs this")
-    .option("--keep-signals", "with --restart, pass the unread signals to the new run")
+    .addOption(keepSignalsFlag())
+    .addOption(dropSignalsFlag())
     .option("--at-latest <duration>", "with --if-exists replace, postpone the run by no more than this in total")
     .addHelpText("after", addExamples)
     .action((words: string[], options: Flags) => add(words, options, context));

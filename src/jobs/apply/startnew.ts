@@ -69,7 +69,8 @@ export function newJobWaitsMs({ jobs, clockMs }: State): number[] {
 
 /**
  * Whether the jobs can start without the planner. They must share a queue and priority, and be on time, because only the planner chooses
- * between queues, priorities and the keys of a fair queue, applies the misfire policy, or knows which targets are unreachable.
+ * between queues, priorities and the keys of a fair queue, applies the misfire policy, knows which targets are unreachable, or keeps a
+ * key's order.
  */
 function needsNoPlanner(state: State, due: readonly number[]): boolean {
   return due.every((job) => {
@@ -78,7 +79,7 @@ function needsNoPlanner(state: State, due: readonly number[]): boolean {
     const lateMs = state.clockMs - (state.jobs.dueAtMs[job] as number);
     const isOnTime = lateMs >= 0 && lateMs <= spec.misfire.withinMs;
     if (queue.isFair && state.keyOf(job) !== state.keyOf(due[0] as number)) return false;
-    if (spec.targetWaitMs !== undefined) return false;
+    if (spec.targetWaitMs !== undefined || state.keptPlaces.withKey(state.keyOf(job)).size > 0) return false;
     return queue === first.queue && lane === first.lane && isOnTime && spec.everyNode !== true;
   });
 }

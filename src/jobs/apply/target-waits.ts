@@ -7,6 +7,7 @@ import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
 import { isParked, targetOfRun, waitLeftMs } from "../target-waits.ts";
 import { requeueExecution } from "./executions.ts";
+import { giveUpPlace } from "./places-in-order.ts";
 
 /** Hands back a run whose request was never sent. Returns false if it can't wait, so that the attempt counts as a failure. */
 export function awaitTarget(state: State, slot: number, error: string): boolean {
@@ -30,6 +31,7 @@ export function applyParking(state: State, { type, slot, sequence, attempt }: Pl
   const leftMs = waitLeftMs(state, slot);
   if (leftMs <= 0 || !live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > clockMs) return;
   noteWait(state, slot, clockMs + leftMs);
+  giveUpPlace(state, slot);
   moveTimer(state, slot, clockMs + leftMs);
 }
 

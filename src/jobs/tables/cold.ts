@@ -142,6 +142,9 @@ export const coldKeys = {
   /** How many executions a schedule has made that may make only so many (runcounts.ts). */
   runCount: (job: number): string => `runs/${hex(job, 8)}`,
   /** A live execution's wait for its target (target-waits.ts). */
+  /** A run that keeps its place in its key's order (kept-places.ts). */
+  keptPlaces: "order/",
+  keptPlace: (slot: number): string => `order/${hex(slot, 8)}`,
   targetWaits: "target/",
   targetWait: (slot: number): string => `target/${hex(slot, 8)}`,
   /** Failures in a row of a job whose runs were replaced (streaks.ts). */

@@ -91,7 +91,12 @@ export class ConcurrencyKeys {
     const running = this.runningWith(key) + by;
     if (running === 0) this.running.delete(key);
     else this.running.set(key, running);
-    if (by < 0) this.freed[this.freedCount++ % FREED_KEPT] = key;
+    if (by < 0) this.noteFreed(key);
+  }
+
+  /** Tells the planner to look again at the runs that wait for this key. */
+  noteFreed(key: KeyId): void {
+    this.freed[this.freedCount++ % FREED_KEPT] = key;
   }
 
   /** The keys that were freed since `freedCount` was `from`, or undefined if they are too many to remember. */

@@ -2,7 +2,7 @@
 // rows, so any member can answer. Keys have no index, so it scans their column.
 
 import { needsOf } from "../apply/admission.ts";
-import { isExclusive, keepsKeyOrder } from "../key-order.ts";
+import { isExclusive, keepsKeyOrder, placeMs } from "../key-order.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -12,7 +12,7 @@ import { eligibleNodes, executionWaitsFor, jobWaitsFor, keyName } from "./waitin
 
 const ROWS_PER_STEP = 32_768;
 
-/** A job's run that is due and hasn't started. `slot` is 0 if it has no execution yet. */
+/** A job's run that is due and hasn't started, or keeps its place during a backoff. `slot` is 0 if it has no execution yet. */
 type WaitingRun = { readonly job: number; readonly slot: number; readonly sinceMs: number; readonly arrival: number };
 
 export class EarlierJobSearch {
@@ -35,7 +35,7 @@ export class EarlierJobSearch {
   /** Undefined unless the job has a waiting run that keeps its key's order. */
   static for(state: State, job: number): EarlierJobSearch | undefined {
     const own = job === 0 ? undefined : waitingRunOf(state, job);
-    return own && keepsKeyOrder(state, job, own.slot) ? new EarlierJobSearch(state, own) : undefined;
+    return own && !isInBackoff(state, own.slot) && keepsKeyOrder(state, job, own.slot) ? new EarlierJobSearch(state, own) : undefined;
   }
 
   /** Returns true at the end. Entries are applied between steps. */
@@ -49,7 +49,8 @@ export class EarlierJobSearch {
     const run = job === 0 ? undefined : waitingRunOf(state, job);
     if (run !== undefined && goesBefore(run, this.earliest) && this.holdsBack(run)) {
       const { jobId } = definitionOf(state, job);
-      const text = `the earlier job ${jobId} with its concurrency key ${keyName(state, job)} hasn't started`;
+      const what = state.keptPlaces.of(run.slot) === undefined ? "hasn't started" : "waits to retry";
+      const text = `the earlier job ${jobId} with its concurrency key ${keyName(state, job)} ${what}`;
       [this.earliest, this.blocker] = [run, { kind: "key_order", text, jobId }];
     }
     return false;
@@ -61,7 +62,8 @@ export class EarlierJobSearch {
     // Whoever may read the waiting job may read this one only if both are in one namespace.
     if (state.keyOf(job) !== key || state.spaceOf(job) !== state.spaceOf(own.job)) return false;
     if (!isExclusive(shared) || shared.queue !== queue || shared.lane !== lane) return false;
-    if (slot !== 0 && state.live.needsSteps(slot)) return false;
+    if (isInBackoff(state, slot)) return true;
+    if (slot !== 0 && state.live.needsSteps(slot) && state.keptPlaces.of(slot) === undefined) return false;
     const wait = slot === 0 ? jobWaitsFor(state, job) : executionWaitsFor(state, slot);
     // One that waits for nothing is about to start, or waits for a still earlier one.
     if (wait?.reason !== "slot") return false;
@@ -73,12 +75,16 @@ function waitingRunOf(state: State, job: number): WaitingRun | undefined {
   const { jobs, live, clockMs } = state;
   if (!jobs.has(job, jobFlags.used) || !jobs.enabled(job)) return undefined;
   const [slot, arrival] = [jobs.liveHead[job] as number, state.keys.arrivals[job] as number];
-  if (slot !== 0 && live.awaitsAttempt(slot) && (live.timerAtMs[slot] as number) <= clockMs) {
+  if (slot !== 0 && live.awaitsAttempt(slot) && ((live.timerAtMs[slot] as number) <= clockMs || isInBackoff(state, slot))) {
     const keepsPlace = live.attempt[slot] === 0 ? !live.isOfPast(slot) : keepsKeyOrder(state, job, slot);
-    return { job, slot, sinceMs: (keepsPlace ? live.scheduledAtMs : live.timerAtMs)[slot] as number, arrival };
+    return { job, slot, sinceMs: keepsPlace ? placeMs(state, slot) : (live.timerAtMs[slot] as number), arrival };
   }
   const sinceMs = jobs.dueAtMs[job] as number;
   return sinceMs !== 0 && sinceMs <= clockMs ? { job, slot: 0, sinceMs, arrival } : undefined;
+}
+
+function isInBackoff({ keptPlaces, live, clockMs }: State, slot: number): boolean {
+  return keptPlaces.of(slot) !== undefined && (live.timerAtMs[slot] as number) > clockMs;
 }
 
 function goesBefore(one: WaitingRun, other: WaitingRun): boolean {
