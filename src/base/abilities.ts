@@ -1,8 +1,8 @@
-// What a worker can do for a job type besides running it. A worker declares an ability by offering one more type, such as "scan~onFailure",
-// so every protocol carries the declaration, and older members accept it. The order of the list is stored (H37).
+// What a worker can do for a job type, and how that must run. A worker declares an ability by offering one more type, such as
+// "scan~onFailure", so every protocol carries the declaration, and older members accept it. The order of the list is stored (H37).
 
 export const hookNames = ["onFailure", "onCancel"] as const;
-export const abilities = [...hookNames, "workflow"] as const;
+export const abilities = [...hookNames, "workflow", "atMostOnce"] as const;
 
 export type HookName = (typeof hookNames)[number];
 export type Ability = (typeof abilities)[number];

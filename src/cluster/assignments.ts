@@ -136,7 +136,6 @@ export class Assignments {
         attempt: live.attempt[slot] as number,
         keepOutputMs: spec.keepOutputMs || undefined,
         keepsResult: spec.keepsResult === true,
-        hasLargeValues: spec.class.hasLargeValues,
         needsHeartbeats: spec.class.heartbeatMs !== undefined,
       },
     ];
@@ -211,7 +210,7 @@ export class Assignments {
     const startAtMs = this.startOf(assigned, result.durationMs, clocks);
     const isFinished = result.outcome === "completed" && !mayBeCutShort;
     if (assigned.overrun !== undefined && !isFinished) this.writeTimeout(assigned, assigned.overrun.error, clocks);
-    else if (result.outcome === "completed") this.writeSuccess(assigned, this.enlarged(assigned, result), startAtMs, clocks);
+    else if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
     else if (result.snooze !== undefined) this.write(assigned, resultOutcome.snoozed, startAtMs, JSON.stringify(result.snooze), clocks);
     else this.writeFailure(assigned, result, startAtMs, clocks);
     return true;
@@ -220,11 +219,6 @@ export class Assignments {
   private startOf({ slot }: Assignment, durationMs: number | undefined, { wallMs }: CallClocks): number {
     const assignedAtMs = this.state.live.startedAtMs[slot] as number;
     return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
-  }
-
-  private enlarged({ slot }: Assignment, sent: CallResult): CallResult {
-    if (sent.largeResult === undefined || !this.state.classOfLive(slot).hasLargeValues) return sent;
-    return { ...sent, result: sent.largeResult, omission: undefined };
   }
 
   private writeSuccess(assigned: Assignment, { result, omission, warning: own }: CallResult, startAtMs: number, clocks: CallClocks): void {

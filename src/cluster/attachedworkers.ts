@@ -68,8 +68,6 @@ export class AttachedWorkers {
   /** Maps an attempt's fencing token to its worker, until the attempt's result is applied. */
   private readonly ending = new Map<number, AttachedWorker>();
   private readonly withStarts = new Set<AttachedWorker>();
-  /** The sessions whose support for large values is on its way to the log. */
-  private readonly declaring = new Set<number>();
   private toLeader: (readonly [string, WorkerMessage])[] = [];
   private toWorkers: ToWorker[] = [];
 
@@ -98,7 +96,6 @@ export class AttachedWorkers {
       behindMs: (nowMs) => nowMs - (this.behind()?.replica.freshness.behindSinceMs ?? nowMs),
       toLeader: (worker, message) => this.say(worker, message),
       submit: (change, bytes, answer) => this.behind()?.replica.submit(change, undefined, bytes, answer),
-      declareLargeValues: (session) => this.declareLargeValues(session),
       reply,
     });
     return this.http;
@@ -160,20 +157,6 @@ export class AttachedWorkers {
     if (one.beats.size > BEATS_MAX) one.beats.delete(one.beats.keys().next().value as number);
     if (leaving) one.session.leave(nowMs, wallMs);
     else one.session.renew(nowMs, wallMs);
-  }
-
-  /** An HTTP worker declares a feature only once it has been offered (H47). */
-  private declareLargeValues(session: number): boolean {
-    const replica = this.behind()?.replica;
-    if (replica === undefined || session === 0) return false;
-    const offer = replica.state.nodes.withSession(session)?.worker?.offer;
-    if (offer?.largeValues === true) return true;
-    if (offer === undefined || this.declaring.has(session)) return false;
-    this.declaring.add(session);
-    replica.submit({ kind: "store_steps", writes: [], session, declaresLargeValues: true }, undefined, 0, () =>
-      this.declaring.delete(session),
-    );
-    return false;
   }
 
   private gone(one: AttachedWorker, isOver: boolean): void {

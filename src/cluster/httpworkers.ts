@@ -28,8 +28,6 @@ export type HttpWorkersIo = {
   behindMs(nowMs: number): number;
   toLeader(worker: string, message: WorkerMessage): void;
   reply(reply: CallReply): void;
-  /** Returns true once the state has the declaration. */
-  declareLargeValues(session: number): boolean;
   submit(change: Change, bytes: number, answer: Answering): void;
 };
 
@@ -44,7 +42,6 @@ class Caller {
   calledAtMs = NEVER;
   /** Whether the cluster has been told, in this session, that the worker supports steps. */
   isDeclaring = false;
-  hasDeclaredLargeValues = false;
   lightTypes: readonly string[] | undefined;
   /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
   sentAtMs = NEVER;
@@ -187,7 +184,6 @@ export class HttpWorkers {
     this.bySession.delete(caller.assignments?.session ?? 0);
     this.watching.delete(caller);
     caller.assignments = undefined;
-    caller.hasDeclaredLargeValues = false;
     caller.isDeclaring = false;
     caller.reconcile = undefined;
     caller.sentAtMs = NEVER;
@@ -241,7 +237,6 @@ export class HttpWorkers {
         if (reply instanceof PawlError) caller.isDeclaring = false;
       });
     }
-    if (caller.about.offer.largeValues === true) caller.hasDeclaredLargeValues ||= this.io.declareLargeValues(session);
     for (const call of caller.calls) {
       if (call.steps === undefined || call.session !== session || call.stepsReply !== undefined) continue;
       call.stepsReply = "pending";

@@ -8,9 +8,9 @@ import { policyFields, valuesOf } from "./table.ts";
 const { retry } = valuesOf(policyFields, "default") as Pick<ClassSpec, "retry">;
 
 /** By their names in the API. `deliverOnce` is that of the run, which its worker can decide too. */
-export function chosenSettings({ class: own, namespace, keep }: SpecSettings, deliverOnce = false): string[] {
+export function chosenSettings({ class: own, namespace, keep }: SpecSettings, deliverOnce: boolean): string[] {
   const isChosen = {
-    delivery: deliverOnce || own.delivery === "at_most_once",
+    delivery: deliverOnce,
     retry: own.retry.maxAttempts !== retry.maxAttempts || own.retry.initialMs !== retry.initialMs,
     timeout: own.timeoutMs !== limits.timeoutDefaultMs,
     heartbeat_timeout: own.heartbeatMs !== undefined,
@@ -21,7 +21,8 @@ export function chosenSettings({ class: own, namespace, keep }: SpecSettings, de
     rate: own.rate !== undefined,
     placement: own.placement.tags.length > 0,
     keep: keep !== undefined,
-    large_values: own.hasLargeValues === true,
+    // Or the libraries of 0.7.0 would warn that a job lacks it.
+    large_values: true,
   };
   return Object.entries(isChosen).flatMap(([name, is]) => (is ? name : []));
 }

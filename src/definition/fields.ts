@@ -153,11 +153,11 @@ export const policyRows = {
     schema: { description: "Don't retry an attempt that timed out" },
     flag: "--give-up-on-timeout", help: "don't retry an attempt that timed out",
   },
-  /** Allows results, steps and signals of up to 256 KiB each. Only workers that support this run the job. */
+  /** Does nothing from state version 8. Before, it allows steps and signals of up to 256 KiB each. */
   large_values: {
     key: "hasLargeValues", kind: "boolean", optional: true,
-    schema: { description: "Allow results, steps and signals of up to 256 KiB each. Only workers that support this run the job" },
-    flag: "--large-values", help: "allow results, steps and signals of up to 256 KiB each", see: "steps.md#large-values",
+    schema: { description: "Does nothing, unless the state version is held at 7" },
+    flag: "--large-values", help: "does nothing, unless the state version is held at 7",
   },
   /** How long a run of an HTTP job waits for an unreachable target without using attempts, such as "7d". */
   wait_for_target: {
@@ -185,11 +185,11 @@ export const propertyRows = {
   labels: { key: "labels", kind: "labels", flag: "--label <name=value>", help: "a label to find the job by" },
   /** Creates the job paused. */
   paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create the job paused" },
-  /** Keeps each run's result, up to 4 KiB of JSON. */
+  /** Keeps each run's result, up to 256 KiB of JSON. */
   keep_result: {
     key: "keepsResult", kind: "boolean", optional: true,
     schema: { description: "Keep each execution's result for the jobs that run after it" },
-    flag: "--keep-result", help: "keep each run's result, up to 4 KiB, for the jobs that run after it",
+    flag: "--keep-result", help: "keep each run's result, up to 256 KiB, for the jobs that run after it",
     see: "chains.md#pass-results-to-the-next-job",
   },
   /** Who to contact about the job; shown in lists and alerts. */

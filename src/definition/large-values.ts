@@ -1,10 +1,11 @@
-// How the values of jobs with `large_values` are measured, and how messages name their limits (H47). The job library imports this file too.
+// How the values of runs are measured (H47). The rest is for state version 7, where the limits depend on `large_values`, and for the dead
+// letters that it has left. The job library imports this file too.
 
 import { valueLimits } from "../limits/values.ts";
 
 /** It is true for every job, since whoever refuses a value may not know the job. */
-export function bothLimits(usualBytes: number, largeBytes: number = valueLimits.largeValueMaxBytes): string {
-  return `${usualBytes}, or ${largeBytes} with large_values`;
+export function bothLimits(usualBytes: number): string {
+  return `${usualBytes}, or ${valueLimits.largeValueMaxBytes} with large_values`;
 }
 
 /** Follows `bothLimits`, where the job is known to have the setting. */
@@ -22,7 +23,7 @@ export function isStepTooLarge(error: string): boolean {
 
 /** Whether such a step would have fitted if its job had `large_values`. */
 export function needsLargeValues(error: string): boolean {
-  if (!isStepTooLarge(error) || error.includes(HAS_LARGE_VALUES) || error.includes(", the limit with large_values")) return false;
+  if (!isStepTooLarge(error) || error.includes(HAS_LARGE_VALUES) || error.includes(`beyond ${valueLimits.largeValuesMaxBytes}`)) return false;
   return Number(/" returned (\d+) bytes, but/.exec(error)?.[1] ?? 0) <= valueLimits.largeValueMaxBytes;
 }
 

@@ -91,8 +91,15 @@ export function stepNameProblem(name: unknown, what = "a step's name"): string |
   return isValid ? undefined : `${what} must be 1 to ${stepLimits.stepNameMaxBytes} bytes of text without control characters`;
 }
 
-/** Which limits a run has. Those "before" state version 6 are the usual ones, but their stored messages can't name `large_values`. */
-export type RunValueSizes = "before" | "usual" | "large";
+/**
+ * Which limits a run has. From state version 8 there is "one" set, which earlier versions give only to "large" runs. Those "before" state
+ * version 6 are the usual ones. The messages differ too, and are stored.
+ */
+export type RunValueSizes = "before" | "usual" | "large" | "one";
+
+export function areLarge(sizes: RunValueSizes): boolean {
+  return sizes === "one" || sizes === "large";
+}
 
 /**
  * Returns an error message if storing this step would exceed a limit. The run has already stored `count` steps, and `bytes` is the total
@@ -103,27 +110,28 @@ export function stepSizeProblem(
   valueBytes: number,
   count: number,
   bytes: number,
-  sizes: RunValueSizes = "usual",
+  sizes: RunValueSizes = "one",
 ): string | undefined {
   const { stepsMax, stepValueMaxBytes, stepsMaxBytes } = stepLimits;
   const { largeValueMaxBytes, largeValuesMaxBytes } = valueLimits;
   const instead = "store large data elsewhere, and return its id";
   if (count >= stepsMax) return `step "${name}": a run can have ${stepsMax} steps; do more in each step, or enqueue the rest as a new job`;
-  if (valueBytes > (sizes === "large" ? largeValueMaxBytes : stepValueMaxBytes)) {
-    const limit = sizes === "before" ? stepValueMaxBytes : bothLimits(stepValueMaxBytes);
+  if (valueBytes > (areLarge(sizes) ? largeValueMaxBytes : stepValueMaxBytes)) {
+    const limit = sizes === "one" ? largeValueMaxBytes : sizes === "before" ? stepValueMaxBytes : bothLimits(stepValueMaxBytes);
     return `step "${name}" returned ${valueBytes} bytes, but the limit is ${limit}; ${instead}`;
   }
-  const totalMaxBytes = sizes === "large" ? largeValuesMaxBytes : stepsMaxBytes;
+  const totalMaxBytes = areLarge(sizes) ? largeValuesMaxBytes : stepsMaxBytes;
   if (bytes + valueBytes <= totalMaxBytes) return undefined;
   return `step "${name}" takes the run's values beyond ${totalMaxBytes} bytes${whichLimit[sizes]}; ${instead}`;
 }
 
-export const whichLimit = { before: "", usual: ", the limit without large_values", large: ", the limit with large_values" } as const;
+export const whichLimit = { before: "", usual: ", the limit without large_values", large: ", the limit with large_values", one: "" } as const;
 
-export function signalSizeProblem(json: string, hasLargeValues: boolean): string | undefined {
+export function signalSizeProblem(json: string, hasLargeValues = true): string | undefined {
   const bytes = utf8Length(json);
   if (bytes <= (hasLargeValues ? valueLimits.largeValueMaxBytes : stepLimits.signalMaxBytes)) return undefined;
-  return `value: ${bytes} bytes as JSON, but the limit is ${bothLimits(stepLimits.signalMaxBytes)}; store it elsewhere, and send its id`;
+  const limit = hasLargeValues ? valueLimits.largeValueMaxBytes : bothLimits(stepLimits.signalMaxBytes);
+  return `value: ${bytes} bytes as JSON, but the limit is ${limit}; store it elsewhere, and send its id`;
 }
 
 /** Marks an attempt after which a failure is final. With "unless_step", storing a new step gives the run its retries back. */

@@ -2,7 +2,7 @@
 // life-cycle tests can hold them against what then happens.
 
 import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects, type RepeatedWork } from "../definition/actions.ts";
-import { isStepTooLarge, STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../definition/large-values.ts";
+import { STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../definition/large-values.ts";
 import { count } from "./humanize.ts";
 import type { DescribedJob, DescribedLetter } from "./responses.ts";
 
@@ -114,7 +114,7 @@ export function onFailureText({ on_failure: hook }: Letter, time: TimeText): str
 
 /** What to know before a redrive of one dead letter, or "" if it needs no question. */
 export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText): string {
-  const { needs_force: reason, may_be_undone: doubt = reason, final_failure: failure, error = "" } = letter;
+  const { needs_force: reason, may_be_undone: doubt = reason, final_failure: failure } = letter;
   const hook = onFailureText(letter, time);
   const lost = steps === "fresh" ? undefined : letter.needs_retry;
   const own = sentences(
@@ -122,7 +122,7 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
     steps !== "fresh" && failure && `Resuming won't run ${failure} again, so the handler gets the error that was stored.`,
     lost &&
       `Resuming starts ${lost.join(", ")} over and repeats that work, because a job was set aside, cancelled or deleted, or has expired.`,
-    isStepTooLarge(error) && `${SIZE_WARNINGS.find((each) => letter.redrive_warning?.includes(each)) ?? STEP_NOT_STORED}.`,
+    SIZE_WARNINGS.find((each) => letter.redrive_warning?.includes(each))?.concat("."),
   );
   // The server's warning advises an API call for lost children, and can't say what became of the hook.
   const warning = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;

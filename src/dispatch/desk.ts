@@ -13,7 +13,7 @@
 //      their last beat.
 
 import type { Command, HeldAttempt } from "../jobs/command.ts";
-import { ResultCursor, ResultWriter, resultOutcome, withoutText } from "../jobs/items.ts";
+import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { sparseColumn } from "../base/sparse.ts";
@@ -334,7 +334,6 @@ export class LeaderDesk {
       if (runs && this.taken[slot] === item.token) continue;
       if (runs) this.taken[slot] = item.token;
       else this.counts.refused.not_newest++;
-      if (item.isLong && !(runs && this.state.classOfLive(slot).hasLargeValues)) [item.outcome, item.text] = withoutText(item.outcome);
       // The attempt may outlive this result, and then has another.
       if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
       if (runs) this.fitness.ended(slot, item.outcome, nowMs);

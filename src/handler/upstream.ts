@@ -10,7 +10,7 @@ export type FollowedRun = {
   readonly status: string;
   /** What the upstream run returned, if its job has `keep_result`. Reading this property throws if the result was omitted. */
   readonly result?: unknown;
-  /** Why the result is unavailable even though the run returned one, for example because it exceeded 4 KiB. */
+  /** Why the result is unavailable even though the run returned one, for example because it exceeded 256 KiB. */
   readonly resultOmitted?: string | undefined;
   /** Why the upstream run didn't complete. */
   readonly error?: string | undefined;

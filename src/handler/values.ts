@@ -6,11 +6,10 @@ import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
 import { thrownText } from "./thrown.ts";
-import { bothLimits, HAS_LARGE_VALUES } from "../definition/large-values.ts";
 
 type Success = Extract<RunOutcome, { ok: true }>;
 type Replacer = (key: string, value: unknown) => unknown;
-export type ResultContext = { readonly output: OutputSink; readonly hasLargeValues?: boolean | undefined };
+export type ResultContext = { readonly output: OutputSink };
 
 const REASON_MAX_CHARS = 200;
 const OPAQUE_KINDS = /^\[object (Map|Set|WeakMap|WeakSet|Promise|Error|RegExp|ArrayBuffer|Blob|Response|Headers|Generator)\]$/;
@@ -47,9 +46,8 @@ export function succeededWith(value: unknown, context: ResultContext, replacer?:
     const result = JSON.stringify(value, replacer) as string | undefined;
     if (result === undefined) return { ok: true };
     const bytes = Buffer.byteLength(result);
-    if (bytes <= (context.hasLargeValues ? limits.largeValueMaxBytes : limits.resultMaxBytes)) return { ok: true, result };
-    const limit = bothLimits(limits.resultMaxBytes) + (context.hasLargeValues ? HAS_LARGE_VALUES : "");
-    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${limit}`, context);
+    if (bytes <= limits.largeValueMaxBytes) return { ok: true, result };
+    return resultOmitted(`${bytes} bytes as JSON, but the limit is ${limits.largeValueMaxBytes}`, context);
   } catch (error) {
     const why = thrownText(error).slice(0, REASON_MAX_CHARS).toWellFormed();
     return resultOmitted(/BigInt|circular/.test(why) ? "JSON can't represent a BigInt or a circular reference" : why, context);
@@ -57,9 +55,7 @@ export function succeededWith(value: unknown, context: ResultContext, replacer?:
 }
 
 /** How much of a file or response is read for a result. It is more than a result can have, because whitespace in JSON isn't stored. */
-export function resultSourceMaxBytes({ hasLargeValues }: ResultContext): number {
-  return hasLargeValues ? 4 * limits.largeValueMaxBytes : limits.responseMaxBytes;
-}
+export const RESULT_SOURCE_MAX_BYTES = 4 * limits.largeValueMaxBytes;
 
 /** Dependent jobs learn from this warning that a result existed (`omissionIn`). */
 export function resultOmitted(why: string, { output }: { readonly output: OutputSink }): Success {

@@ -26,7 +26,17 @@ export function hasAbilities(offer: NodeOffer | undefined, jobType: string, bits
 
 /** Leaves out the declarations of abilities, which aren't types that anybody submits. */
 export function submittableTypes(state: { readonly version: number }, offered: readonly string[]): readonly string[] {
-  return supports(state, "abilities") ? offered.filter((type) => splitAbilityType(type) === undefined) : offered;
+  const known = knownAbilities(state);
+  return offered.filter((type) => {
+    const ability = splitAbilityType(type)?.ability;
+    return ability === undefined || (abilityBit[ability] & known) === 0;
+  });
+}
+
+/** The abilities that this state version has. To earlier ones, their declarations are ordinary types. */
+export function knownAbilities(state: { readonly version: number }): number {
+  if (!supports(state, "abilities")) return 0;
+  return HOOK_BITS | abilityBit.workflow | (supports(state, "declaredDelivery") ? abilityBit.atMostOnce : 0);
 }
 
 export function abilityNames(bits: number): Ability[] {

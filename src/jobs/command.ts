@@ -361,8 +361,7 @@ function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: 
   if (command.kind === "pod") return out.string(command.text);
   if (command.kind === "storeSteps") {
     out.u32(command.session);
-    out.string(JSON.stringify(command.writes));
-    return command.declaresLargeValues && out.u8(1);
+    return out.string(JSON.stringify(command.writes));
   }
   if (command.kind === "cancelExecution" || command.kind === "wake") {
     out.u48(command.sequence);

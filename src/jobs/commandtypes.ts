@@ -144,8 +144,6 @@ export type Command =
       readonly key: KeyUse | undefined;
       readonly session: number;
       readonly writes: readonly StepWrite[];
-      /** The session's worker declares this instead of steps. Since state version 6. */
-      readonly declaresLargeValues?: true | undefined;
     }
   /** `text` is JSON: a PodWrite, or a list of Adoptions (pods.ts). */
   | { readonly kind: "pod"; readonly key: KeyUse | undefined; readonly text: string }

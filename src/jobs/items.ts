@@ -2,7 +2,6 @@
 // times; a result item says what became of an attempt. Fixed fields, little-endian, no object per item on the way through the log.
 
 import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
-import { bothLimits } from "../definition/large-values.ts";
 import { limits } from "../limits.ts";
 import { warnedText } from "./warnings.ts";
 
@@ -241,9 +240,9 @@ function textBytes(view: DataView, at: number): number {
 }
 
 /** What is reported in place of a text that is too long. */
-export function withoutText(outcome: number): [outcome: number, text: string] {
+function withoutText(outcome: number): [outcome: number, text: string] {
   if (outcome !== resultOutcome.completed && outcome !== resultOutcome.warned) return [outcome, ""];
-  return [resultOutcome.warned, warnedText(`result omitted: the limit in bytes is ${bothLimits(limits.resultMaxBytes)}`)];
+  return [resultOutcome.warned, warnedText(`result omitted: the limit in bytes is ${limits.largeValueMaxBytes}`)];
 }
 
 export class ResultWriter {
@@ -341,8 +340,6 @@ export class ResultCursor {
   endAtMs = 0;
   retryAtMs = 0;
   text = "";
-  /** Only a job with `large_values` may have such a text in the log. */
-  isLong = false;
   /** Bytes of the job's id, where the item has it. */
   private idLength = 0;
   private readonly items: Uint8Array;
@@ -365,7 +362,6 @@ export class ResultCursor {
     this.endAtMs = view.getFloat64(at + 23, true);
     this.retryAtMs = view.getFloat64(at + 31, true);
     const length = textBytes(view, at);
-    this.isLong = length > SHORT_TEXT_MAX_BYTES;
     this.idLength = code === NAMED ? length : 0;
     this.text = length === this.idLength ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
     this.at = at + 41 + length;

@@ -78,7 +78,7 @@ export function parseReceipt(text: string, field: string): Receipt {
   return { afterMs: Number(match[1]), ordinal: Number(match[2]), index: Number(match[3]), branch: Number(match[4] ?? 0) };
 }
 
-/** The size of a result that needs `large_values`, or 0 for any other. */
+/** The size of a result that counts toward the totals of H47, or 0 for a small one. */
 export function enlargedBytes(result = ""): number {
   const bytes = 3 * result.length > limits.resultMaxBytes ? utf8Length(result) : 0;
   return bytes > limits.resultMaxBytes ? bytes : 0;

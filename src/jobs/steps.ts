@@ -13,12 +13,14 @@ import { isPromoted, isWorkflow, waitsAtStart, waitsOf } from "./waits.ts";
 import { runKind } from "./tables/livetable.ts";
 import { required, type StepLog } from "./tables/steplogs.ts";
 import type { WorkflowAtStart } from "../definition/workflows.ts";
+import { isAtMostOnce } from "./delivery.ts";
 
 export function logOf({ live, steps }: State, slot: number): StepLog | undefined {
   return live.kindOf(slot) === runKind.plain ? undefined : required(steps.find(live.sequence[slot] as number));
 }
 
 export function valueSizes(state: State, spec: ClassSpec | undefined): RunValueSizes {
+  if (supports(state, "oneSizeLimit")) return "one";
   if (!supports(state, "largeValues")) return "before";
   return spec?.hasLargeValues === true ? "large" : "usual";
 }
@@ -42,8 +44,8 @@ export function countedAttempts(state: State, slot: number): number {
 
 /** Returns undefined if a failure of the running attempt would be retried. */
 export function lastAttemptOf(state: State, slot: number): LastAttempt | undefined {
-  const { delivery, retry } = state.classOfLive(slot);
-  if (delivery === "at_most_once" || retry.maxAttempts === 1) return "always";
+  const { retry } = state.classOfLive(slot);
+  if (isAtMostOnce(state, slot) || retry.maxAttempts === 1) return "always";
   // That holds for a workflow on a worker of 0.7.0. Newer ones count its `failures`.
   if (isWorkflow(state, slot) && !isPromoted(state.live.abilitiesOf(slot))) return "always";
   return countedAttempts(state, slot) >= retry.maxAttempts ? "unless_step" : undefined;

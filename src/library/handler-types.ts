@@ -31,8 +31,7 @@ export type JobHooks<Payload> = {
 export type JobOptions<Payload, Result, Item extends JobDefinition = JobDefinition> = JobSettings &
   JobHooks<Payload> & {
     /**
-     * Does the work. Throw to fail the attempt, or return a result of up to 4 KiB as JSON. It can run more than once for the same job.
-     * With `largeValues`, the result can have 256 KiB.
+     * Does the work. Throw to fail the attempt, or return a result of up to 256 KiB as JSON. It can run more than once for the same job.
      * Leave it out if another program runs this job, or to add it with `implement`.
      */
     readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;

@@ -24,7 +24,6 @@ export function settingsIn(own: JobSettings, namespace?: string): (readonly [nam
     ["rate", "rate", own.rate],
     ["tags", "placement", own.tags?.length],
     ["keep", "keep", own.keep?.completed ?? own.keep?.failed],
-    ["largeValues", "large_values", own.largeValues],
   ];
   return all.flatMap(([name, field, isSet]) => (isSet ? [[name, field] as const] : []));
 }

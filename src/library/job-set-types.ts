@@ -154,7 +154,7 @@ type RedriveSettings = {
   readonly steps?: "resume" | "fresh" | undefined;
   /** Also redrives jobs whose work may have been undone. */
   readonly force?: boolean | undefined;
-  /** Gives failed one-off jobs this setting, for a step or a result that was too large. */
+  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
   readonly largeValues?: boolean | undefined;
   /** With `id`: resumes, and runs these failed steps or children again. */
   readonly retry?: readonly string[] | undefined;

@@ -64,7 +64,7 @@ export type JobSettings = {
   readonly description?: string | undefined;
   /** How long to keep the job's data once it has finished, like `{ completed: "1h" }`. Its key stays taken. */
   readonly keep?: KeepSettings | undefined;
-  /** Allows results, steps and signals of up to 256 KiB each, and 4 MiB of each kind in a run. */
+  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
   readonly largeValues?: boolean | undefined;
   /** Who to contact about the job. Lists and alerts show it. */
   readonly owner?: string | undefined;
@@ -106,7 +106,7 @@ export type ItemOutcome<Result = unknown> = {
   readonly status: string;
   /** What the item's handler returned, if it completed. Reading this throws if the result was omitted. */
   readonly result?: Result;
-  /** Why the result is missing, for example because it exceeded 4 KiB. */
+  /** Why the result is missing, for example because it exceeded 256 KiB. */
   readonly resultOmitted?: string | undefined;
   /** Why the item didn't complete, unless that has aged out of the history. */
   readonly error?: string | undefined;
@@ -329,7 +329,7 @@ export type JobSnapshot<Result = unknown> = {
   readonly progress?: unknown;
   /** What the handler returned, once the run has completed. */
   readonly result?: Result;
-  /** Why the result is missing, for example because it exceeded 4 KiB. */
+  /** Why the result is missing, for example because it exceeded 256 KiB. */
   readonly resultOmitted?: string;
   /** Why the run didn't complete. */
   readonly error?: string;

@@ -49,11 +49,11 @@ export type SignalOptions<Payload = unknown> = {
   readonly id?: string | number | undefined;
   /** If there is no job with this key, creates one with this payload. */
   readonly start?: Payload;
-  /** Allows a value of up to 256 KiB, for a job with `largeValues`. Defaults to the definition's setting. */
+  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
   readonly largeValues?: boolean | undefined;
 };
 
-/** Sends signals. A signal is kept until a `waitFor` reads it. Its value is any JSON of up to 64 KiB, or 256 KiB with `largeValues`. */
+/** Sends signals. A signal is kept until a `waitFor` reads it. Its value is any JSON of up to 256 KiB. */
 export type SignalSender = {
   /** Signals the one-off job with this key. Rejects with the code "not_found" if there is none, or "conflict" if it has finished. */
   signal<Job extends JobDefinition>(

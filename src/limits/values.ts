@@ -1,4 +1,4 @@
-// Limits for jobs with `large_values` (H47). Apply reads the first two, so a change needs a new state version.
+// Limits for the values of runs (H47). Apply reads the first two, so a change needs a new state version.
 
 const MIB = 1024 * 1024;
 

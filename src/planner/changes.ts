@@ -102,9 +102,9 @@ export function planChange(
   }
   if (change.kind === "pod") return { settle: undefined, command: { kind: "pod", key, text: JSON.stringify(change.write) } };
   if (change.kind === "store_steps") {
-    const { session = 0, declaresLargeValues } = change;
+    const { session = 0 } = change;
     const writes = withCallsJudged(state, withOldestSignalsFirst(state, change.writes)).map((write) => withParentsKeep(state, write));
-    return { settle: undefined, command: { kind: "storeSteps", key, session, writes, declaresLargeValues } };
+    return { settle: undefined, command: { kind: "storeSteps", key, session, writes } };
   }
   if (change.kind === "signal") {
     const command = signalCommand(state, change, key, (spec) => createCommand(state, { jobId: change.jobId, spec }, key, nowMs));

@@ -113,8 +113,8 @@ function remoteAttempt(type: string, context: RunContext): Partial<Record<keyof 
     timeout_ms: context.timeoutMs,
     at_most_once: context.deliverOnce,
     last_attempt: context.lastAttempt,
-    large_values: context.hasLargeValues,
-    chosen_settings: context.settings && chosenSettings(context.settings),
+    large_values: true,
+    chosen_settings: context.settings && chosenSettings(context.settings, context.deliverOnce),
     checkpoint: checkpoint === undefined ? undefined : JSON.parse(checkpoint),
     upstream: context.upstream?.map(presentUpstreamRun),
   };
@@ -124,9 +124,9 @@ function remoteOutcome(ended: SentResult, context: RunContext): RunOutcome {
   if (ended.output !== undefined) context.output.write("log", ended.output);
   if (ended.checkpoint !== undefined) context.save?.(JSON.stringify(ended.checkpoint));
   const sent = resultFrom(ended, 0);
-  const large = context.hasLargeValues ? sent.largeResult : undefined;
-  const { error, isFinal, retryAfterMs, result = large, warning = large === undefined ? sent.omission : undefined, snooze } = sent;
+  const { error, isFinal, retryAfterMs, result, warning = sent.omission, snooze } = sent;
   if (snooze !== undefined) return { ok: false, error: snooze.reason ?? "snoozed", snooze };
+  if (sent.outcome === "declined") return { ok: false, error: error ?? "", waitMs: retryAfterMs ?? 0, isGivenBack: true };
   if (error !== undefined) return isFinal === true ? { ok: false, error, isFinal } : failedWith(error, retryAfterMs);
   return { ok: true, ...(context.keepsResult === true && result !== undefined && { result }), ...(warning !== undefined && { warning }) };
 }

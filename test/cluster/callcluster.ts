@@ -70,7 +70,6 @@ export class Cluster {
         state: () => this.machine.state,
         recordOf: () => undefined,
         behindMs: () => this.behindMs,
-        declareLargeValues: () => false,
         toLeader,
         submit: (change, _, answer) => (this.refusal ? answer(this.refusal) : void this.submitted.push([change, answer])),
         reply: (reply) => void this.verdicts.set(reply.id, reply),

@@ -192,7 +192,6 @@ test("a member that is loading a snapshot doesn't treat a worker's tokens as unk
       state: () => undefined,
       recordOf: () => undefined,
       behindMs: () => 0,
-      declareLargeValues: () => false,
       submit: () => undefined,
       toLeader: () => undefined,
       reply: (reply) => void verdicts.push(reply),

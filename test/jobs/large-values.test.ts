@@ -1,4 +1,4 @@
-// The formats and version checks behind `large_values` (H47).
+// The formats and version checks behind the limits for values (H47).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -19,7 +19,7 @@ test("results of any length are cut into whole messages, and one beyond the limi
     for (const item = new ResultCursor(piece); item.next();)
       read.push(item.outcome === resultOutcome.completed ? item.text.length : item.text);
   }
-  assert.deepEqual(read, ["result omitted: the limit in bytes is 4096, or 262144 with large_values\n", ...lengths]);
+  assert.deepEqual(read, ["result omitted: the limit in bytes is 262144\n", ...lengths]);
 });
 
 test("state version 5 stores the errors that it always has", () => {
@@ -30,8 +30,13 @@ test("state version 5 stores the errors that it always has", () => {
   assert.equal(stepSizeProblem("s", 1, 0, 2 ** 20, sizes), `step "s" takes the run's values beyond 1048576 bytes; ${advice}`);
 });
 
-test("H47f: only from state version 7 does the setting reach an unfinished run", () => {
-  for (const version of [6, 7]) {
+test("H47e: the limits depend on the job until state version 8", () => {
+  const sizesAt = (version: number): string => valueSizes(Object.assign(new Machine().state, { version }), spec(at(NOON)).class);
+  assert.deepEqual([sizesAt(7), sizesAt(8)], ["usual", "one"]);
+});
+
+test("H47f: only at state version 7 does the setting reach an unfinished run", () => {
+  for (const version of [6, 7, 8]) {
     const shop = new Shop({ version });
     const { state } = shop.machine;
     shop.change({ kind: "create", jobId: "a", spec: spec(at(NOON + HOUR)) });

@@ -81,15 +81,15 @@ test("a child that doesn't complete throws JobFailed, and a deadline cancels it"
 });
 
 test("a call that can't work fails the run, and no catch sees it", async () => {
-  const large = "x".repeat(5_000);
+  const large = defineJob("large", { run: () => "x".repeat(300_000) });
   const cases: [Program, RegExp][] = [
-    [({ call }) => call("a", echo, large), /result was omitted.*4096.*result: false/],
+    [({ call }) => call("a", large), /result was omitted.*262144.*result: false/],
     [({ call }) => call("a", echo, "", { key: 1 } as object), /key: unknown option/],
     [({ call }) => call("a", echo, "", { priority: -1e9 }), /priority/],
     [({ call }) => call("a", { type: "shell", options: {} }, { command: "true" }), /a type of your own/],
   ];
   for (const [program, expected] of cases) {
-    const { notes, run } = await finish((ctx, play) => Promise.resolve(program(ctx, play)).catch(play.note), { others });
+    const { notes, run } = await finish((ctx, play) => Promise.resolve(program(ctx, play)).catch(play.note), { others: [...others, large] });
     assert.deepEqual([notes, run.status], [[], "failed"]);
     assert.match(run.error ?? "", expected);
   }

@@ -53,7 +53,8 @@ export const cases: Readonly<Record<string, Case>> = {
   deep: { run: () => DEEP, ends: { result: DEEP } },
   too_deep: { run: () => TOO_DEEP, ends: { result: TOO_DEEP }, except: { work: omitted, strict: omitted, python: omitted } },
   reserved_keys: { run: () => RESERVED, ends: { result: RESERVED } },
-  large: { run: () => "x".repeat(5_000), ends: { warning: /5002 bytes/ } },
+  page: { run: () => "x".repeat(200_000), ends: { result: "x".repeat(200_000) } },
+  large: { run: () => "x".repeat(300_000), ends: { warning: /300002 bytes/ } },
   not_json: { run: () => 1n, ends: omitted },
   map: {
     run: () => ({ totals: new Map([[1, 2]]) }),
@@ -96,7 +97,7 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   logs_omitted: {
     after: "large",
-    run: ({ upstream }) => JSON.stringify([upstream, structuredClone(upstream)]).includes("5002"),
+    run: ({ upstream }) => JSON.stringify([upstream, structuredClone(upstream)]).includes("300002"),
     ends: { result: true },
   },
   reads_omitted: { after: "large", run: ({ upstream }) => upstream[0]?.result ?? 0, ends: { error: /was omitted/, attempt: 2 } },

@@ -80,9 +80,9 @@ test("result() follows retries and progress, whatever `around` returns or swallo
 });
 
 test("result() says why there is none", async () => {
-  const large = defineJob("large", { run: () => "x".repeat(5_000) });
+  const large = defineJob("large", { run: () => "x".repeat(300_000) });
   await using pawl = await testPawl({ jobs: [large], now, patience: 1 });
-  await assert.rejects((await pawl.enqueue(large)).result(), /result was omitted: 5002 bytes/);
+  await assert.rejects((await pawl.enqueue(large)).result(), /result was omitted: 300002 bytes/);
   await assert.rejects((await pawl.enqueue(large, undefined, { in: "1h" })).result(), /call advance/);
   await assert.rejects(pawl.result("nobody"), { code: "not_found" });
 });

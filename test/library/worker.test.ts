@@ -40,14 +40,14 @@ function resultsOf({ lines }: Exchange): object[] {
 test("one request reports a whole round and takes the next, and is repeated until it is confirmed", async () => {
   const { cluster } = await working([
     () => 1,
-    () => "x".repeat(5_000),
+    () => "x".repeat(300_000),
     () => Promise.reject(new Retry("busy", { after: "20" })),
     () => Promise.reject(new GiveUp("gone \udce9", { cause: new Error("404") })),
   ]);
   const first = await cluster.one();
   assert.deepEqual(resultsOf(first), [
     { outcome: "completed", result: 1 },
-    { outcome: "completed", warning: "result omitted: 5002 bytes as JSON, but the limit is 4096, or 262144 with large_values" },
+    { outcome: "completed", warning: "result omitted: 300002 bytes as JSON, but the limit is 262144" },
     { outcome: "failed", error: "busy", retry_after: "20000ms" },
     { outcome: "failed", error: "gone \ufffd: 404", retry: false },
   ]);

@@ -1,4 +1,4 @@
-// Mutants for jobs with `large_values`.
+// Mutants for the limits of values.
 
 import { mutant, type Mutant } from "./mutant.ts";
 
@@ -10,23 +10,20 @@ const [simulated, library, units] = [
 
 // oxfmt-ignore
 export const largeValues: readonly Mutant[] = [
-  mutant("H47a", "any worker gets a job with large values", simulated, {
-    file: "src/jobs/apply/admission.ts", find: "worker.offer.largeValues !== true", put: "false",
-  }),
   mutant("H47b", "a result's length has only 16 bits", units, {
     file: "src/jobs/items.ts", find: "outcome | ((bytes >> 16) << 4)", put: "outcome",
   }),
-  mutant("H47b", "any job keeps a large result", simulated, {
-    file: "src/dispatch/desk.ts", find: "item.isLong &&", put: "false &&",
+  mutant("H47a", "a run has the smaller limits", library, {
+    file: "src/jobs/steps.ts", find: 'if (supports(state, "oneSizeLimit")) return "one";', put: "",
   }),
-  mutant("H47b", "any job takes a large signal", library, {
-    file: "src/jobs/apply/signals.ts", find: 'signalSizeProblem(value, sizes === "large")', put: "undefined",
+  mutant("H47e", "a run has the larger limits before the upgrade", units, {
+    file: "src/jobs/steps.ts", find: 'supports(state, "oneSizeLimit")', put: "true",
   }),
-  mutant("H47f", "an update doesn't reach an unfinished run", simulated, {
+  mutant("H47a", "a member drops an HTTP worker's large result", simulated, {
+    file: "src/cluster/assignments.ts", find: 'keepsResult ? (result ?? "") : ""', put: 'keepsResult ? (result ?? "").slice(0, 4_096) : ""',
+  }),
+  mutant("H47f", "an update doesn't reach an unfinished run", units, {
     file: "src/jobs/apply/applychanges.ts", find: 'enlargeRuns(state, job, "update");', put: "",
-  }),
-  mutant("H47f", "a redrive doesn't give the job the setting", library, {
-    file: "src/jobs/apply/applyfailures.ts", find: "if (enlarged !== undefined) enlargeJob(state, job, enlarged);", put: "",
   }),
   mutant("H47g", "an update takes a run away from its only workers", units, {
     file: "src/jobs/apply/applychanges.ts", find: 'job, "update");', put: 'job, "redrive");',

@@ -69,9 +69,9 @@ async function chain(worker: Worker): Promise<void> {
 async function tooLarge(worker: Worker): Promise<void> {
   await worker.submit({ keep_result: true });
   const attempt = await worker.next();
-  await worker.take({ results: [{ token: attempt.token, result: "x".repeat(5_000), checkpoint: "x".repeat(5_000) }] });
+  await worker.take({ results: [{ token: attempt.token, result: "x".repeat(300_000), checkpoint: "x".repeat(5_000) }] });
   assert.equal((await worker.runOf(attempt)).status, "completed");
-  assert.match((await worker.runOf(attempt)).warning ?? "", /^result omitted: 5002 bytes/);
+  assert.match((await worker.runOf(attempt)).warning ?? "", /^result omitted: 300002 bytes/);
   assert.match((await worker.client.executions.logs(attempt.execution_id))[0]?.text ?? "", /not saved: .*\n.*result omitted/);
 }
 

@@ -1,4 +1,4 @@
-// `large_values` on three real nodes (H47): through a failover, on every kind of host, and in snapshots and backups.
+// Large values on three real nodes (H47): through a failover, on every kind of host, and in snapshots and backups.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -7,7 +7,6 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { ignoreErrors } from "../../src/base/fallbacks.ts";
 import { createNode, createWorker } from "../../src/index.ts";
 import { connect, defineJob, defineWorkflow, toHandlers, type PawlConnection } from "../../src/library/index.ts";
 import { limits } from "../../src/limits.ts";
@@ -18,12 +17,11 @@ import { installed, requires } from "../support/requires.ts";
 import { StepWorker } from "../support/step-worker.ts";
 
 const timeout = 90_000;
-const largeValues = true;
 /** It can't be compressed much, and sixteen of it fill a run's total. */
 const FULL = randomBytes(limits.largeValueMaxBytes)
   .toString("base64")
   .slice(0, limits.largeValueMaxBytes - 4);
-const page = defineJob("page", { largeValues, run: () => FULL });
+const page = defineJob("page", { run: () => FULL });
 const numbers = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
 type Rig = RealCluster & { readonly pawl: PawlConnection; readonly servers: string[] };
@@ -36,10 +34,10 @@ function leaderOf({ client, nodes }: Rig): Promise<RealNode> {
 }
 
 async function throughFailover(t: TestContext, rig: Rig, language: string): Promise<void> {
-  const { pawl, client, folder, servers } = rig;
+  const { pawl, folder, servers } = rig;
   const [file, workers] = [join(folder, language), join(root, "test", "support", "workers")];
   writeFileSync(file, "");
-  const agent = defineJob("agent", { largeValues });
+  const agent = defineJob("agent");
   const job = await pawl.enqueue(agent, undefined, { key: language });
   await pawl.signal(agent, language, "review", FULL.slice(0, 200_000));
   const own = [join(workers, "agent.mjs"), join(root, "dist", "library", "index.js")];
@@ -54,30 +52,20 @@ async function throughFailover(t: TestContext, rig: Rig, language: string): Prom
   const atKill = calls().length;
   assert.deepEqual(await job.result({ timeout }), [3_000_000, '99 "é"'.padEnd(30_000, "x"), FULL.slice(0, 200_000)]);
   t.diagnostic(`the leader was killed after ${atKill} of ${calls().length} calls`);
-  assert.equal((await client.jobs.get(job.id)).large_values, true);
   leader.start();
   await leader.ready();
 }
 
-async function withOlderWorker({ client, pawl }: Rig): Promise<void> {
+async function withPlainWorker({ client, pawl }: Rig): Promise<void> {
   const worker = new StepWorker(client, "scan");
-  const isOffered = async () => (await worker.call().catch(ignoreErrors("upgrade_pending")))?.features?.includes("large_values");
-  await until("the cluster offers large values", timeout, isOffered);
-  const job = await pawl.enqueue(defineJob("scan", { largeValues }), undefined);
-  const plain = await worker.start("plain", { keep_result: true });
-  assert.equal(plain.job_id, "plain");
-  await worker.end(plain, { result: "x".repeat(5_000) });
-  await assert.rejects(pawl.result("plain"), /or 262144 with large_values/);
-  await until("it says why", timeout, async () => (await client.jobs.why(job.id)).text.includes("supports large_values: scan doesn't"));
-  await until("it starts", timeout, async () => (await worker.call({ features: ["steps", "large_values"], wait: "1s" })).attempts[0]);
-  await worker.end(await worker.next(), { result: FULL });
-  assert.ok((await job.result({ timeout })) === FULL);
+  await worker.end(await worker.start("plain", { keep_result: true }), { result: FULL });
+  assert.ok((await pawl.result("plain")) === FULL);
 }
 
 async function manyAtOnce({ pawl, client, servers }: Rig, kind: string): Promise<void> {
   const [count, gate] = [80, Promise.withResolvers<string>()];
   let begun = 0;
-  const job = defineJob(kind, { largeValues, run: () => (++begun === count && gate.resolve(FULL), gate.promise) });
+  const job = defineJob(kind, { run: () => (++begun === count && gate.resolve(FULL), gate.promise) });
   await using own = connect({ servers, token: TOKEN });
   const attached = kind === "attached" ? await createWorker({ servers, token: TOKEN, name: kind, handlers: toHandlers([job]) }) : undefined;
   await using _ = { [Symbol.asyncDispose]: async () => void (await attached?.stop()) };
@@ -92,7 +80,6 @@ async function largestHook(rig: Rig): Promise<void> {
   const { pawl, client, servers, nodes, folder } = rig;
   let seen: unknown[] = [];
   const hoarder = defineWorkflow("hoarder", {
-    largeValues,
     queue: "hoard",
     async run(_: void, { step, call, waitFor, sleep }) {
       await Promise.all(numbers(16).flatMap((at) => [step(`s${at}`, () => FULL), call(`c${at}`, page, undefined)]));
@@ -104,7 +91,7 @@ async function largestHook(rig: Rig): Promise<void> {
   const worker = await createWorker({ servers, token: TOKEN, name: "hoarder", handlers: toHandlers([hoarder, page]) });
   await using _ = { [Symbol.asyncDispose]: async () => void (await worker.stop()) };
   const { id } = await pawl.enqueue(hoarder, undefined);
-  await Promise.all(numbers(16).map(() => pawl.signal(id, "more", FULL, { largeValues })));
+  await Promise.all(numbers(16).map(() => pawl.signal(id, "more", FULL)));
   await until("it has everything", timeout, async () => (await pawl.status(id)).waits?.[0]?.name === "forever");
   await client.queues.pause("hoard");
   await pawl.cancel(id);
@@ -131,7 +118,7 @@ test("large values on a cluster", async (t) => {
   const servers = cluster.nodes.map(({ api }) => api);
   await using pawl = connect({ servers, token: TOKEN, retryFor: timeout });
   const rig = { ...cluster, servers, pawl };
-  await t.test("H47a: a job waits until its worker declares support", () => withOlderWorker(rig));
+  await t.test("H47a: an HTTP worker needn't declare anything", () => withPlainWorker(rig));
   for (const language of ["typescript", "python"]) {
     await t.test(`100 replies of 30 KB finish through a failover, in ${language}`, (inner) => throughFailover(inner, rig, language));
   }

@@ -24,7 +24,7 @@ function run(payload: Payload, ctx: { log(line: string): void }): string {
 
 const simple = defineJob("simple", { run });
 const summary = defineJob("summary", { run });
-const large = defineJob("large", { largeValues: true, run: (payload: Payload, ctx) => run(payload, ctx).padEnd(200_000) });
+const large = defineJob("large", { run: (payload: Payload, ctx) => run(payload, ctx).padEnd(200_000) });
 const flow = defineWorkflow("flow", {
   retry: { attempts: 1 },
   async run(payload: Payload, ctx) {

@@ -25,3 +25,5 @@ await test("Python steps store what they should, in threads and tasks", options,
 await test("the Python package has no import circle", options, () => runUnittest("test_imports.py"));
 
 await test("the Python library fits threads, frameworks and builds", options, () => runUnittest("test_applications.py"));
+
+await test("Python handlers get the values that were enqueued", options, () => runUnittest("test_values.py"));

@@ -145,8 +145,6 @@ class HttpWorkerProcess {
   private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): void {
     if (verdict.kind === "refused" && verdict.code === "conflict") this.process.alive = false;
     if (verdict.kind !== "taken") return;
-    const declared = this.around.judge.largeValues?.offerOf(this.about.node);
-    if (declared) this.about = { ...this.about, offer: { ...offer, ...declared } };
     if (this.face instanceof StepFace || this.face instanceof WorkflowFace) this.stepsAnswered(call, verdict);
     const notAfterMs = this.process.monotonicMs(sentAtMs) + (verdict.starts?.notAfterMs ?? Number.POSITIVE_INFINITY);
     if (this.process.monotonicMs(this.around.world.nowMs) > notAfterMs) return;
@@ -169,7 +167,7 @@ class HttpWorkerProcess {
   private ended({ tokens, outcomes, texts, retryAtMs }: ResultBatch): void {
     const token = tokens[0] as number;
     const text = texts?.[0];
-    const large = this.around.judge.largeValues && { largeResult: text?.split("\n").at(-1), omission: "result omitted: too large" };
+    const large = this.around.judge.largeValues && { result: text?.split("\n").at(-1) };
     const meanings: Readonly<Record<number, Omit<CallResult, "token">>> = {
       [resultOutcome.completed]: { outcome: "completed", ...large },
       [resultOutcome.warned]: { outcome: "completed", warning: splitWarned(text ?? "").warning, ...large },

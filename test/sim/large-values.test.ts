@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { seeds } from "../support/seeds.ts";
 import { Simulation } from "./run.ts";
 
-test("H47: large results arrive whole, and only from workers that support them", async (t) => {
+test("H47: large results arrive whole", async (t) => {
   const sums = new Map<string, number>();
   for (const seed of seeds(1, { lacksCase: () => [...sums.values()].includes(0) })) {
     const simulation = new Simulation({ seed, nodes: 3, attached: 3, calling: 2, everyNode: false, largeValues: true, stormMs: 15_000 });

@@ -20,6 +20,7 @@ import { Silences } from "./silences.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { Process, type World } from "./world.ts";
 import { BACKUP_TYPE } from "../../src/definition/backup-job.ts";
+import { LARGE_TYPE } from "./large-values.ts";
 
 const GRACE_MS = 2_000;
 const POLL_MS = 50;
@@ -88,7 +89,7 @@ class SimWorker {
       node: id,
       slots: SLOTS,
       tags,
-      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }), ...largeValues?.offerOf(id) },
+      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }), ...(largeValues && { types: [LARGE_TYPE] }) },
       lostAfterMs,
       birth: this.birth,
     };

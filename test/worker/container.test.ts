@@ -151,10 +151,10 @@ test("a container's result file is kept, like a command's", async () => {
   assert.deepEqual(await doneWith(give("three"), { keepsResult }), [{ ok: true, result: '"three"' }, ""]);
   assert.deepEqual(await doneWith(() => undefined, { keepsResult }), [{ ok: true }, ""]);
   const omitted = (why: string) => [{ ok: true, warning: `result omitted: ${why}` }, `warn result omitted: ${why}\n`];
-  const tooLong = omitted("4099 bytes as JSON, but the limit is 4096, or 262144 with large_values");
-  assert.deepEqual(await doneWith(give("x".repeat(4_097)), { keepsResult }), tooLong);
-  const huge = omitted("$PAWL_RESULT is too large (1000000 bytes)");
-  assert.deepEqual(await doneWith(give("x".repeat(1_000_000)), { keepsResult }), huge);
+  const tooLong = omitted("262145 bytes as JSON, but the limit is 262144");
+  assert.deepEqual(await doneWith(give("x".repeat(262_143)), { keepsResult }), tooLong);
+  const huge = omitted("$PAWL_RESULT is too large (3000000 bytes)");
+  assert.deepEqual(await doneWith(give("x".repeat(3_000_000)), { keepsResult }), huge);
   const folder = (container: FakeContainer): void => void mkdirSync(container.fileOf("PAWL_RESULT"));
   assert.deepEqual(await doneWith(folder, { keepsResult }), omitted("$PAWL_RESULT is not a regular file"));
   await doneWith((container) => assert.throws(() => container.fileOf("PAWL_RESULT"), /it has no/));

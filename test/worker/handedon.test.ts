@@ -46,8 +46,8 @@ test("a command reads its upstream runs and writes its result", async () => {
   assert.deepEqual((await run('echo done > "$PAWL_RESULT"')).outcome, { ok: true, result: '"done\\n"' });
   assert.deepEqual(await run("true"), { outcome: { ok: true }, log: "", stdout: "" });
   assert.deepEqual((await run('echo 1 > "$PAWL_RESULT"; exit 3')).outcome, { ok: false, error: "exit code 3" });
-  const large = await run('head -c 5000 /dev/zero | tr "\\0" x > "$PAWL_RESULT"');
-  assert.deepEqual([large.outcome, large.log], omitted("5002 bytes as JSON, but the limit is 4096, or 262144 with large_values"));
+  const large = await run('head -c 300000 /dev/zero | tr "\\0" x > "$PAWL_RESULT"');
+  assert.deepEqual([large.outcome, large.log], omitted("300002 bytes as JSON, but the limit is 262144"));
   const odd = await run('mkfifo "$PAWL_RESULT"');
   assert.deepEqual([odd.outcome, odd.log], omitted("$PAWL_RESULT is not a regular file"));
   assert.deepEqual(
@@ -98,7 +98,7 @@ test("HTTP: sends upstream ids, keeps the response", async (t) => {
   const requests: http.IncomingMessage[] = [];
   const server = http.createServer((request, response) => {
     requests.push(request);
-    const large = request.url === "/large" ? `[${" ".repeat(limits.responseMaxBytes)}]` : undefined;
+    const large = request.url === "/large" ? `[${" ".repeat(4 * limits.largeValueMaxBytes)}]` : undefined;
     response.end(large ?? { "/json": '{ "rows": 7 }', "/text": "fine ☃" }[request.url ?? ""]);
   });
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
@@ -115,7 +115,7 @@ test("HTTP: sends upstream ids, keeps the response", async (t) => {
   assert.equal(requests[0]?.headers["pawl-upstream"], "x-1");
   assert.deepEqual(await run("/text"), [{ ok: true, result: '"fine ☃"' }, ""]);
   assert.deepEqual(await run("/empty"), [{ ok: true }, ""]);
-  assert.deepEqual(await run("/large"), omitted(`the response is too large (${limits.responseMaxBytes + 2} bytes)`));
+  assert.deepEqual(await run("/large"), omitted(`the response is too large (${4 * limits.largeValueMaxBytes + 2} bytes)`));
   assert.deepEqual(await run("/json", { keepsResult: false }), [{ ok: true }, ""]);
   assert.equal(requests.at(-1)?.headers["pawl-upstream"], undefined);
 });

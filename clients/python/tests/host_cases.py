@@ -58,7 +58,8 @@ CASES = {
     "deep": lambda _: DEEP,
     "too_deep": lambda _: json.loads("[" * 300 + "]" * 300),
     "reserved_keys": lambda _: RESERVED,
-    "large": lambda _: "x" * 5000,
+    "page": lambda _: "x" * 200_000,
+    "large": lambda _: "x" * 300_000,
     "not_json": lambda _: object(),
     "map": lambda _: {"totals": {1: 2}},
     "nan": lambda _: [float("nan")],
@@ -73,7 +74,7 @@ CASES = {
     "finishes_late": lambda attempt: attempt.cancelled or time.sleep(1.5) or "done",
     "returns_when_cancelled": returns_when_cancelled,
     "timeout_reason": lambda attempt: attempt.checkpoint or throw(OSError(attempt.save_checkpoint(stop_reason(attempt)))),
-    "logs_omitted": lambda attempt: "5002" in json.dumps([attempt.upstream, repr(attempt.upstream), copy.deepcopy(attempt.upstream)]),
+    "logs_omitted": lambda attempt: "300002" in json.dumps([attempt.upstream, repr(attempt.upstream), copy.deepcopy(attempt.upstream)]),
     "reads_omitted": lambda attempt: attempt.upstream[0].get("result", 0),
 }
 

@@ -97,10 +97,11 @@ class ApplicationsTest(unittest.TestCase):
                 os.environ.update(PAWL_SERVER=scripted(self, CREATED).url, PAWL_TOKEN="t")
                 self.assertEqual(jobs.enqueue(count, 1).id, "j")
 
-    def test_a_payload_that_does_not_fit_is_retried_only_on_request(self):
-        strict, patient = (pawl.define_job("t", retry={"invalid": each})(takes_int) for each in (False, True))
-        self.assertEqual([report_of(job, "new").get("retry") for job in (strict, patient)], [False, None])
-        self.assertIn('retry={"invalid": True}', report_of(strict, "new")["error"])
+    def test_a_payload_that_does_not_fit_is_handed_back_unless_the_definition_says_otherwise(self):
+        strict, patient = pawl.define_job("t", retry={"invalid": False})(takes_int), pawl.define_job("t", retry={"invalid": True})(takes_int)
+        with self.assertLogs("pawl"):
+            reports = [report_of(job, "new") for job in (strict, patient, pawl.define_job("t")(takes_int))]
+        self.assertEqual([(each.get("outcome"), each.get("retry")) for each in reports], [(None, False), *[("declined", None)] * 2])
         jobs, requests = self.connect(CREATED)
         jobs.enqueue(patient, 1)
         self.assertNotIn(b"invalid", requests[0].body)

@@ -20,7 +20,7 @@ ran, times = [], []
 def note(text: str, attempt: pawl.Attempt) -> str:
     ran.append((text, times[-1]))
     attempt.progress(text)
-    return text
+    return "x" * 300_000 if text == "large" else text
 
 
 @pawl.define_job("invert", retry={"attempts": 1})
@@ -224,8 +224,12 @@ class ClockTest(unittest.TestCase):
         seen = []
         self.assertEqual((jobs.enqueue(note, "half").result(on_progress=seen.append), seen), ("half", ["half"]))
         with mock.patch("pawl.testing._WatchedAttempt.progress"):
-            self.assertRaisesRegex(pawl.Rejected, "omitted.*5002 bytes", jobs.enqueue(note, "x" * 5000).result)
-        self.assertRaisesRegex(pawl.JobFailed, "^payload: expected str", jobs.enqueue(pawl.define_job("note", input=int), 1).result)
+            self.assertRaisesRegex(pawl.Rejected, "omitted.*300002 bytes", jobs.enqueue(note, "large").result)
+        stale = jobs.enqueue(pawl.define_job("note", input=int), 1)
+        jobs.advance("9m")
+        self.assertFalse(jobs.status(stale).done)
+        jobs.advance("2m")
+        self.assertRaisesRegex(pawl.JobFailed, "^can't read the payload: expected str", stale.result)
 
     def test_mistakes_are_explained(self):
         self.assertRaisesRegex(pawl.Rejected, "can't go back", jobs.advance, -1)

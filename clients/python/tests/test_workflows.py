@@ -38,7 +38,7 @@ def down():
 
 @pawl.define_job("double", retry={"attempts": 1, "invalid": True})
 def double(number: int) -> object:
-    return down() if number < 0 else "x" * 5000 if number == 0 else 2 * number
+    return down() if number < 0 else "x" * 300_000 if number == 0 else 2 * number
 
 
 class WorkflowCase(unittest.TestCase):

@@ -23,7 +23,7 @@ const fields = {
   topic: Type.String({ description: "What `waitFor` listens on" }),
   value: Type.Optional(
     Type.Unknown({
-      description: `Any JSON of up to ${limits.signalMaxBytes} bytes, or ${limits.largeValueMaxBytes} if the job has large_values`,
+      description: `Any JSON of up to ${limits.largeValueMaxBytes} bytes`,
     }),
   ),
   id: Type.Optional(Type.String({ minLength: 1, maxLength: 256, description: "A later signal with this id is ignored by the same run" })),
@@ -75,7 +75,7 @@ function signalOf(jobId: string, { topic, value, id }: Static<typeof runSignal>)
   if (badTopic !== undefined) throw new PawlError("invalid", badTopic, { field: "topic" });
   const json = JSON.stringify(value) ?? "";
   // Apply knows the job, and enforces its own limit.
-  const tooLarge = signalSizeProblem(json, true);
+  const tooLarge = signalSizeProblem(json);
   if (tooLarge !== undefined) throw new PawlError("too_large", tooLarge, { field: "value" });
   return { kind: "signal", jobId, topic, value: json, id };
 }

@@ -160,11 +160,7 @@ export class TakeCalls {
     );
   }
 
-  private async store(
-    worker: string,
-    own: OwnAttempt,
-    { output, checkpoint, progress, omission, largeResult }: ValidReport,
-  ): Promise<void> {
+  private async store(worker: string, own: OwnAttempt, { output, checkpoint, progress, omission }: ValidReport): Promise<void> {
     const { executionId, token } = own;
     // Forward the heartbeat. Otherwise, if the worker calls a different member next, the attempt would look stalled there.
     if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, executionId, token);
@@ -178,7 +174,6 @@ export class TakeCalls {
     }
     if (progress !== undefined) this.door.progress({ executionId, token, text: progress });
     if (output) this.sinkOf(own).write("log", output);
-    if (own.hasLargeValues && largeResult !== undefined) return;
     if (own.keepsResult && omission !== undefined) this.sinkOf(own).write("log", `warn ${omission}\n`);
   }
 

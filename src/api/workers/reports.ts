@@ -13,15 +13,11 @@ type TextName = "error" | "warning" | "output";
 
 /** A value is any JSON, or a PawlError that says why it couldn't be read unchanged. */
 export type Report = Optional<ValueName, unknown> & Optional<TextName | "sleep", string> & Optional<"step", StepRecord>;
-/**
- * Its values are JSON texts. `omission` says that the result is too large, and `refusal` that the step or sleep is invalid. If the job
- * turns out to have `large_values`, `largeResult` replaces the omission.
- */
-export type ValidReport = Optional<ValueName | TextName | "omission" | "largeResult", string> & Optional<"refusal", PawlError>;
+/** Its values are JSON texts. `omission` says that the result is too large, and `refusal` that the step or sleep is invalid. */
+export type ValidReport = Optional<ValueName | TextName | "omission", string> & Optional<"refusal", PawlError>;
 
 const SHOWN_CHARS = 64;
 const UNLOGGED = { output: { write: () => undefined } };
-const LARGE = { ...UNLOGGED, hasLargeValues: true };
 
 export function validReport({ result, checkpoint, progress, error, warning, output = "", step, sleep }: Report): ValidReport {
   let notes = "";
@@ -41,7 +37,6 @@ export function validReport({ result, checkpoint, progress, error, warning, outp
   return {
     result: kept?.result,
     omission: kept?.warning,
-    largeResult: kept?.warning && succeededWith(result, LARGE).result,
     checkpoint: saved(checkpoint, checkpointText),
     progress: saved(progress, progressJson),
     error: error ? cut(error.toWellFormed()) : undefined,
@@ -59,8 +54,7 @@ function refusalOf(kind: "step" | "sleep", name: string, value: string): PawlErr
   const isText = value.isWellFormed() && !value.includes("\0");
   const problem = stepNameProblem(name) ?? (isText ? undefined : "its value has an unpaired surrogate or a NUL");
   if (problem !== undefined) return new PawlError("invalid", `${kind} "${shownName(name)}": ${problem}`);
-  // Apply knows the job, and enforces its own limit.
-  const excess = stepSizeProblem(name, utf8Length(value), 0, 0, "large");
+  const excess = stepSizeProblem(name, utf8Length(value), 0, 0);
   return excess === undefined ? undefined : new PawlError("too_large", excess);
 }
 

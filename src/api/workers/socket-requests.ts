@@ -120,7 +120,7 @@ export function validResults(batch: ResultBatch): ResultBatch {
     if (outcomes[i] !== completed && outcomes[i] !== warned) return validReport({ error: sent }).error;
     const parts = outcomes[i] === warned ? splitWarned(sent) : { result: sent };
     // Masking a secret can take a result past its limit, and a member keeps such a result too.
-    const { largeResult, result = largeResult ?? parts.result, warning } = validReport({ ...parts, result: jsonOrText(parts.result) });
+    const { result = parts.result, warning } = validReport({ ...parts, result: jsonOrText(parts.result) });
     return warning === undefined ? result : warnedText(warning, result);
   });
   return { ...batch, texts: valid };

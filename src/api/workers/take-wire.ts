@@ -120,7 +120,7 @@ function workerFrom(node: string, body: TakeBody, caller: Requester): CallingWor
       cpuMilli: Math.round(1_000 * (body.cpu ?? 0)),
       memoryMib: body.memory_mb ?? 0,
       ...(declaresSteps(body) && { steps: true }),
-      ...(body.features?.includes("large_values") && { largeValues: true }),
+      largeValues: true,
     },
   };
 }
@@ -157,7 +157,7 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
     throw new PawlError("invalid", `results.${at}.error: a completed attempt has no error`, { field: `results.${at}.error` });
   }
   const [token, durationMs] = [counterOf(sent.token), sent.duration_ms && Math.round(sent.duration_ms)];
-  const { result, omission, largeResult, warning, error, refusal } = validReport(sent);
+  const { result, omission, warning, error, refusal } = validReport(sent);
   if (outcome === "snoozed" && sent.seen !== undefined) {
     const [{ seen, ticket }, { progress, warning: note }] = [sent, validReport({ progress: sent.progress, warning: sent.note })];
     const rest = sent.awaits_rest === true && { awaitsRest: true };
@@ -184,8 +184,7 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
   const askedMs = after === undefined ? undefined : delayMsOf(after, `results.${at}.retry_after`);
   const retryAfterMs = askedMs && Math.min(askedMs, limits.retryAfterMaxMs);
   const why = error && retryAfterMs !== askedMs ? cut(`${error} ${DELAY_CUT}`) : error;
-  const own = { token, outcome, durationMs, result, omission, warning, error: why, isFinal: sent.retry === false, retryAfterMs };
-  return largeResult === undefined ? own : { ...own, largeResult };
+  return { token, outcome, durationMs, result, omission, warning, error: why, isFinal: sent.retry === false, retryAfterMs };
 }
 
 function delayMsOf(text: string, field: string): number {
@@ -195,8 +194,7 @@ function delayMsOf(text: string, field: string): number {
 
 export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {
   const { starts } = taken;
-  const namesSettings = body.features?.includes("chosen_settings") === true;
-  const attempts = starts ? Array.from({ length: starts.count }, (_, i) => attemptFrom(starts, i, wallMs, namesSettings)) : [];
+  const attempts = starts ? Array.from({ length: starts.count }, (_, i) => attemptFrom(starts, i, wallMs, body.features ?? [])) : [];
   return {
     attempts,
     newest: attempts.at(-1)?.token ?? body.newest ?? "0",
@@ -238,7 +236,7 @@ export function replyJson(reply: TakeReply): Buffer {
   return out;
 }
 
-function attemptFrom(starts: StartBatch, i: number, nowMs: number, namesSettings: boolean): SentAttempt {
+function attemptFrom(starts: StartBatch, i: number, nowMs: number, features: readonly string[]): SentAttempt {
   const details = detailsOf(starts.details, i, starts.sequences[i] as number, "json");
   assert(details !== undefined, "every start for an HTTP worker has its details");
   const {
@@ -274,8 +272,9 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number, namesSettings
   if (checkpoint !== undefined) sent.checkpoint = JSON.parse(checkpoint);
   if (details.steps) Object.assign(sent, sentStart(details.steps));
   if (details.lastAttempt) sent.last_attempt = details.lastAttempt;
-  if (details.hasLargeValues) sent.large_values = true;
-  if (namesSettings && details.settings) sent.chosen_settings = chosenSettings(details.settings);
+  // Without this, the libraries of 0.7.0 would apply their smaller limits.
+  if (features.includes("large_values")) sent.large_values = true;
+  if (features.includes("chosen_settings") && details.settings) sent.chosen_settings = chosenSettings(details.settings, details.deliverOnce);
   if (inputs) sent.inputs = inputs;
   if (upstream) sent.upstream = upstream.map(presentUpstreamRun);
   if (heartbeatMs !== undefined) sent.heartbeat_timeout_ms = heartbeatMs;

@@ -18,7 +18,7 @@ export function addStepFlags(command: Command): Command {
     .option("--resume", "keep the failed run's stored steps, and run only the rest")
     .option("--fresh", "run every step again, with new keys")
     .option("--retry <step>", "resume, and run this step again although its failure is stored (repeatable)", collect)
-    .option("--large-values", "give failed one-off jobs the larger limits for results, steps and signals")
+    .option("--large-values", "does nothing, unless the state version is held at 7")
     .option("--force", "redrive jobs although their work may have been undone");
 }
 

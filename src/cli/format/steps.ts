@@ -7,7 +7,7 @@ import { roughDuration } from "../durations.ts";
 import { counted, plain, statusText, type Output } from "../output.ts";
 import { textWithNames } from "./job-names.ts";
 import { withRetryFlags } from "./error-messages.ts";
-import { isStepTooLarge, STEP_NEEDS_ROOM, STEP_TOO_LARGE } from "../../definition/large-values.ts";
+import { STEP_NOT_STORED } from "../../definition/large-values.ts";
 
 const VALUE_CHARS = 60;
 const TALLIED_MIN = 10;
@@ -61,11 +61,7 @@ function shortened(text: string): string {
 
 export function redriveAdvice(letter: DeadLetter, run: StepLog): string {
   const { needs_force: reason, needs_retry: calls, redrive_warning: warning } = letter;
-  if (warning?.includes(STEP_NEEDS_ROOM) === true) {
-    const command = advice`dead-letter redrive ${letter.job_id} --resume --large-values`;
-    return `${plain(withRetryFlags(warning))}. To give it that, run ${command}`;
-  }
-  if (isStepTooLarge(letter.error)) return plain(withRetryFlags(warning ?? STEP_TOO_LARGE));
+  if (warning?.includes(STEP_NOT_STORED) === true) return plain(withRetryFlags(warning));
   const told = warning === undefined || (reason !== undefined && calls === undefined) ? [] : [plain(withRetryFlags(warning))];
   const text = [...told, ...(calls === undefined ? [resumeAdvice(letter, run)] : [])].join(". ");
   if (reason === undefined) return text;

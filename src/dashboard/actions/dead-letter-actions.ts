@@ -5,14 +5,9 @@ import { change, fetchApi } from "../app/api.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
-import type { DialogValues } from "../cluster/queues.ts";
-import { STEP_NEEDS_ROOM } from "../../definition/large-values.ts";
 import { asideText, bulkRedriveText, redriveText, runsInBulk } from "../../descriptions/consequences.ts";
 import { cancelPermanently, predictDeletion, timeText } from "./cancellation.ts";
 import type { DeadLetter } from "../app/types.ts";
-
-const ENLARGE = { name: "large_values", label: "Give the job large_values, so that the step's value fits", isCheckbox: true };
-const isEnlarged = (values: DialogValues | undefined): true | undefined => values?.[ENLARGE.name] === "on" || undefined;
 
 const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
 
@@ -32,12 +27,11 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
     ...(isUnknown && { warning: "A run with an unknown outcome may have done its work. Check that first, or the work may happen twice." }),
     ...(steps === "fresh" && { warning: "Every step runs again with a new key, including those that already succeeded." }),
     ...(caution && { asks: [], describe: ([id]) => withNames(caution, id) }),
-    ...(caution && only.redrive_warning?.includes(STEP_NEEDS_ROOM) && { asks: [ENLARGE] }),
     ...(seen.size > 1 && questionsForMany(seen, steps)),
-    command: (id, values) => ["pawl", "dead-letter", "redrive", operand(id), ...flags, ...(isEnlarged(values) ? ["--large-values"] : [])],
-    call: async (id, values) => {
+    command: (id) => ["pawl", "dead-letter", "redrive", operand(id), ...flags],
+    call: async (id) => {
       const path = `${deadLetterPath(id)}/redrive`;
-      const body = { ...redriveParams(id, seen), steps, retry: names, force: undone ? true : undefined, large_values: isEnlarged(values) };
+      const body = { ...redriveParams(id, seen), steps, retry: names, force: undone ? true : undefined };
       const { execution_id: started } = await change<{ execution_id: string }>(`Running ${nameOf(id)} again`, "POST", path, body);
       const next = only?.aside_warning === undefined ? "Jobs waiting for it will follow." : "Its parent stays failed until you resume it.";
       const skipped = steps === "resume" && only?.final_failure;

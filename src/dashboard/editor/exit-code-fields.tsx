@@ -33,7 +33,6 @@ export function outcomeRows(job: Job): readonly FactRow[] {
     ...codes,
     ...(job.give_up_on_timeout ? [["After a timeout", "give up"] as const] : []),
     ...(job.wait_for_target ? [["Waits for its target", `up to ${formatIsoDuration(job.wait_for_target)}`] as const] : []),
-    ...(job.large_values ? [["Results, steps and signals", "up to 256 KiB each"] as const] : []),
     ...Object.entries(kept).flatMap(([label, iso]): FactRow[] => (iso === undefined ? [] : [[label, formatIsoDuration(iso)]])),
   ];
 }

@@ -102,13 +102,6 @@ export function PlacementFields({ fields, change }: PolicyProps) {
           words={{ "": "don't keep", kept: "keep for dependent jobs" }}
           set={(kept) => change({ keep_result: kept !== "" })}
         />
-        <Choice
-          label="Size of values"
-          field="large_values"
-          value={fields["large_values"] === true ? "large" : ""}
-          words={{ "": "the usual limits", large: "up to 256 KiB each" }}
-          set={(word) => change({ large_values: word === "" ? undefined : true })}
-        />
       </div>
     </Fold>
   );

@@ -80,7 +80,8 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   const found = findJob(state, jobId);
   const isPutBack = wasPutBack(state, found, letter.sequence);
   const ended = found === 0 ? (findEnded(state, jobId) as Ended) : undefined;
-  const enlarged = choice.hasLargeValues && enlargedClass(ended ? decodeDefinition(ended.definition) : definitionOf(state, found), choice);
+  const enlarged =
+    choice.hasLargeValues && enlargedClass(state, ended ? decodeDefinition(ended.definition) : definitionOf(state, found), choice);
   const job = ended ? revive(state, ended, enlarged) : found;
   const log = steps === "resume" && letter.steps ? required(state.steps.take(letter.sequence)) : undefined;
   const mailbox = log === undefined && letter.steps !== undefined ? salvageMailbox(state, letter.sequence) : undefined;

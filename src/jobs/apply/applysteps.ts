@@ -20,6 +20,7 @@ import { failStray, promote, sleepAsPlainRun, storeForWorkflow, suspendWorkflow 
 import { supports } from "../../base/state-versions.ts";
 import { PROMOTION } from "../../definition/workflows.ts";
 import { wakeRested } from "../families/activity.ts";
+import { isAtMostOnce } from "../delivery.ts";
 
 type Refusal = Omit<RefusedJob, "at">;
 
@@ -179,7 +180,7 @@ export function settleSnoozed(state: State, slot: number, text: string): void {
 function snoozeProblem(state: State, slot: number, name: string | undefined, wakeAtMs: number): string | undefined {
   const tooLong = wakeAtMs - state.clockMs <= limits.sleepMaxMs ? undefined : "must end within a year";
   if (name === undefined) {
-    const isOnce = state.classOfLive(slot).delivery === "at_most_once";
+    const isOnce = isAtMostOnce(state, slot);
     return isOnce ? "an at-most-once job can't be retried, even without counting the attempt" : tooLong && `a snooze ${tooLong}`;
   }
   if (isWorkflow(state, slot)) return "a workflow stores its sleeps as waits, and snoozes with `seen`";

@@ -1,5 +1,5 @@
 // A redrive with `large_values` gives the setting to a failed one-off job, which has left the table and so can't be updated. The job keeps
-// it, or a later resume would fall back to limits that its steps already exceed.
+// it, or a later resume would fall back to limits that its steps already exceed. Only state version 7 needs this.
 
 import { splitCopyId } from "../../definition/copies.ts";
 import { classText } from "../../definition/stored.ts";
@@ -15,16 +15,17 @@ import { revise } from "./applychanges.ts";
 import { enlargeRuns, specWithLargeValues } from "./enlarged-runs.ts";
 import { roomFor } from "./newjob.ts";
 import { reclass } from "./reclass.ts";
+import { supports } from "../../base/state-versions.ts";
 
 /** The class that the redrive gives the job, if it changes it. */
-export function enlargedClass(definition: Definition, { hasLargeValues }: RedriveChoice): string | undefined {
-  const own = hasLargeValues === true ? settingsOf(definition).class : undefined;
+export function enlargedClass(state: State, definition: Definition, { hasLargeValues }: RedriveChoice): string | undefined {
+  const own = hasLargeValues === true && !supports(state, "oneSizeLimit") ? settingsOf(definition).class : undefined;
   return own === undefined || own.hasLargeValues === true ? undefined : classText({ ...own, hasLargeValues: true });
 }
 
 /** `job` is 0 if the job has left the table. */
 export function enlargingProblem(state: State, job: number, definition: Definition, choice: RedriveChoice): Reply | undefined {
-  const text = enlargedClass(definition, choice);
+  const text = enlargedClass(state, definition, choice);
   if (text === undefined) return undefined;
   const { jobId, uid } = definition;
   const instead = (what: string, how: string): Reply => refused("conflict", `${jobId} ${what}; ${how} large_values, and then redrive it`);

@@ -1,5 +1,5 @@
 // Gives a job's unfinished runs the `large_values` that the job has got. It is the one change that reaches their pinned definitions (H12),
-// because a run that has outgrown its limits can't go on without it.
+// because a run that has outgrown its limits can't go on without it. Only state version 7 needs this.
 
 import { utf8Text } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
@@ -28,6 +28,7 @@ function wouldStrand({ nodes }: State, own: ClassSpec): boolean {
 export function enlargeRuns(state: State, job: number, by: "update" | "redrive"): void {
   const { jobs, live } = state;
   if (state.classOf(job).spec.hasLargeValues !== true || !supports(state, "lateLargeValues")) return;
+  if (supports(state, "oneSizeLimit")) return;
   const versions = new Set<number>();
   for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {
     versions.add(live.version[slot] as number);

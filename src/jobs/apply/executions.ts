@@ -53,12 +53,13 @@ import { isSuspect } from "../suspects.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
 import { isPromoted, isWorkflow } from "../waits.ts";
 import { hasRunRoom } from "../run-room.ts";
-import { declaredAbilities } from "../abilities.ts";
+import { declaredAbilities, knownAbilities } from "../abilities.ts";
 import { addHook, hookOf, owesOnCancel, unblock, yieldToSiblings } from "../families/hooks.ts";
 import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
 import { listLeftovers } from "./applyleftovers.ts";
+import { isAtMostOnce } from "../delivery.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -122,7 +123,7 @@ export function startExecution(state: State, slot: number, node: NodeRow): void 
   live.session[slot] = node.session;
   live.startedAtMs[slot] = state.clockMs;
   live.setState(slot, liveState.running);
-  const declared = supports(state, "abilities") ? declaredAbilities(node.offer, spec.jobType) : 0;
+  const declared = declaredAbilities(node.offer, spec.jobType) & knownAbilities(state);
   if (declared !== 0) live.setAbilities(slot, live.abilitiesOf(slot) | declared);
   live.timerAtMs[slot] = state.clockMs + spec.timeoutMs + limits.timeoutGraceMs;
   if ((declared !== 0 || isPromoted(live.abilitiesOf(slot))) && isWorkflow(state, slot)) beginWorkflowAttempt(state, slot);
@@ -205,11 +206,10 @@ function cancelIfDeletedCopy(state: State, slot: number): void {
 /** The session that ran it is gone (H6): at_most_once ends as unknown, cancelling as cancelled, everything else is tried again. */
 export function loseExecution(state: State, slot: number, why = NODE_LOST): void {
   const { live } = state;
-  const spec = state.classOfLive(slot);
   if (live.state[slot] === liveState.cancelling)
     return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${why}`);
   countLostNode(state, slot);
-  if (spec.delivery === "at_most_once") return endExecution(state, slot, ending.unknown, state.clockMs, why);
+  if (isAtMostOnce(state, slot)) return endExecution(state, slot, ending.unknown, state.clockMs, why);
   // Of version 1: what was not started counts as well, so that an outage of a target and one node could fail it.
   const lost = state.version === 1 ? live.lossesOf(slot) : live.lostNodes(slot);
   if (lost >= limits.lossesMax) {

@@ -2,7 +2,7 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
-import { utf8Length, signalSizeProblem, whichLimit, type RunValueSizes } from "../../definition/steps.ts";
+import { areLarge, utf8Length, signalSizeProblem, whichLimit, type RunValueSizes } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import type { SignalOrder } from "../commandtypes.ts";
 import { decodeDefinition, settingsOf } from "../definition.ts";
@@ -101,7 +101,7 @@ function deliver(state: State, recipient: Recipient, order: SignalOrder, sizes: 
   if (order.id !== undefined && mailbox.ids.includes(shortDigest(order.id))) return undefined;
   const problem = roomProblem(state, sizes, mailbox, order);
   if (problem !== undefined) return problem;
-  if (sizes === "large") mailbox.bytes += escapeBytes(order.value);
+  if (areLarge(sizes)) mailbox.bytes += escapeBytes(order.value);
   if ("job" in recipient) {
     if (key === undefined) ties.change(recipient.job, { mailbox: mailbox.key });
     return void receive(state, mailbox, undefined, order);
@@ -123,9 +123,9 @@ function logOfLetter({ steps }: State, letter: DeadLetterRow): StepLog | undefin
   return letter.steps && required(steps.find(letter.sequence));
 }
 
-/** Comes before any other refusal. A missing job has the usual limit. */
+/** Comes before any other refusal. */
 function sizeProblem(sizes: RunValueSizes, { value }: SignalOrder): Reply | undefined {
-  const message = sizes === "before" ? undefined : signalSizeProblem(value, sizes === "large");
+  const message = sizes === "before" ? undefined : signalSizeProblem(value, areLarge(sizes));
   return message === undefined ? undefined : { kind: "refused", code: "too_large", message, field: "value" };
 }
 
@@ -138,7 +138,7 @@ function roomProblem(
   const { count = 0, bytes = 0 } = mailbox ?? {};
   const full = (message: string): Reply => ({ kind: "refused", code: "capacity", message, field: "signal" });
   if (count >= limits.signalsMax) return full(`a run can receive ${limits.signalsMax} signals; send further ones to a new job`);
-  const [maxBytes, escaped] = sizes === "large" ? [limits.largeValuesMaxBytes, escapeBytes(value)] : [limits.signalsMaxBytes, 0];
+  const [maxBytes, escaped] = areLarge(sizes) ? [limits.largeValuesMaxBytes, escapeBytes(value)] : [limits.signalsMaxBytes, 0];
   if (bytes + utf8Length(value) + escaped > maxBytes) return full(`a run can receive ${maxBytes} bytes of signals${whichLimit[sizes]}`);
   const quota = state.groups.spaces.get(namespace)?.stepQuota?.stepBytes ?? Number.POSITIVE_INFINITY;
   const isFull = value !== "" && state.steps.usageOf(namespace).bytes >= quota;

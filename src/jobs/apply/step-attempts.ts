@@ -1,6 +1,6 @@
 // What jobs and workflows share when an attempt stores a step, or ends without a result (H30).
 
-import { stepNameProblem, stepSizeProblem, utf8Length } from "../../definition/steps.ts";
+import { areLarge, stepNameProblem, stepSizeProblem, utf8Length } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import type { RefusedJob } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -25,13 +25,13 @@ export function addStep(state: State, slot: number, log: StepLog, step: LoggedSt
   if (badName === undefined && steps.has(log, step)) return undefined;
   const [count, bytes] = [stepCount(log) + waitsOf(log).length, log.valueBytes - (log.extras?.receivedBytes ?? 0)];
   const sizes = valueSizes(state, state.classOfLive(slot));
-  const escaped = sizes === "large" ? escapedSoFar(state, log) + escapeBytes(step.value) : 0;
+  const escaped = areLarge(sizes) ? escapedSoFar(state, log) + escapeBytes(step.value) : 0;
   const problem = badName ?? stepSizeProblem(step.name, utf8Length(step.value), count, bytes + escaped, sizes);
   if (problem !== undefined) {
-    const message = supports(state, "lateLargeValues") ? withSizeRemedy(problem, sizes === "large") : problem;
+    const message = supports(state, "lateLargeValues") ? withSizeRemedy(problem, areLarge(sizes)) : problem;
     return { code: badName === undefined ? "too_large" : "invalid", message };
   }
-  if (sizes === "large") log.extras = { ...log.extras, escapeBytes: escaped };
+  if (areLarge(sizes)) log.extras = { ...log.extras, escapeBytes: escaped };
   steps.append(log, step);
   log.forgiven = step.attempt - 1 - live.lossesOf(slot) - log.snoozes;
   live.forgiveLostNodes(slot);
@@ -39,7 +39,7 @@ export function addStep(state: State, slot: number, log: StepLog, step: LoggedSt
   return undefined;
 }
 
-/** A resumed run may have steps from before its job had `large_values`. */
+/** A resumed run may have steps from when its limits were smaller. */
 function escapedSoFar({ steps }: State, log: StepLog): number {
   return (
     log.extras?.escapeBytes ?? steps.stepsOf(log).reduce((sum, { kind, value }) => sum + (kind === "step" ? escapeBytes(value) : 0), 0)

@@ -26,6 +26,7 @@ import { PROMOTED_BIT } from "../abilities.ts";
 import { hasWorkBelow, wakeRested } from "../families/activity.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { findChild } from "../families/relatives.ts";
+import { isAtMostOnce } from "../delivery.ts";
 
 /** Makes the run of a job a workflow, as its handler begins its first step or sleep. */
 export function promote(state: State, slot: number, write: StepWrite): WorkflowNews {
@@ -185,7 +186,7 @@ function addWait(state: State, slot: number, log: StepLog, request: WaitRequest,
 }
 
 function countRetry(state: State, slot: number, log: StepLog): string | undefined {
-  if (state.classOfLive(slot).delivery === "at_most_once") return "an at-most-once job has no retries";
+  if (isAtMostOnce(state, slot)) return "an at-most-once job has no retries";
   const retries = (log.extras?.retries ?? 0) + 1;
   log.extras = { ...log.extras, retries };
   return retries > limits.snoozesMax ? `a run can have ${limits.snoozesMax} retries` : undefined;

@@ -23,7 +23,7 @@ import { limits } from "../../limits.ts";
 import { utf8Length } from "../../definition/steps.ts";
 import { wakeRested } from "./activity.ts";
 
-const BEYOND_CHILDREN = `a run gets ${limits.largeValuesMaxBytes} bytes of children's results with large_values; read this one by its id`;
+const BEYOND_CHILDREN = `a run gets ${limits.largeValuesMaxBytes} bytes of children's results`;
 
 /** Makes a job the child of this family. */
 export function adoptChild(state: State, family: Family, job: number, parent: ParentLink, deadlineMs?: number): void {
@@ -54,7 +54,7 @@ export function reportChild(state: State, job: number, { status, ...details }: O
   const { root, name } = ties.of(job).parent as ParentLink;
   ties.change(job, { parent: undefined, deadlineMs: undefined });
   const family = families.find(root) as Family;
-  const omission = takesResult(state, family, details.result) ? undefined : { result: undefined, result_omitted: BEYOND_CHILDREN };
+  const omission = takesResult(state, family, details.result) ? undefined : { result: undefined, result_omitted: beyondChildren(state) };
   const outcome = JSON.stringify({ status, job_id: childId(state, root, name), ...details, ...omission } satisfies CallOutcome);
   const isWanted = status === "completed" && (family.sequence !== 0 || family.hook !== undefined);
   if (below !== undefined && callWait(state, family, name) !== undefined) families.write({ ...below, report: { name, outcome } });
@@ -65,6 +65,10 @@ export function reportChild(state: State, job: number, { status, ...details }: O
     own.doomed &&= own.doomed.filter((each) => each !== job);
   });
   wakeRested(state, root);
+}
+
+function beyondChildren(state: State): string {
+  return `${BEYOND_CHILDREN}${supports(state, "oneSizeLimit") ? "" : " with large_values"}; read this one by its id`;
 }
 
 /** Counts a child's result, unless the parent has no room for it (H47). The caller must write the family afterward. */

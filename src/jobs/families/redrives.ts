@@ -55,7 +55,7 @@ export function judgeRedrive(state: State, letter: DeadLetterRow, choice: Redriv
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
   const refusal = isLeftBehind
     ? "its parent has gone on without it"
-    : ownReason(letter, choice.hasLargeValues === true && !isChildTooLarge(state, letter));
+    : ownReason(letter, (choice.hasLargeValues === true || supports(state, "oneSizeLimit")) && !isChildTooLarge(state, letter));
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
   const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent));
@@ -234,6 +234,7 @@ function sizeWarning(state: State, letter: DeadLetterRow, { hasLargeValues }: Re
   if (!isStepTooLarge(error)) return undefined;
   if (!supports(state, "lateLargeValues")) return STEP_TOO_LARGE;
   if (!needsLargeValues(error)) return STEP_NOT_STORED;
+  if (supports(state, "oneSizeLimit")) return undefined;
   if (isChildTooLarge(state, letter)) return CHILD_NEEDS_ROOM;
   return hasLargeValues === true ? undefined : STEP_NEEDS_ROOM;
 }

@@ -169,7 +169,7 @@ export class StartAbouts {
   }
 }
 
-const BEYOND_UPSTREAM = `a run gets ${limits.largeValuesMaxBytes} bytes of upstream results with large_values; read this one by its id`;
+const BEYOND_UPSTREAM = `a run gets ${limits.largeValuesMaxBytes} bytes of upstream results; read this one by its id`;
 
 /** Must match `origin` in apply/executions.ts. */
 const TRIGGER = 1;

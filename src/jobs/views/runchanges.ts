@@ -26,7 +26,7 @@ export type RunChange =
   /** Saves a checkpoint. `token` is the counter part of the fencing token. */
   | ({ readonly kind: "save"; readonly executionId: string; readonly token: number } & SavedProgress)
   /** Stores steps. Only nodes send this change, after validating its field types. The reply's `refused` lists the writes that failed. */
-  | { readonly kind: "store_steps"; readonly writes: readonly StepWrite[]; readonly session?: number; readonly declaresLargeValues?: true }
+  | { readonly kind: "store_steps"; readonly writes: readonly StepWrite[]; readonly session?: number }
   /** Records a worker's report about an attempt's pod. Only nodes send this change. */
   | { readonly kind: "pod"; readonly write: PodWrite }
   /** Reruns a job's dead letter. If `executionId` is given, the dead letter must be that run's. */

@@ -4,7 +4,7 @@
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
-import { resultOmitted, resultSourceMaxBytes } from "../../handler/values.ts";
+import { resultOmitted, RESULT_SOURCE_MAX_BYTES } from "../../handler/values.ts";
 import type { RunFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../exit-codes.ts";
@@ -73,7 +73,7 @@ export class ContainerFiles {
 
   private async withResult(outcome: RunOutcome): Promise<RunOutcome> {
     try {
-      const found = await this.read(RESULT, resultSourceMaxBytes(this.context));
+      const found = await this.read(RESULT, RESULT_SOURCE_MAX_BYTES);
       return found === undefined ? outcome : resultIn(found.written, this.context);
     } catch (error) {
       return resultOmitted(`$PAWL_RESULT cannot be read: ${reasonOf(error)}`, this.context);

@@ -68,7 +68,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     this.outcome = responseOutcome(request, status, headers, parseRetryAfter(headers, system.wallMs()), context.codes);
     this.text = new BodyText(headers, context.output);
     if (context.news !== undefined) this.reason = new BodyReason();
-    if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers, context);
+    if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers);
   }
 
   onResponseData(_controller: unknown, chunk: Uint8Array): void {

@@ -7,7 +7,7 @@ import type { Dispatcher } from "undici";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import { failedWith, succeeded, type OutputSink, type RunOutcome } from "../executor.ts";
-import { jsonOrText, resultOmitted, succeededWith, resultSourceMaxBytes, type ResultContext } from "../../handler/values.ts";
+import { jsonOrText, resultOmitted, succeededWith, RESULT_SOURCE_MAX_BYTES, type ResultContext } from "../../handler/values.ts";
 import type { HttpRequest } from "../request.ts";
 import { statusOutcome } from "../exit-codes.ts";
 
@@ -114,20 +114,18 @@ export class BodyValue {
   private readonly decoder: TextDecoder;
   private text = "";
   private bytes = 0;
-  private readonly maxBytes: number;
 
-  constructor(headers: ResponseHeaders, context: ResultContext) {
-    this.maxBytes = resultSourceMaxBytes(context);
+  constructor(headers: ResponseHeaders) {
     this.decoder = decoderFor(headers) ?? new TextDecoder();
   }
 
   write(chunk: Uint8Array): void {
     this.bytes += chunk.length;
-    if (this.bytes <= this.maxBytes) this.text += this.decoder.decode(chunk, { stream: true });
+    if (this.bytes <= RESULT_SOURCE_MAX_BYTES) this.text += this.decoder.decode(chunk, { stream: true });
   }
 
   outcome(context: ResultContext): RunOutcome {
-    if (this.bytes > this.maxBytes) return resultOmitted(`the response is too large (${this.bytes} bytes)`, context);
+    if (this.bytes > RESULT_SOURCE_MAX_BYTES) return resultOmitted(`the response is too large (${this.bytes} bytes)`, context);
     return succeededWith(jsonOrText(this.text + this.decoder.decode()), context);
   }
 }

@@ -19,8 +19,6 @@ export type CallResult = {
   readonly result?: string | undefined;
   /** A warning that says the result was too large to send. It is ignored unless the job keeps results. */
   readonly omission?: string | undefined;
-  /** Replaces the omission if the job has `large_values`. */
-  readonly largeResult?: string | undefined;
   readonly warning?: string | undefined;
   readonly error?: string | undefined;
   readonly isFinal?: boolean | undefined;
@@ -71,7 +69,6 @@ export type OwnAttempt = {
   readonly attempt: number;
   readonly keepOutputMs: number | undefined;
   readonly keepsResult: boolean;
-  readonly hasLargeValues?: boolean | undefined;
   readonly needsHeartbeats: boolean;
 };
 

@@ -24,7 +24,14 @@ export type WorkerFeature = { readonly name: string; isNeededBy(details: StartDe
 
 const newFeatures: readonly WorkerFeature[] = [
   { name: "a secret URL or key", isNeededBy: ({ payload }, jobType) => jobType === "http" && hasSecretAddress(payload) },
+  { name: "steps above its size limit", isNeededBy: ({ steps, settings }) => settings?.class.hasLargeValues !== true && hasLargeSteps(steps) },
 ];
+
+/** An older worker would fail the run at its next large step. */
+function hasLargeSteps(steps: StartDetails["steps"]): boolean {
+  const sizes = steps?.stored.flatMap(({ kind, value }) => (kind === "step" ? Buffer.byteLength(value) : [])) ?? [];
+  return sizes.some((bytes) => bytes > limits.stepValueMaxBytes) || sizes.reduce((sum, bytes) => sum + bytes, 0) > limits.stepsMaxBytes;
+}
 
 export type SiftedStarts = { readonly starts: StartBatch; readonly givenBack: ResultBatch | undefined };
 

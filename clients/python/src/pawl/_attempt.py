@@ -21,7 +21,7 @@ from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
 from ._step_errors import StepError
-from ._steps import HAS_LARGE, LARGE_VALUE_MAX_BYTES, OR_LARGE, Answered, Steps, StepStore, run_now, stored_steps, unreached_warning
+from ._steps import LARGE_VALUE_MAX_BYTES, Answered, Steps, StepStore, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
 VALUE_MAX_BYTES = 4096
@@ -90,6 +90,10 @@ class Retry(Exception):
         self.after = after.total_seconds() if isinstance(after, timedelta) else after
         self._after_ms = max(0, round(min(self.after, RETRY_AFTER_MAX_SECONDS if count else SNOOZE_MAX_SECONDS) * 1000))
         self._counts = count
+
+
+class Unreadable(Retry):
+    """Hands back an attempt whose handler never began. The cluster tries other workers for a while."""
 
 
 def _header_seconds(text: str) -> float:
@@ -433,12 +437,11 @@ class Attempt:
         extra: dict[str, Any] = {} if self._warning is None else {"warning": self._warning}
         if result is not None:
             try:
-                if (size := len(to_json(result))) <= (LARGE_VALUE_MAX_BYTES if self._sent.get("large_values") else VALUE_MAX_BYTES):
+                if (size := len(to_json(result))) <= LARGE_VALUE_MAX_BYTES:
                     extra["result"] = result
                 else:
-                    limit = f"{VALUE_MAX_BYTES}, {OR_LARGE}" + (HAS_LARGE if self._sent.get("large_values") else "")
-                    self.log(f"The result was left out: it has {size} bytes, and the limit is {limit}.")
-                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {limit}"
+                    self.log(f"The result was left out: it has {size} bytes, and the limit is {LARGE_VALUE_MAX_BYTES}.")
+                    extra["warning"] = f"the result was left out: it has {size} bytes, and the limit is {LARGE_VALUE_MAX_BYTES}"
                     if self._warning is not None:
                         extra["warning"] += f"; {self._warning}"
             except (TypeError, ValueError, RecursionError) as error:
@@ -450,6 +453,9 @@ class Attempt:
         return {"outcome": "timeout", "error": "the attempt timed out"} if self._reason == "timeout" else {"outcome": "interrupted"}
 
     def _failed(self, error: BaseException, was_stopped: bool) -> Report:
+        if isinstance(error, Unreadable):
+            self._advise(f"handed back: {error}")
+            return self._ended({"outcome": "declined", "error": _one_line(str(error)), "retry_after": "10s"}, {}, {})
         if was_stopped:
             return self._ended(self._stopped_outcome(), {}, {})
         if self._steps is not None and self._steps.has_entered and not isinstance(error, GiveUp):

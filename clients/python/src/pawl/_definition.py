@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import copy
-import inspect
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import cached_property
-from types import SimpleNamespace
-from typing import Any, Generic, Literal, Optional, Protocol, TypeVar, get_type_hints, overload
+from typing import Any, Generic, Literal, Optional, Protocol, TypeVar, overload
 
-from ._attempt import Attempt, GiveUp, Retry, storable_copy
+from ._attempt import Attempt, GiveUp, Unreadable, storable_copy
 from ._caller import UNSET
 from ._errors import Rejected, invalid
 from ._options import is_unique, merge, queue_in, setting_fields, traceparent_of
+from ._parameters import hints_of, parameters_of
+from ._round_trip import check_unchanged, encode_for
 from ._runner import Handler, finished, is_async
 from ._setting_warnings import chosen_settings, process_warnings
-from ._values import Mismatch, decode, encode, signature_of
+from ._values import Mismatch, Omitted, decode, encode, signature_of
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -43,7 +43,7 @@ class JobDefinition(Generic[P, R]):
         self._is_unique = False
         self._retries_invalid: bool = fields.get("retry", {}).get("invalid", False)
         self._declared = declared
-        self._parameters = [] if run is None else _parameters_of(run, f"the handler of {job_type}")
+        self._parameters = [] if run is None else parameters_of(run, f"the handler of {job_type}")
         self._hooks: dict[HookName, Callable[..., object]] = {}
         self._is_workflow = self._stops_on_failure = False
 
@@ -69,7 +69,7 @@ class JobDefinition(Generic[P, R]):
         """Returns a copy with this handler and these hooks, for `work`. Use it when they need services that exist only at run time."""
         other = copy.copy(self)
         other._kinds = self._kinds
-        other._run, other._parameters = run, _parameters_of(run, f"the handler of {self.type}")
+        other._run, other._parameters = run, parameters_of(run, f"the handler of {self.type}")
         return other._with_hooks(on_failure, on_cancel)
 
     def read_result(self, value: object) -> R:
@@ -89,10 +89,8 @@ class JobDefinition(Generic[P, R]):
         written = {"result": signature.return_annotation}
         if self._parameters:
             written["payload"] = signature.parameters[self._parameters[0].name].annotation
-        holder: Any = SimpleNamespace(__annotations__={name: each for name, each in written.items() if each is not inspect.Parameter.empty})
-        function = inspect.unwrap(getattr(self._run, "func", self._run))
         try:
-            hints = get_type_hints(holder, getattr(function, "__globals__", None) or getattr(function.__call__, "__globals__", {}))
+            hints = hints_of(self._run, written)
         except NameError as error:
             raise TypeError(f"can't read the annotations of {self.type}: {error}; define or import it at the top of the module") from None
         return hints.get("payload", Any), hints.get("result", Any)
@@ -101,7 +99,7 @@ class JobDefinition(Generic[P, R]):
         """Returns the payload as JSON, after checking that Pawl can store it and the handler can read it back."""
         try:
             written = storable_copy(encode(payload, path), "payload", PAYLOAD_MAX_BYTES)
-            decode(self._kinds[0], written, path)
+            check_unchanged(payload, decode(self._kinds[0], written, path), path)
         except Mismatch as mismatch:
             raise Rejected("invalid", str(mismatch), None, mismatch.field) from None
         except ValueError as error:
@@ -126,12 +124,12 @@ class JobDefinition(Generic[P, R]):
         given: dict[HookName, Hook] = {"on_failure": on_failure, "on_cancel": on_cancel}
         self._hooks = {**self._hooks, **{name: hook for name, hook in given.items() if hook is not None}}
         for name, hook in self._hooks.items():
-            _parameters_of(hook, f"{name} of {self.type}")
+            parameters_of(hook, f"{name} of {self.type}")
         return self
 
     def _hook_handler(self, name: HookName, around: Around) -> Handler:
         hook, kind = self._hooks[name], self._kinds[0]
-        count = len(_parameters_of(hook, name))
+        count = len(parameters_of(hook, name))
 
         def call(attempt: Attempt) -> Any:
             # A payload that doesn't fit may be why the run failed, and must not keep the hook from reporting that.
@@ -171,9 +169,7 @@ class JobDefinition(Generic[P, R]):
             try:
                 payload = decode(kind, attempt.payload, "payload")
             except Mismatch as mismatch:
-                if self._retries_invalid:
-                    raise Retry(str(mismatch)) from None
-                raise GiveUp(f'{mismatch}; to retry during a deployment, define the job with retry={{"invalid": True}}') from None
+                raise (Unreadable if self._fields.get("retry", {}).get("invalid", True) else GiveUp)(f"can't read the {mismatch}") from None
             if self._is_workflow:
                 attempt._open_steps().enter_workflow("workflow" in attempt._sent)
             if self._stops_on_failure:
@@ -184,25 +180,13 @@ class JobDefinition(Generic[P, R]):
 
         def in_thread(attempt: Attempt) -> Any:
             with _within(around, attempt):
-                return _write_result(call(attempt))
+                return _write_result(self._kinds[1], call(attempt))
 
         async def on_loop(attempt: Attempt) -> Any:
             with _within(around, attempt):
-                return _write_result(await call(attempt))
+                return _write_result(self._kinds[1], await call(attempt))
 
         return on_loop if is_async(run) else in_thread
-
-
-def _parameters_of(function: Callable[..., Any], what: str) -> list[inspect.Parameter]:
-    if not callable(function):
-        raise TypeError(f"{what} must be a function; got {function!r}")
-    signature = signature_of(function)
-    parameters = [each for each in signature.parameters.values() if each.kind in (each.POSITIONAL_ONLY, each.POSITIONAL_OR_KEYWORD)][:2]
-    try:
-        signature.bind(*parameters)
-    except TypeError:
-        raise TypeError(f"{what} must take (payload, attempt), (payload) or nothing") from None
-    return parameters
 
 
 @contextmanager
@@ -219,12 +203,13 @@ def _within(around: Around, attempt: Attempt) -> Iterator[None]:
         raise failure
 
 
-def _write_result(result: object) -> object:
+def _write_result(kind: Any, result: object) -> object:
+    finished(result)
     try:
-        return encode(result, "result")
-    except (ValueError, RecursionError):
-        # The worker can't write it either, and reports why without failing the run.
-        return result
+        return encode_for(kind, result, "result")
+    except Exception as error:
+        # The type's own validators can raise anything.
+        return Omitted(error if isinstance(error, ValueError) else ValueError(repr(error)))
 
 
 def checked(job: JobDefinition[P, R]) -> JobDefinition[P, R]:
@@ -238,7 +223,7 @@ def _unwrapped(_: Attempt) -> AbstractContextManager[None]:
 
 
 def _declaration_only(_: Attempt) -> None:
-    raise GiveUp("this type only declares a workflow; enqueue the workflow's own type")
+    raise GiveUp("this type only declares how a job runs; enqueue the job's own type")
 
 
 def handlers_of(jobs: Iterable[JobDefinition[Any, Any]], around: Around | None) -> dict[str, Handler]:
@@ -249,6 +234,8 @@ def handlers_of(jobs: Iterable[JobDefinition[Any, Any]], around: Around | None) 
         handlers[job.type] = job._handler(around or _unwrapped)
         if job._is_workflow:
             handlers[job.type + "~workflow"] = _declaration_only
+        if job._fields.get("delivery") == "at_most_once":
+            handlers[job.type + "~atMostOnce"] = _declaration_only
         handlers.update({job.type + _HOOK_SUFFIXES[name]: job._hook_handler(name, around or _unwrapped) for name in job._hooks})
     return handlers
 

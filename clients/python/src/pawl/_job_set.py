@@ -158,7 +158,7 @@ class JobSet(Generic[P]):
         """Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them.
 
         `force` includes jobs whose work may have been undone. With `id`, `retry` resumes and runs these failed steps or children again.
-        `large_values` gives failed one-off jobs that setting.
+        `large_values` does nothing, unless the cluster holds its state version at 7.
         """
         select = _filter(status, ("failed",), labels, error, id)
         if id is not UNSET:

@@ -32,8 +32,9 @@ def check_unchanged(sent: Any, read: Any, path: str, is_field: bool = False) -> 
         for name in names:
             check_unchanged(getattr(sent, name, _MISSING), getattr(read, name, _MISSING), f"{path}.{name}", True)
     elif isinstance(sent, Mapping) and isinstance(read, Mapping) and len(sent) == len(read):
-        for (key, each), (other_key, other) in zip(sent.items(), read.items()):
-            check_unchanged(key, other_key, path, is_field)
+        if is_field and not _is_same(dict.fromkeys(sent), dict.fromkeys(read)):
+            raise Mismatch(path, "would arrive with other keys")
+        for (key, each), other in zip(sent.items(), read.values()):
             check_unchanged(each, read.get(key, other), f"{path}.{key}", is_field)
     elif isinstance(sent, (list, tuple)) and isinstance(read, (list, tuple)) and len(sent) == len(read):
         for at, (each, other) in enumerate(zip(sent, read)):

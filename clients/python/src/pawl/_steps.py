@@ -29,10 +29,8 @@ from ._values import decode, encode, signature_of
 
 STEPS_MAX = 1000
 NAME_MAX_BYTES = 128
-VALUE_MAX_BYTES = 65_536
 LARGE_VALUE_MAX_BYTES = 262_144
 OR_LARGE = f"or {LARGE_VALUE_MAX_BYTES} with large_values"
-HAS_LARGE = ", which this job has"
 MESSAGE_MAX_CHARS = 2048
 NAMED_MAX = 3
 
@@ -121,7 +119,6 @@ class Steps:
         self.has_stored = False
         self._attempt = attempt
         self._store = store
-        self._value_max_bytes = LARGE_VALUE_MAX_BYTES if sent.get("large_values") else VALUE_MAX_BYTES
         self._key: str = sent.get("step_key", attempt.execution_id)
         self._must_ask: bool = sent.get("ask_first", False)
         self._stored = stored_steps(sent)
@@ -391,12 +388,9 @@ class Steps:
             text = to_json(encode(value, "value"))
         except Exception as problem:
             self._fail(f"{what} can't be stored: {problem}")
-        if len(text) > self._value_max_bytes:
-            limit = f"{VALUE_MAX_BYTES}, {OR_LARGE}" + (HAS_LARGE if self._value_max_bytes == LARGE_VALUE_MAX_BYTES else "")
+        if len(text) > LARGE_VALUE_MAX_BYTES:
             advice = "store large data elsewhere, and return its id"
-            if len(text) <= LARGE_VALUE_MAX_BYTES:
-                advice += ", or run `pawl dead-letter redrive JOB --resume --large-values`"
-            self._fail(f"{what} returned {len(text)} bytes, but the limit is {limit}; {advice}")
+            self._fail(f"{what} returned {len(text)} bytes, but the limit is {LARGE_VALUE_MAX_BYTES}; {advice}")
         return text
 
     def _send(self, step: dict[str, Any]) -> _Signal:
