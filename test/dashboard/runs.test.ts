@@ -94,15 +94,11 @@ async function boundRequests(page: BrowserPage, client: Client): Promise<void> {
   await page.tab.setViewportSize({ width: 1280, height: 900 });
 }
 
-async function explainSkips(page: BrowserPage, client: Client): Promise<void> {
-  const skips = async (): Promise<readonly { at: string; status: string }[]> =>
-    (await client.jobs.occurrences("train", { limit: 100 })).filter(({ status }) => status === "skipped");
-  await until("more skips than `why` reads at once", WITHIN_MS, async () => (await skips()).length > 6);
+async function explainWait(page: BrowserPage, client: Client): Promise<void> {
   await page.open("/jobs/train");
-  await page.sees(/runs skipped.{0,40}an earlier run was still waiting to start\. No node .{0,30}gpu/);
-  const why = await client.jobs.why("train", { at: (await skips()).at(-1)?.at ?? "" });
-  assert.match(why.text, /still waiting to start.*no node .*gpu/);
-  assert.match(why.next_step, /pawl node ls/);
+  await page.sees(/[Nn]o node .{0,30}gpu/);
+  assert.match((await client.jobs.why("train")).next_step, /pawl node ls/);
+  assert.deepEqual(await client.jobs.occurrences("train", { limit: 100 }), []);
 }
 
 async function backfill(page: BrowserPage, client: Client): Promise<void> {
@@ -216,7 +212,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   await t.test("a backfill isn't late", () => backfill(page, client));
   await t.test("a chain has its slowest job and an estimate", () => timeChain(page, client));
   await t.test("shows runs on every node, inputs and warnings", () => showOthers(page, client));
-  await t.test("a skip names the missing node", () => explainSkips(page, client));
+  await t.test("a job without a node names what is missing", () => explainWait(page, client));
   await t.test("tables show their actual sort order", () => showOrder(page, client));
   await t.test("a group of exit codes shows the last lines of three jobs", () => groupByError(page, client));
   assert.deepEqual(errors, []);

@@ -118,7 +118,7 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
 
   await until("all six have failed", WITHIN_MS, async () => (await countOf(client.jobs.list({ last_status: "failed" }))) === 6);
   await selectAll(page, "last=failed", "Run now");
-  await page.sees(/6 jobs will run.*--skip-paused/);
+  await page.sees(/6 jobs will run/);
   assert.equal(await page.count("dialog input"), 0);
   const nextHour = [0, 3_600_000].map((ms) => new Date(Date.now() + ms).toISOString()).join("/");
   for (const select of [{ owner: "anna" }, { search: "odd-", start_time: nextHour }]) {
@@ -151,9 +151,8 @@ async function pausedJobs({ page, client }: Scene): Promise<void> {
   await page.press("Run now");
   await page.sees(/Started 5 jobs/);
   assert.equal(await runsOf("broken-0"), 1);
-  await selectAll(page, "q=broken", "Run now");
-  await page.tab.getByLabel("Include it?").check();
-  await page.sees(/6 jobs will run\. broken-0/);
+  await selectAll(page, "q=broken&status=paused", "Run now");
+  await page.sees(/1 job will run\. broken-0/);
   await page.press("Run now");
   await until("the paused job has run", WITHIN_MS, async () => (await runsOf("broken-0")) === 2);
 }

@@ -158,7 +158,7 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.open("/failures");
   await page.sees(/Failures ?2 .*2 jobs need you\. 2 failed children aren't listed/);
   await page.press("CLI commands");
-  await page.sees(/ls --skip-children.*redrive --all --skip-paused --skip-children/);
+  await page.sees(/ls --skip-children.*redrive --all --skip-children/);
   await leaveOutRefunded(page, `${(await client.jobs.get(saga.id)).execution_id}:label`);
   await page.open(`/jobs/${saga.id}`);
   await page.sees(/label failed .*, and refund ran afterward/);
