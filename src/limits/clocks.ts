@@ -15,7 +15,7 @@ export const clockLimits = {
   clockMeetsRate: 0.9,
   /** Warn when the wall clock is this far behind. */
   clockBehindToldMs: 60_000,
-  /** How long a reading of a caller's clock may take to reach the node. Readings that differ by more have a step between them. */
+  /** Readings of a caller's clock that differ by more have a step between them, so their jobs don't share a request. */
   clockReadingAgeMs: 60_000,
   /** The smallest step forward that extends the deadlines of running attempts. Their grace period covers smaller ones. */
   clockStepMinMs: 2_000,

@@ -20,17 +20,17 @@ function nodeAt(wallMs: number, voters = ["a"]) {
   return { now, clock, time, feed };
 }
 
-test("only a sole member that distrusts its machine's clock shifts a caller's time", () => {
+test("a delay counts from the node's clock, on any cluster", () => {
   assert.equal(nodeAt(0).time.shiftMs(0), NOON);
   assert.equal(nodeAt(0).time.shiftMs(NOON + HOUR), -HOUR, "the caller's clock may be another one");
-  assert.equal(nodeAt(NOON).time.shiftMs(0), 0);
-  assert.equal(nodeAt(0, ["a", "b"]).time.shiftMs(0), 0);
+  assert.equal(nodeAt(NOON).time.shiftMs(NOON - 120_000), 120_000);
+  assert.equal(nodeAt(NOON, ["a", "b"]).time.shiftMs(NOON + 120_000), -120_000);
 });
 
 test("a delay holds if the clock is set while its request is on the way", () => {
   const { now, time } = nodeAt(0);
   now.wallMs = NOON + HOUR;
-  assert.deepEqual([time.ownMs(), time.shiftMs(0), time.shiftMs(now.wallMs - 5)], [undefined, NOON + HOUR, 0]);
+  assert.deepEqual([time.ownMs(), time.shiftMs(0), time.shiftMs(now.wallMs - 5)], [undefined, NOON + HOUR, 5]);
 });
 
 test("an outbox row that was just written by the wrong clock counts as new, and one from before the boot keeps its age", () => {

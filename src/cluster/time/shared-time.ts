@@ -45,8 +45,6 @@ function movedMs(from: ClockBase, to: ClockBase): number {
 export class NodeTime {
   private readonly system: System;
   private base: ClockBase | undefined;
-  /** The machine's wall clock minus its monotonic one, when the node last distrusted it. */
-  private wrongOffsetMs = Number.POSITIVE_INFINITY;
 
   constructor(system: System) {
     this.system = system;
@@ -54,16 +52,11 @@ export class NodeTime {
 
   take(base: ClockBase | undefined): void {
     this.base = base;
-    this.ownMs();
   }
 
   /** The node's time while it distrusts its machine's clock. Otherwise undefined. */
   ownMs(): number | undefined {
-    if (this.base === undefined) return undefined;
-    const [wallMs, monotonicMs] = [this.system.wallMs(), this.system.monotonicMs()];
-    const ownMs = ownTime(this.base, monotonicMs, wallMs);
-    if (ownMs !== undefined) this.wrongOffsetMs = wallMs - monotonicMs;
-    return ownMs;
+    return this.base && ownTime(this.base, this.system.monotonicMs(), this.system.wallMs());
   }
 
   asSystem(): System {
@@ -76,14 +69,8 @@ export class NodeTime {
     return ownMs !== undefined && agoMs >= 0 && agoMs < Math.abs(ownMs - readMs) ? ownMs - agoMs : readMs;
   }
 
-  /** What to add to a time that a caller counted from `readMs`. */
+  /** What to add to a time that a caller counted from `readMs`, so that it counts from now by this node's clock. */
   shiftMs(readMs: number): number {
-    if (this.base === undefined) return 0;
-    const ownMs = this.ownMs();
-    if (ownMs !== undefined) return ownMs - readMs;
-    // The machine's clock may have been corrected while the request was on its way.
-    const isOfWrongClock = Math.abs(this.system.monotonicMs() + this.wrongOffsetMs - readMs) <= limits.clockReadingAgeMs;
-    const shiftMs = this.system.wallMs() - readMs;
-    return isOfWrongClock && Math.abs(shiftMs) > limits.clockReadingAgeMs ? shiftMs : 0;
+    return (this.ownMs() ?? this.system.wallMs()) - readMs;
   }
 }
